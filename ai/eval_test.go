@@ -266,7 +266,7 @@ func simulateWeek(t *testing.T, w *testApp, s *schedulertest.Scheduler) {
 // A score aggregates the results of one kind of case.
 type score struct{ passed, asked, usedTools, rounds, tokens, doubts, long int }
 
-func TestEvaluation(t *testing.T) {
+func TestLongEvaluation(t *testing.T) {
 	var server ai.Model
 	if *evalURL != "" {
 		server = outsideBubble(t, openai.New(openai.Config{BaseURL: *evalURL, Model: *evalModel, ExtraBody: *evalExtra}))

@@ -14,7 +14,7 @@ import (
 )
 
 // Three problems start after eight healthy days.
-func TestFindings_DetectSlowdownFailuresAndSkips(t *testing.T) {
+func TestLongFindings_DetectSlowdownFailuresAndSkips(t *testing.T) {
 	withAdvisor(t, ai.Config{Every: time.Hour}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		defer startAdvisor(t, a)()
 		pausePoll(t, s) // 36 hours of polls are enough

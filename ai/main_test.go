@@ -3,7 +3,7 @@ package ai_test
 import (
 	"testing"
 
-	"go.uber.org/goleak"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { testmain.Run(m) }

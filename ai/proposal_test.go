@@ -344,7 +344,7 @@ func TestApprove_ExecutesAction(t *testing.T) {
 	})
 }
 
-func TestReject_SuppressesRepeatProposal(t *testing.T) {
+func TestLongReject_SuppressesRepeatProposal(t *testing.T) {
 	asked := 0
 	conf := ai.Config{Approve: func(context.Context, ai.Proposal) bool { asked++; return false }}
 	withAdvisor(t, conf, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {

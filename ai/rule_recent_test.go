@@ -269,7 +269,7 @@ func TestApprove_ConflictsWithActiveCanary(t *testing.T) {
 	})
 }
 
-func TestFindings_DetectSlowWorker(t *testing.T) {
+func TestLongFindings_DetectSlowWorker(t *testing.T) {
 	t.Parallel()
 	took := map[string]map[string][]time.Duration{"a": {}, "b": {}, "c": {}}
 	for i := range 5 {

@@ -15,7 +15,7 @@ import (
 )
 
 // One export in 20 exceeds the timeout by 30 seconds.
-func TestFindings_DetectShortTimeout(t *testing.T) {
+func TestLongFindings_DetectShortTimeout(t *testing.T) {
 	export, n := scheduler.NewJob[int]("export", scheduler.Timeout(2*time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 1})), 0
 	opts := []scheduler.Option{
 		scheduler.WithFunc(export, func(ctx context.Context, _ int) error {
@@ -48,7 +48,7 @@ func TestFindings_DetectShortTimeout(t *testing.T) {
 }
 
 // Overlap is allowed, so no tick is skipped, and the default timeout fires after an hour.
-func TestFindings_DetectHungRun(t *testing.T) {
+func TestLongFindings_DetectHungRun(t *testing.T) {
 	fetch := scheduler.NewJob[int]("fetch", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	var hangs atomic.Bool
 	opts := []scheduler.Option{
@@ -78,7 +78,7 @@ func TestFindings_DetectHungRun(t *testing.T) {
 }
 
 // Once the hung run's retry succeeds, only the skipped ticks show the problem.
-func TestFindings_DetectEarlierSkippedTicks(t *testing.T) {
+func TestLongFindings_DetectEarlierSkippedTicks(t *testing.T) {
 	sync := scheduler.NewJob[int]("sync")
 	var hangs atomic.Bool
 	opts := []scheduler.Option{
@@ -102,7 +102,7 @@ func TestFindings_DetectEarlierSkippedTicks(t *testing.T) {
 	}, opts...)
 }
 
-func TestFindings_DetectGrowingFailures(t *testing.T) {
+func TestLongFindings_DetectGrowingFailures(t *testing.T) {
 	t.Parallel()
 	var more, same []int
 	for day := range 25 {
@@ -116,7 +116,7 @@ func TestFindings_DetectGrowingFailures(t *testing.T) {
 	}
 }
 
-func TestFailures_CorrelateWithVersionAndWorkerAge(t *testing.T) {
+func TestLongFailures_CorrelateWithVersionAndWorkerAge(t *testing.T) {
 	cold, mail := scheduler.NewJob[int]("cold", scheduler.Retry(scheduler.Backoff{Attempts: 1})), scheduler.NewJob[int]("mail", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	var warm atomic.Int64 // Unix time at which the cache is warm
 	opts := []scheduler.Option{
@@ -156,7 +156,7 @@ func TestFailures_CorrelateWithVersionAndWorkerAge(t *testing.T) {
 }
 
 // There are more ticks than are simulated, and only the newest runs are slow.
-func TestPropose_SimulatesNewestTicks(t *testing.T) {
+func TestLongPropose_SimulatesNewestTicks(t *testing.T) {
 	beat := scheduler.NewJob[int]("beat")
 	var slow atomic.Bool
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {

@@ -48,7 +48,7 @@ func (c *simCluster) assertLockedOut(intruder cluster.Intruder, as string) {
 	}
 }
 
-func TestAuth_RejectsOtherCertificateFromSameCA(t *testing.T) {
+func TestLongAuth_RejectsOtherCertificateFromSameCA(t *testing.T) {
 	for name, shared := range map[string]string{"by host": "", "by ServerName": "cluster"} {
 		t.Run(name, func(t *testing.T) {
 			var ca *authority
@@ -197,7 +197,7 @@ func TestAuth_IdleConnectionsDoNotBlockPeers(t *testing.T) {
 	}, "a")
 }
 
-func TestAuth_JoinRequirements(t *testing.T) {
+func TestLongAuth_JoinRequirements(t *testing.T) {
 	for _, test := range []struct {
 		name           string
 		shared, secret string

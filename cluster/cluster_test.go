@@ -287,7 +287,7 @@ func (c *testCluster) awaitVoters(want int) {
 	}
 }
 
-func TestCluster_ReadmitsWipedNode(t *testing.T) {
+func TestLongCluster_ReadmitsWipedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := bootstrapCluster(t, "a", "b", "c")
 		openSessionOn(c, "a")
@@ -386,7 +386,7 @@ func clusterWithLaggingNode(t *testing.T, replaced func(id string)) (c *testClus
 // laggingEntries exceeds the minimum log retention.
 const laggingEntries = 1200
 
-func TestCluster_NewNodeGetsSnapshot(t *testing.T) {
+func TestLongCluster_NewNodeGetsSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, absent, begin := clusterWithLaggingNode(t, func(string) {})
 		delete(c.dirs, absent.ID)
@@ -397,7 +397,7 @@ func TestCluster_NewNodeGetsSnapshot(t *testing.T) {
 	})
 }
 
-func TestCluster_InstallsSnapshotUnderLoad(t *testing.T) {
+func TestLongCluster_InstallsSnapshotUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replaced := make(chan string, 16) // never fills
 		c, absent, begin := clusterWithLaggingNode(t, func(id string) { replaced <- id })

@@ -10,7 +10,7 @@ import (
 
 // Failover time must not depend on the phase of Raft's timers, apart from an
 // occasional split vote.
-func TestElection_ReplacesSilentLeaderPromptly(t *testing.T) {
+func TestLongElection_ReplacesSilentLeaderPromptly(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		const rounds, limit = 40, 7 * cluster.DefaultHeartbeat / 4

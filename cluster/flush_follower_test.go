@@ -101,7 +101,7 @@ func (c *failingFollowerCluster) checkPaused() {
 	}
 }
 
-func TestFailingFollower_StaysInQuorumAndCatchesUp(t *testing.T) {
+func TestLongFailingFollower_StaysInQuorumAndCatchesUp(t *testing.T) {
 	runWithFailingFollower(t, func(t *testing.T, c *failingFollowerCluster) {
 		t.Helper()
 		n := c.nodes[c.failing]
@@ -123,7 +123,7 @@ func TestFailingFollower_StaysInQuorumAndCatchesUp(t *testing.T) {
 	})
 }
 
-func TestFailingFollower_VotesButDoesNotLead(t *testing.T) {
+func TestLongFailingFollower_VotesButDoesNotLead(t *testing.T) {
 	runWithFailingFollower(t, func(t *testing.T, c *failingFollowerCluster) {
 		t.Helper()
 		c.stop(c.leader().Status().ID)
@@ -132,7 +132,7 @@ func TestFailingFollower_VotesButDoesNotLead(t *testing.T) {
 	})
 }
 
-func TestFailingFollower_DoesNotLeadAfterTransfer(t *testing.T) {
+func TestLongFailingFollower_DoesNotLeadAfterTransfer(t *testing.T) {
 	runWithFailingFollower(t, func(t *testing.T, c *failingFollowerCluster) {
 		t.Helper()
 		_ = c.leader().StepAside(deadline(t)) // may time out if Raft picks the failing node
@@ -141,7 +141,7 @@ func TestFailingFollower_DoesNotLeadAfterTransfer(t *testing.T) {
 	})
 }
 
-func TestFailingFollower_ShutsDownAndRestarts(t *testing.T) {
+func TestLongFailingFollower_ShutsDownAndRestarts(t *testing.T) {
 	runWithFailingFollower(t, func(t *testing.T, c *failingFollowerCluster) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

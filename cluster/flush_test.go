@@ -359,7 +359,7 @@ func TestFlush_RetriesWithBackoff(t *testing.T) {
 	})
 }
 
-func TestFlush_TruncatesLog(t *testing.T) {
+func TestLongFlush_TruncatesLog(t *testing.T) {
 	log := cluster.NewMemLog()
 	cfg := cluster.Setup{Storage: reusableStorage{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })

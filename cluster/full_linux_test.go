@@ -13,7 +13,7 @@ import (
 
 // On a real full file system the node rejects calls, recovers automatically and
 // loses no acknowledged run.
-func TestNode_SurvivesFullDisk(t *testing.T) {
+func TestLongNode_SurvivesFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=64m"); err != nil {
 		t.Skipf("cannot mount tmpfs: %v", err)

@@ -292,7 +292,7 @@ func TestFollower_RecoversFromLogFailure(t *testing.T) {
 	})
 }
 
-func TestFollower_ForwardsCallsNearSizeLimit(t *testing.T) {
+func TestLongFollower_ForwardsCallsNearSizeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestCluster(t)
 		c.addPeers("a", "b", "c")

@@ -38,7 +38,7 @@ func TestNode_SoleVoterLeadsImmediately(t *testing.T) {
 }
 
 // Raft's RestoreCommittedLogs hangs beyond 8,192 entries, so it must stay unused.
-func TestNode_ReplaysLongLog(t *testing.T) {
+func TestLongNode_ReplaysLongLog(t *testing.T) {
 	const runs = 8400
 	log := preloaded(t, memstore.New(memstore.Options{}), runs)
 	cfg := cluster.Setup{} // with an empty storage

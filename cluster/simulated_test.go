@@ -14,7 +14,6 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/test/sim"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
 )
@@ -398,7 +397,7 @@ type skewedClock struct{ by time.Duration }
 
 func (s skewedClock) Now() time.Time { return time.Now().Add(s.by) }
 
-func TestClockSkew_TransfersLeadership(t *testing.T) {
+func TestLongClockSkew_TransfersLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &simCluster{testCluster: newTestCluster(t)}
 		c.peers = simPeers("a", "b", "c")
@@ -431,7 +430,7 @@ func TestClockSkew_TransfersLeadership(t *testing.T) {
 	})
 }
 
-func TestRemoveDead_RemovesAndParksNode(t *testing.T) {
+func TestLongRemoveDead_RemovesAndParksNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &simCluster{testCluster: newTestCluster(t)}
 		c.peers = simPeers("a", "b", "c")
@@ -509,8 +508,7 @@ func TestStepAside_LosesNoCallsUnderLoad(t *testing.T) {
 	}, "a", "b", "c")
 }
 
-func TestMembership_ChangesUnderLoad(t *testing.T) {
-	thorough.Only(t)
+func TestLongMembership_ChangesUnderLoad(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, id := range []string{"a", "b", "c"} {
@@ -580,7 +578,7 @@ func TestPromised_FollowerReadsOwnWrites(t *testing.T) {
 
 // A log that is unreadable when reopened parks the node. synctest fails the test if
 // the aborted start leaks goroutines.
-func TestNode_FailedRaftStartLeaksNothing(t *testing.T) {
+func TestLongNode_FailedRaftStartLeaksNothing(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		cfg := cluster.Config{Join: []string{"a:1"}, Bind: "d:1", Network: c.net.Host("d")}

@@ -12,7 +12,7 @@ import (
 )
 
 // A leader that skips decoding must reach the same state as its followers.
-func TestCanSkipDecode_MatchesDecodedBatch(t *testing.T) {
+func TestLongCanSkipDecode_MatchesDecodedBatch(t *testing.T) {
 	direct := 0
 	for seed := range uint64(thorough.Rounds(t, 2, 5)) {
 		leader, follower := store.NewState(), store.NewState()

@@ -97,7 +97,7 @@ func TestNode_ReportsHungStorage(t *testing.T) {
 }
 
 // The node must find the new leader even though its Raft is blocked on the disk.
-func TestLeader_ForwardsCallsWhenLogFails(t *testing.T) {
+func TestLongLeader_ForwardsCallsWhenLogFails(t *testing.T) {
 	for name, inject := range map[string]func(log *logFaults) (heal func()){
 		"hung disk": func(log *logFaults) func() {
 			release := log.hangAll()

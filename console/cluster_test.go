@@ -20,7 +20,7 @@ func TestNodes_ReportDiskUsage(t *testing.T) {
 }
 
 // The new leader has had no contact with the old one during its term.
-func TestNodes_ReportDeadFormerLeader(t *testing.T) {
+func TestLongNodes_ReportDeadFormerLeader(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(c *apitest.SimCluster) {
 		dead := c.Leader()
 		c.Kill(dead)

@@ -137,7 +137,7 @@ func TestEvents_InvalidateAllRunsDuringFlood(t *testing.T) {
 	})
 }
 
-func TestEvents_SlowDownDuringFlood(t *testing.T) {
+func TestLongEvents_SlowDownDuringFlood(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		calls := make([]scheduler.Call, 1200)
 		for i := range calls {

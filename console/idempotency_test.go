@@ -102,7 +102,7 @@ func TestIdempotencyKey_DeduplicatesConcurrentRequests(t *testing.T) {
 	})
 }
 
-func TestIdempotencyKey_FailsIfItCannotBeStored(t *testing.T) {
+func TestLongIdempotencyKey_FailsIfItCannotBeStored(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		filler := records.Open[string](w.s, "x")
 		for i, size := 0, 60_000; size > 0; i++ {

@@ -78,7 +78,7 @@ func TestLog_OmitsEndEventOnShutdown(t *testing.T) {
 	})
 }
 
-func TestLog_LimitsStreamsPerUser(t *testing.T) {
+func TestLongLog_LimitsStreamsPerUser(t *testing.T) {
 	withConsole(t, console.Config{User: userHeader}, func(w *fixture) {
 		f := apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.In(time.Hour))
 		log := "GET runs/" + f.ID().String() + "/log?as=events"

@@ -17,10 +17,8 @@ import (
 
 // Redocly validates openapi.json, openapi-typescript generates types from it, and
 // testdata/client/client.ts uses them to make the documented calls.
-func TestOpenAPI_GeneratedClient(t *testing.T) {
-	if !thorough.All() {
-		t.Skip("slow test; set ESCAPEMENT_THOROUGH=1 to run it")
-	}
+func TestLongOpenAPI_GeneratedClient(t *testing.T) {
+	thorough.Only(t)
 	prereq.Program(t, "npm")
 
 	type email struct{ To string }

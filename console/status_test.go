@@ -33,7 +33,7 @@ func fetch[T any](t *testing.T, s *scheduler.Scheduler, c console.Config, path s
 
 var withToken = console.Config{Token: "secret"}
 
-func TestStatus_DescribesWholeClusterFromFollower(t *testing.T) {
+func TestLongStatus_DescribesWholeClusterFromFollower(t *testing.T) {
 	skew := make(map[string]scheduler.Option)
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if skew[id] == nil {

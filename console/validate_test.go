@@ -21,7 +21,7 @@ func (w *fixture) wantInvalid(detail, call, body string, header ...string) {
 	}
 }
 
-func TestRoutes_RejectMalformedRequests(t *testing.T) {
+func TestLongRoutes_RejectMalformedRequests(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {

@@ -20,7 +20,6 @@ import (
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -63,7 +62,7 @@ func (w *webhookReceiver) expect(t *testing.T, want ...string) {
 	}
 }
 
-func TestWebhook_SendsOnceAcrossLeaderChanges(t *testing.T) {
+func TestLongWebhook_SendsOnceAcrossLeaderChanges(t *testing.T) {
 	var hook webhookReceiver
 	apitest.RunSimCluster(t, func(string) []scheduler.Option {
 		return []scheduler.Option{hook.option(console.Webhook{}), scheduler.WithTasks("orphan")}
@@ -85,8 +84,7 @@ func TestWebhook_SendsOnceAcrossLeaderChanges(t *testing.T) {
 	})
 }
 
-func TestWebhook_ReportsLostQuorum(t *testing.T) {
-	thorough.Only(t)
+func TestLongWebhook_ReportsLostQuorum(t *testing.T) {
 	var hook webhookReceiver
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{hook.option(console.Webhook{})} }, func(w *apitest.SimCluster) {
 		w.Isolate("a")
@@ -97,8 +95,7 @@ func TestWebhook_ReportsLostQuorum(t *testing.T) {
 	})
 }
 
-func TestWebhook_ReportsFollowerBackupFailure(t *testing.T) {
-	thorough.Only(t)
+func TestLongWebhook_ReportsFollowerBackupFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hook webhookReceiver
 		backups := t.TempDir()
@@ -135,7 +132,7 @@ func TestWebhook_GroupsFailuresAndEscapesForSlack(t *testing.T) {
 	})
 }
 
-func TestWebhook_ForbiddenAlertBlocksNoOtherAndShowsInHealth(t *testing.T) {
+func TestLongWebhook_ForbiddenAlertBlocksNoOtherAndShowsInHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hook := webhookReceiver{forbidden: "SELECT"}
 		task := scheduler.NewTask[int, scheduler.None]("charge")

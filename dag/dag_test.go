@@ -135,7 +135,7 @@ func play(t *testing.T, rnd *rand.Rand, nodes, steps int) {
 	}
 }
 
-func TestGraph_AgreesWithAModel(t *testing.T) {
+func TestLongGraph_AgreesWithAModel(t *testing.T) {
 	rounds := thorough.Rounds(t, 20, 60)
 	for seed := range uint64(rounds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

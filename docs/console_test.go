@@ -43,7 +43,7 @@ func Example_console() {
 var shell = regexp.MustCompile("(?s)\n```sh\n(api.*?)\n```")
 
 // Runs the shell examples of console.md against a real server.
-func TestConsole_CommandsWork(t *testing.T) {
+func TestLongConsole_CommandsWork(t *testing.T) {
 	prereq.Program(t, "curl")
 	send := scheduler.NewJob[struct{ To string }]("email.send")
 	release := scheduler.NewTask[string, string]("release")

@@ -114,7 +114,7 @@ func restoreCalendarAndQueue(ctx context.Context, s, then *scheduler.Scheduler) 
 	return nil
 }
 
-func TestRecovery_ChangedCalendarsAndQueues(t *testing.T) {
+func TestLongRecovery_ChangedCalendarsAndQueues(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		defer stop()
@@ -159,7 +159,7 @@ func TestRecovery_ChangedCalendarsAndQueues(t *testing.T) {
 	})
 }
 
-func TestRecovery_DeletedSchedules(t *testing.T) {
+func TestLongRecovery_DeletedSchedules(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		defer stop()
@@ -203,7 +203,7 @@ func TestRecovery_DeletedSchedules(t *testing.T) {
 	})
 }
 
-func TestRecovery_LostDisks(t *testing.T) {
+func TestLongRecovery_LostDisks(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		for _, to := range []string{"ann", "bob"} {

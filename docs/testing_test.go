@@ -44,7 +44,7 @@ func record(t *testing.T) (night string) {
 	return night
 }
 
-func TestNight(t *testing.T) {
+func TestLongNight(t *testing.T) {
 	night := record(t)
 	sixOClock := time.Date(2000, 1, 2, 6, 0, 0, 0, time.UTC)
 

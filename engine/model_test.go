@@ -202,8 +202,8 @@ func (m *model) randomStep(rng *rand.Rand) {
 	}
 }
 
-// TestWheel_Model plays random calls against the model, from clocks all over the range of an int64.
-func TestWheel_Model(t *testing.T) {
+// TestLongWheel_Model plays random calls against the model, from clocks all over the range of an int64.
+func TestLongWheel_Model(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 50, 400)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		starts := []int64{

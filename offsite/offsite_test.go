@@ -58,7 +58,7 @@ func TestWithBackups_RejectsInvalidConfig(t *testing.T) {
 	}
 }
 
-func TestWithBackups_SeaweedFS(t *testing.T) {
+func TestLongWithBackups_SeaweedFS(t *testing.T) {
 	url := s3test.Start(t)
 	for name, test := range map[string]func(*testing.T, string){"bucket": testBucket, "disk-loss": testDiskLoss, "incremental": testIncremental, "misconfigured": testMisconfigured} {
 		t.Run(name, func(t *testing.T) {

@@ -41,7 +41,7 @@ func TestRestore_DetectsIdleSource(t *testing.T) {
 	})
 }
 
-func TestRestore_CopyIsPausedAndDetached(t *testing.T) {
+func TestLongRestore_CopyIsPausedAndDetached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, backups, dir := t.Context(), t.TempDir(), t.TempDir()
 		pay := scheduler.NewTask[string, string]("pay")

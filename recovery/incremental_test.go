@@ -159,7 +159,7 @@ func wantMention(t *testing.T, err, target error, texts ...string) {
 	}
 }
 
-func TestIncrementalBackup_WritesLittleMoreThanIsNew(t *testing.T) {
+func TestLongIncrementalBackup_WritesLittleMoreThanIsNew(t *testing.T) {
 	for _, name := range []string{"plain", "encrypted"} {
 		t.Run(name, func(t *testing.T) {
 			withSite(t, func(t *testing.T, s *site) {
@@ -197,7 +197,7 @@ func TestIncrementalBackup_WritesLittleMoreThanIsNew(t *testing.T) {
 	}
 }
 
-func TestIncrementalBackup_NeedsItsDirectory(t *testing.T) {
+func TestLongIncrementalBackup_NeedsItsDirectory(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(5, 5)
@@ -242,7 +242,7 @@ func TestIncrementalBackup_WaitsForFormatLevel(t *testing.T) {
 	})
 }
 
-func TestIncrementalBackup_PrunesPartsOfDeletedRuns(t *testing.T) {
+func TestLongIncrementalBackup_PrunesPartsOfDeletedRuns(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(10, 0)
@@ -282,7 +282,7 @@ func TestIncrementalBackup_PrunesPartsOfDeletedRuns(t *testing.T) {
 	})
 }
 
-func TestIncrementalBackup_ReplacesCorruptParts(t *testing.T) {
+func TestLongIncrementalBackup_ReplacesCorruptParts(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(5, 20)
@@ -304,7 +304,7 @@ func TestIncrementalBackup_ReplacesCorruptParts(t *testing.T) {
 	})
 }
 
-func TestIncrementalBackup_RestoresWithoutLostHistoryFile(t *testing.T) {
+func TestLongIncrementalBackup_RestoresWithoutLostHistoryFile(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(5, 5)
@@ -326,7 +326,7 @@ func TestIncrementalBackup_RestoresWithoutLostHistoryFile(t *testing.T) {
 	})
 }
 
-func TestIncrementalBackup_RotatesKeys(t *testing.T) {
+func TestLongIncrementalBackup_RotatesKeys(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(5, 5)
@@ -350,7 +350,7 @@ func TestIncrementalBackup_RotatesKeys(t *testing.T) {
 	})
 }
 
-func TestIncrementalBackup_IsDeletedWithItsHistory(t *testing.T) {
+func TestLongIncrementalBackup_IsDeletedWithItsHistory(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(5, 5)

@@ -23,7 +23,7 @@ func runOnce(t *testing.T, dir, backups string, n int, opts ...scheduler.Option)
 	time.Sleep(time.Second)
 }
 
-func TestRecover_RefusesOutdatedDirectory(t *testing.T) {
+func TestLongRecover_RefusesOutdatedDirectory(t *testing.T) {
 	for name, outdate := range map[string]func(t *testing.T, dir, backups string) (outdated string){
 		"restored": func(t *testing.T, dir, backups string) string {
 			runOnce(t, t.TempDir(), backups, 2, scheduler.WithAutoRestore())

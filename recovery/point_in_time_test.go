@@ -31,7 +31,7 @@ func wantRunsAt(t *testing.T, backups string, at time.Time, want int64) *recover
 	return report
 }
 
-func TestRestore_AfterStartWithWrongClock(t *testing.T) {
+func TestLongRestore_AfterStartWithWrongClock(t *testing.T) {
 	for _, offset := range []time.Duration{30 * 24 * time.Hour, time.Minute, -30 * 24 * time.Hour} {
 		t.Run(offset.String(), func(t *testing.T) {
 			t.Parallel()

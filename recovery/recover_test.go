@@ -41,7 +41,7 @@ func startAsync(c *apitest.DiskCluster, ids ...string) <-chan error {
 	return results
 }
 
-func TestRecover_AfterLosingTwoOfThree(t *testing.T) {
+func TestLongRecover_AfterLosingTwoOfThree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx := stoppedCluster(t), t.Context()
 		startAsync(c, "b")
@@ -142,7 +142,7 @@ func compactLog(t *testing.T, dir string) {
 	noError(t, log.Close())
 }
 
-func TestRecover_CorruptFiles(t *testing.T) {
+func TestLongRecover_CorruptFiles(t *testing.T) {
 	type damage = func(t *testing.T, dir string)
 	remove := func(name string) damage {
 		return func(t *testing.T, dir string) { noError(t, os.RemoveAll(filepath.Join(dir, name))) }

@@ -94,7 +94,7 @@ func TestAutoRestore_RetriesAfterFailure(t *testing.T) {
 	})
 }
 
-func TestAutoRestore_ClusterRestoresOnlyIfAllPeersAreEmpty(t *testing.T) {
+func TestLongAutoRestore_ClusterRestoresOnlyIfAllPeersAreEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := stoppedCluster(t, scheduler.WithBackups(t.TempDir(), time.Hour, 2), scheduler.WithAutoRestore())
 		for id := range c.Dirs {

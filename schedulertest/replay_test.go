@@ -135,7 +135,7 @@ var recordings = map[string]string{
 	"ce73d4f1": "testdata/night-ce73d4f1.log",
 }
 
-func TestReplay_CurrentBuild(t *testing.T) {
+func TestLongReplay_CurrentBuild(t *testing.T) {
 	file := night(t)
 	wantNoDifference(t, file)
 

@@ -18,7 +18,7 @@ export CGO_ENABLED=0
 
 packages=(./engine/cron ./internal/disk ./internal/runlog ./cluster/seglog ./store/boltstore)
 
-# Prefixes of test names.
+# Prefixes of test names, after Test or TestLong.
 tests=(
   # The width of integers.
   Corpus
@@ -60,7 +60,7 @@ test_platform() {
   # This package doubles the build time and is slow under emulation.
   local releases=(./internal/test/releasedata)
   [ "$GOARCH" != arm64 ] || releases=()
-  "${test[@]}" -run "^Test($(IFS='|' && echo "${tests[*]}"))" "${packages[@]}" "${releases[@]}"
+  "${test[@]}" -run "^Test(Long)?($(IFS='|' && echo "${tests[*]}"))" "${packages[@]}" "${releases[@]}"
 }
 
 failed=

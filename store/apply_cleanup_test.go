@@ -23,7 +23,7 @@ type cleanupFuzzer struct {
 	finished []store.RunID
 }
 
-func TestCleanup_IsDeterministicAndTerminates(t *testing.T) {
+func TestLongCleanup_IsDeterministicAndTerminates(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 10, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f := &cleanupFuzzer{t: t, rng: rand.New(rand.NewPCG(seed, 0)), s: store.NewState(), reloaded: newReplica(1), now: int64(time.Hour)}

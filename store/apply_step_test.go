@@ -295,7 +295,7 @@ func TestSteps_NestedAreCanceledInBatches(t *testing.T) {
 	}
 }
 
-func TestSteps_Invariants(t *testing.T) {
+func TestLongSteps_Invariants(t *testing.T) {
 	total, late := make(map[store.RunState]int), 0
 	for seed := range uint64(30) {
 		spec := store.Spec{Task: "job", Queue: "q", Retry: store.Retry{Attempts: 2}}
@@ -677,7 +677,7 @@ func TestRetryNow_ExpeditesMisfitWorkflows(t *testing.T) {
 }
 
 // One entry processes all dependents of a step, so their number is limited.
-func TestSteps_LimitsBlockedSteps(t *testing.T) {
+func TestLongSteps_LimitsBlockedSteps(t *testing.T) {
 	m := newMachine(t)
 	m.mustApply(enqueue(mail, store.NewRun{ID: id(0)}))
 	m.mustApply(lease(id(0)))

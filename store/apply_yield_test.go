@@ -9,7 +9,7 @@ import (
 )
 
 // Runs of one queue start, yield and resume at random while its limits change.
-func TestYield_RespectsLimitsAndResumesPromptly(t *testing.T) {
+func TestLongYield_RespectsLimitsAndResumesPromptly(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 10)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m, kept, restarted := newInvariantChecker(t), newReplica(0), newReplica(7)

@@ -131,7 +131,7 @@ func encodeEventRuns(t *testing.T, e *store.Eviction, events []store.Event) (dat
 	return data, evicted
 }
 
-func TestEviction_DoesNotChangeBehavior(t *testing.T) {
+func TestLongEviction_DoesNotChangeBehavior(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 1, 12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			rng, spilled := rand.New(rand.NewPCG(seed, 1)), make(runMap)
@@ -245,7 +245,7 @@ func TestEviction_PlaceholderIsNeverStored(t *testing.T) {
 	}
 }
 
-func TestEviction_ClockCorrectionResumesAfterRestart(t *testing.T) {
+func TestLongEviction_ClockCorrectionResumesAfterRestart(t *testing.T) {
 	const runs, ahead, hold = 20, 120 * minute, 60 * minute
 	e := &store.Enqueue{Specs: [][]byte{(&store.Spec{Task: "task", Queue: "a", UniqueFor: hold}).Encode()}}
 	input := make([]byte, 1<<20)

@@ -314,7 +314,7 @@ func (ic *invariantChecker) checkState(s *store.State) {
 	}
 }
 
-func TestState_Invariants(t *testing.T) {
+func TestLongState_Invariants(t *testing.T) {
 	const entries = 1500
 	for seed := range uint64(thorough.Rounds(t, 3, 12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

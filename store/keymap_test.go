@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestKeyMap_MatchesBuiltinMap(t *testing.T) {
+func TestLongKeyMap_MatchesBuiltinMap(t *testing.T) {
 	type known struct {
 		store.Keyed
 		n int

@@ -74,7 +74,7 @@ func TestChanges_Level1MergesRepeatedActions(t *testing.T) {
 	}
 }
 
-func TestChanges_EvictsOldestRows(t *testing.T) {
+func TestLongChanges_EvictsOldestRows(t *testing.T) {
 	m := newMachine(t)
 	for i := range store.MaxChanges + 3 {
 		by := &store.Author{Name: []string{"ann", "bob"}[i%2]}

@@ -87,7 +87,7 @@ func TestRate_SurvivesRestartAndResetsOnChangeAtLevel1(t *testing.T) {
 
 // Nodes flush at different times, so a flush must not discard state that a leap
 // correction needs.
-func TestRate_LeapCorrectionIsIndependentOfFlushes(t *testing.T) {
+func TestLongRate_LeapCorrectionIsIndependentOfFlushes(t *testing.T) {
 	const tenants = 5000 // exceeds minSweepSize
 	digest := func(flushes bool) uint64 {
 		m := newMachine(t)

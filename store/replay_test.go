@@ -48,7 +48,7 @@ func decode(tb testing.TB, data []byte) *store.Batch {
 }
 
 // Replicas that flush and restart at different times must agree.
-func TestState_Replay(t *testing.T) {
+func TestLongState_Replay(t *testing.T) {
 	const n = 1200
 	for seed := range uint64(thorough.Rounds(t, 1, 6)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

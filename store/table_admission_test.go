@@ -11,7 +11,7 @@ import (
 
 // The admission table is not part of the digest, so compare the one that was
 // maintained through random commands with one that was rebuilt from stored runs.
-func TestAdmission_SurvivesRestart(t *testing.T) {
+func TestLongAdmission_SurvivesRestart(t *testing.T) {
 	blocked := 0
 	describe := func(s *store.State) (lines []string) {
 		for r := range s.NewestRuns() {

@@ -55,7 +55,7 @@ func TestEnqueue_RejectsRequestOvertakenByItsRetry(t *testing.T) {
 	}
 }
 
-func TestEnqueue_ReportsOutdatedAsOf(t *testing.T) {
+func TestLongEnqueue_ReportsOutdatedAsOf(t *testing.T) {
 	m := newMachine(t)
 	m.mustApply(asOf(m.index, id(1)))
 	m.mustApply(cancel(id(1)))

@@ -357,7 +357,7 @@ type badStringer struct{ text string }
 
 func (b *badStringer) String() string { return b.text }
 
-func TestPool_LimitsPayloadSizes(t *testing.T) {
+func TestLongPool_LimitsPayloadSizes(t *testing.T) {
 	for _, size := range []int{2 << 10, 8 << 10, 8<<10 + 1, 1 << 20, 64 << 20} {
 		t.Run(fmt.Sprint("error of ", size), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

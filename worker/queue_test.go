@@ -32,7 +32,7 @@ func TestDueHeap_OrdersByDueTimeThenArrival(t *testing.T) {
 	}
 }
 
-func TestReadyQueue_MatchesModel(t *testing.T) {
+func TestLongReadyQueue_MatchesModel(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(2, 2))
 	var specs []*store.Run
 	for _, tenant := range []string{"", "acme", "umbrella"} {

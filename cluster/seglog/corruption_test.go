@@ -84,7 +84,7 @@ func filledFile(d *disk, r *rand.Rand) string {
 
 // Open must fail or return everything. The only exception is the last append before
 // a kill, if a whole sector of it is lost.
-func TestOpen_CorruptionIsReportedOrHarmless(t *testing.T) {
+func TestLongOpen_CorruptionIsReportedOrHarmless(t *testing.T) {
 	rounds := thorough.Rounds(t, 300, 1500)
 	for _, clean := range []bool{true, false} {
 		before, w := filled(t, clean)

@@ -142,7 +142,7 @@ func images(r *rand.Rand) map[string]func(int) bool {
 	}
 }
 
-func TestLog_PowerLostAtEachOperation(t *testing.T) {
+func TestLongLog_PowerLostAtEachOperation(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 1, 2)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
@@ -198,7 +198,7 @@ func restart(t *testing.T, w *workload, d *disk, r *rand.Rand) {
 	_ = l.Close() // already lost power
 }
 
-func TestLog_DiskFailsAtEachOperation(t *testing.T) {
+func TestLongLog_DiskFailsAtEachOperation(t *testing.T) {
 	for at, done := 0, false; !done; at++ {
 		d, w := newDisk(), newWorkload(7)
 		d.failAt = at
@@ -212,7 +212,7 @@ func TestLog_DiskFailsAtEachOperation(t *testing.T) {
 	}
 }
 
-func TestLog_AllocatedSegmentSurvivesPowerLoss(t *testing.T) {
+func TestLongLog_AllocatedSegmentSurvivesPowerLoss(t *testing.T) {
 	// The first entry needs a second segment, of 2 MiB, and reaches past the part
 	// that is filled. The others overwrite and extend the zeros that follow it.
 	want := append(entries(1, 1, 1, 1100<<10), entries(2, 1, 2, 300<<10)...)

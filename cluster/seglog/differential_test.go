@@ -25,7 +25,7 @@ type differential struct {
 	term uint64
 }
 
-func TestLog_BehavesAsRaftBoltDB(t *testing.T) {
+func TestLongLog_BehavesAsRaftBoltDB(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 12)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

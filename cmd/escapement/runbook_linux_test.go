@@ -65,10 +65,8 @@ func TestRunbook_ProceduresHaveAtMostThreeCommands(t *testing.T) {
 	}
 }
 
-func TestRunbook_Drills(t *testing.T) {
-	if !thorough.All() { // the race detector would not cover the child processes
-		t.Skip("slow test; set ESCAPEMENT_THOROUGH=1 to run it")
-	}
+func TestLongRunbook_Drills(t *testing.T) {
+	thorough.Only(t)
 	bin := t.TempDir()
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, ".", "../../examples/service").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)

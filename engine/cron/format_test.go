@@ -53,7 +53,7 @@ func TestExpr_String(t *testing.T) {
 const quartzDays = cron.Quartz &^ (cron.Seconds | cron.OptionalYear | cron.NStep | cron.Wrap | cron.Ext)
 
 // Every item must round-trip in every dialect: alone, in a list and after a +.
-func TestString_RoundTripsItems(t *testing.T) {
+func TestLongString_RoundTripsItems(t *testing.T) {
 	const parts = 32
 	take := thorough.Rounds(t, 1, parts) // each dialect samples different inputs
 	for _, f := range []struct {
@@ -158,7 +158,7 @@ func TestString_RoundTripsPrefixesAndMacros(t *testing.T) {
 	}
 }
 
-func TestString_StaysWithinMaxLength(t *testing.T) {
+func TestLongString_StaysWithinMaxLength(t *testing.T) {
 	for _, item := range []string{"1", "1-2", "1L", "1#2", "H(1-2)", "SUNL", "1/2", "*"} {
 		for n := 1; ; n++ {
 			text := "TZ=America/Argentina/ComodRivadavia 0 0 * * " + strings.Repeat(item+",", n) + "1"

@@ -192,7 +192,7 @@ var transitions = []struct{ zone, at string }{
 	{"Asia/Shanghai", "2024-02-29T00:00:00Z"},
 }
 
-func TestExpr_MatchesModelNearTransitions(t *testing.T) {
+func TestLongExpr_MatchesModelNearTransitions(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	each := thorough.Rounds(t, 5, 20)
 	for _, s := range transitions {
@@ -252,7 +252,7 @@ func checkModel(t *testing.T, expr, zone string, p cron.DSTPolicy, at time.Time)
 }
 
 // The search starts ten years away, so it crosses many transitions.
-func TestExpr_MatchesModelAcrossTransitions(t *testing.T) {
+func TestLongExpr_MatchesModelAcrossTransitions(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 10))
 	each := thorough.Rounds(t, 3, 10)
 	for _, s := range transitions {

@@ -35,7 +35,7 @@ func zoneNames(t *testing.T) []string {
 }
 
 // Check an every-second and a daily expression at random instants in every zone.
-func TestZones_All(t *testing.T) {
+func TestLongZones_All(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	n := 0
 	for _, name := range zoneNames(t) {

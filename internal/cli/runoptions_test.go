@@ -16,7 +16,7 @@ import (
 
 // Flags come from the OpenAPI document and are sent over HTTP, so this test covers
 // both. The console lists the same options object that "runs show" prints.
-func TestRunOptions_AreAcceptedAndReported(t *testing.T) {
+func TestLongRunOptions_AreAcceptedAndReported(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		for _, f := range runspec.AllFields {
 			text := fmt.Sprint(f.Schema()["examples"].([]any)[0])

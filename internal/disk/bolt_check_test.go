@@ -103,7 +103,7 @@ func TestCheckBolt_DetectsLostMetaPage(t *testing.T) {
 	}
 }
 
-func TestCheckBolt_AcceptsOnlyReadableFiles(t *testing.T) {
+func TestLongCheckBolt_AcceptsOnlyReadableFiles(t *testing.T) {
 	path := newFile(t)
 	content, err := os.ReadFile(path)
 	if err != nil {

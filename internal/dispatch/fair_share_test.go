@@ -62,7 +62,7 @@ func (m *tenantFixture) simulate(until int64) {
 	}
 }
 
-func TestFairShare_PauseEarnsNoCredit(t *testing.T) {
+func TestLongFairShare_PauseEarnsNoCredit(t *testing.T) {
 	for name, held := range map[string]store.Queue{
 		"of the tenant":  {Name: store.TenantQueue("b"), Paused: true},
 		"of its queue":   {Name: "apart", Paused: true},
@@ -139,7 +139,7 @@ func TestFairShare_NewTenantIgnoresPausedTenants(t *testing.T) {
 	}
 }
 
-func TestFairShare_ForgetsOldUsage(t *testing.T) {
+func TestLongFairShare_ForgetsOldUsage(t *testing.T) {
 	m := newTenantFixture(t, 4, map[string]time.Duration{"a": time.Minute, "b": time.Minute, "c": time.Minute})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Limit: 1}})
 	m.enqueueFor("a", 1500)
@@ -157,7 +157,7 @@ func TestFairShare_ForgetsOldUsage(t *testing.T) {
 	}
 }
 
-func TestFairShare_DividesSlotTimeByWeight(t *testing.T) {
+func TestLongFairShare_DividesSlotTimeByWeight(t *testing.T) {
 	for _, slots := range []int{1, 3, 16} {
 		for name, took := range map[string]map[string]time.Duration{
 			"runs alike":        {"a": time.Second, "b": time.Second},
@@ -281,7 +281,7 @@ func TestFairShare_SharesRateLimit(t *testing.T) {
 	}
 }
 
-func TestFairShare_SharesRateLimitDuringFlood(t *testing.T) {
+func TestLongFairShare_SharesRateLimitDuringFlood(t *testing.T) {
 	m := newTenantFixture(t, 4, map[string]time.Duration{"flood": time.Second, "acme": time.Second / 10, "b": time.Second / 10})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "mail", Rate: store.Rate{N: 1, Per: second}}})
 	m.enqueueFor("flood", 6000)

@@ -27,7 +27,7 @@ type chaosFixture struct {
 
 // After the faults stop, every run finishes and every schedule ticks. The loop
 // never spins: an empty entry is followed by a sleep.
-func TestDispatcher_NothingGetsStuck(t *testing.T) {
+func TestLongDispatcher_NothingGetsStuck(t *testing.T) {
 	inMode(t, invariant.Audit)
 	for seed := range uint64(thorough.Rounds(t, 15, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -49,7 +49,7 @@ func wantRatio(t *testing.T, used map[string]float64, a, b string, want float64)
 	}
 }
 
-func TestFairShare_DividesRateByCost(t *testing.T) {
+func TestLongFairShare_DividesRateByCost(t *testing.T) {
 	for name, c := range map[string]struct {
 		per, step, took time.Duration // per refills the rate's 100 tokens
 		weight          uint32

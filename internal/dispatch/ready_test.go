@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestDispatcher_MatchesFullScan(t *testing.T) {
+func TestLongDispatcher_MatchesFullScan(t *testing.T) {
 	granted, seeds := 0, thorough.Rounds(t, 8, 100)
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestDispatcher_Tick(t *testing.T) {
+func TestLongDispatcher_Tick(t *testing.T) {
 	t.Run("tick, run, ledger row and lease are one entry, ahead of time", func(t *testing.T) {
 		w := newFixture(t, 1)
 		w.put("s", time.Minute)

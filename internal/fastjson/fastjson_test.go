@@ -160,7 +160,7 @@ func examples(tb testing.TB) (all [][]byte) {
 	return all
 }
 
-func TestDecoder_MatchesEncodingJSON(t *testing.T) {
+func TestLongDecoder_MatchesEncodingJSON(t *testing.T) {
 	parts := 4 // test every fourth offset
 	if thorough.All() {
 		parts = 1

@@ -112,7 +112,7 @@ func TestStore_TailSkipsLongLaterAttempt(t *testing.T) {
 	})
 }
 
-func TestStore_RetainsHeadAndTail(t *testing.T) {
+func TestLongStore_RetainsHeadAndTail(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *runlog.Store) {
 		write := writer(t, s, run(1), 1, 1)
 		long := strings.Repeat("x", 1000)

@@ -84,7 +84,7 @@ func TestSession_SamplesClock(t *testing.T) {
 }
 
 // Every run must execute, at most once per fence.
-func TestSession_SurvivesDisconnectAtAnyOffset(t *testing.T) {
+func TestLongSession_SurvivesDisconnectAtAnyOffset(t *testing.T) {
 	for n := range 120 {
 		synctest.Test(t, func(t *testing.T) {
 			r := newFixture(t, 4, nil)

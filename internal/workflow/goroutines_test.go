@@ -97,7 +97,7 @@ func except(err, expected error) error {
 	return err
 }
 
-func TestGoroutine_ProgressesWhileHandlerWaits(t *testing.T) {
+func TestLongGoroutine_ProgressesWhileHandlerWaits(t *testing.T) {
 	const rest = 2 * time.Hour
 	handlerWaits := map[string]func(context.Context) error{
 		"timer": func(ctx context.Context) error { return scheduler.Sleep(ctx, "rest", rest) },
@@ -185,7 +185,7 @@ func listen(ctx context.Context, _ string) (string, error) {
 	return total, scheduler.Sleep(ctx, "rest", time.Hour)
 }
 
-func TestGoroutine_ListenerKeepsItsSignals(t *testing.T) {
+func TestLongGoroutine_ListenerKeepsItsSignals(t *testing.T) {
 	for name, options := range map[string]func(*testing.T) []scheduler.Option{
 		"suspended":     func(*testing.T) []scheduler.Option { return nil },
 		"forced replay": func(t *testing.T) []scheduler.Option { return []scheduler.Option{schedulertest.ForceReplay(t)} },
@@ -234,7 +234,7 @@ func TestGoroutine_ContinuesAfterRestart(t *testing.T) {
 	}
 }
 
-func TestGoroutine_StaysInMemoryAtLevel2(t *testing.T) {
+func TestLongGoroutine_StaysInMemoryAtLevel2(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.node = []scheduler.Option{apitest.WithMaxLevel(2)}
 		var calls handlerCounter
@@ -330,7 +330,7 @@ func TestSuspend_IgnoresGoroutinesThatAreNotTheHandlers(t *testing.T) {
 	})
 }
 
-func TestGoroutine_ReplayKeepsOrderOfFinishedGoroutines(t *testing.T) {
+func TestLongGoroutine_ReplayKeepsOrderOfFinishedGoroutines(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		const n = 40
 		f.run(func(ctx context.Context, _ string) (string, error) {

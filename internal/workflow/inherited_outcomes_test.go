@@ -60,7 +60,7 @@ func cardOrWallet(ctx context.Context) (string, error) {
 	return orWallet(ctx, err, nil)
 }
 
-func TestRestartedChild_TakesSameBranch(t *testing.T) {
+func TestLongRestartedChild_TakesSameBranch(t *testing.T) {
 	// The effect "probe" fails only in the first execution, so slow delays a step only there.
 	slow := func(f *fixture) scheduler.StepOption {
 		if _, err := f.do(f.t.Context(), "probe"); err != nil {
@@ -161,7 +161,7 @@ func (f *fixture) ignoreEffects(names ...string) {
 }
 
 // The declined card stays declined however an execution in between ends.
-func TestRestartedChild_KeepsOutcomeAcrossFailedExecution(t *testing.T) {
+func TestLongRestartedChild_KeepsOutcomeAcrossFailedExecution(t *testing.T) {
 	for _, broken := range []string{"before", "session", "after", "book"} {
 		t.Run(broken, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {

@@ -29,7 +29,7 @@ func (f *fixture) bankHandler() scheduler.Option {
 
 var bank = scheduler.NewTask[string, string]("bank")
 
-func TestRestartedChild_KeepsSignals(t *testing.T) {
+func TestLongRestartedChild_KeepsSignals(t *testing.T) {
 	for name, payment := range map[string]func(context.Context) (string, error){
 		"received": func(ctx context.Context) (string, error) {
 			return reply.Next(ctx).Wait(ctx)
@@ -135,7 +135,7 @@ func TestRestartedChild_AwaitsNewSignal(t *testing.T) {
 	}
 }
 
-func TestRestartedChild_DoesNotRepeatAtMostOnceStep(t *testing.T) {
+func TestLongRestartedChild_DoesNotRepeatAtMostOnceStep(t *testing.T) {
 	for depth := 1; depth <= 2; depth++ {
 		t.Run(fmt.Sprint(depth), func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
@@ -279,7 +279,7 @@ func TestRestartedChild_KeepsSignalUnderOwnLock(t *testing.T) {
 }
 
 // The signals exceed the size of a log entry.
-func TestRestartedChild_KeepsLargeUnreadSignals(t *testing.T) {
+func TestLongRestartedChild_KeepsLargeUnreadSignals(t *testing.T) {
 	const signals = 24
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var sent atomic.Int32
@@ -347,7 +347,7 @@ func TestRestartedChild_KeepsSignalWithoutAccessToRuns(t *testing.T) {
 	})
 }
 
-func TestRestartedChild_KeepsSignalForSameInput(t *testing.T) {
+func TestLongRestartedChild_KeepsSignalForSameInput(t *testing.T) {
 	for _, input := range []string{"same", "same result", "new", "new result"} {
 		t.Run(input, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {

@@ -51,7 +51,7 @@ func readInboxAfterStep(ctx context.Context, _ string) (string, error) {
 
 var largePayloads = scheduler.WithMaxPayload(1 << 20)
 
-func TestFullInbox_SurvivesRetryOnFollower(t *testing.T) {
+func TestLongFullInbox_SurvivesRetryOnFollower(t *testing.T) {
 	f := new(fixture)
 	f.failSteps("book")
 	apitest.RunSimCluster(t, func(string) []scheduler.Option {
@@ -66,7 +66,7 @@ func TestFullInbox_SurvivesRetryOnFollower(t *testing.T) {
 	})
 }
 
-func TestFullInbox_RetryNeedsLevel2(t *testing.T) {
+func TestLongFullInbox_RetryNeedsLevel2(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{t: t}
 		f.onDisk(apitest.WithMaxLevel(store.Level1))
@@ -83,7 +83,7 @@ func TestFullInbox_RetryNeedsLevel2(t *testing.T) {
 	})
 }
 
-func TestFullInbox_SurvivesResumeOfChild(t *testing.T) {
+func TestLongFullInbox_SurvivesResumeOfChild(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.node = append(f.node, largePayloads)
 		f.failSteps("book")
@@ -114,7 +114,7 @@ func TestFullInbox_AcceptsLateSteps(t *testing.T) {
 }
 
 // The second execution of the child records its first step after losing its lease.
-func TestFullInbox_SurvivesCanceledRestart(t *testing.T) {
+func TestLongFullInbox_SurvivesCanceledRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{t: t, node: []scheduler.Option{largePayloads}}
 		var executions atomic.Int32
@@ -143,7 +143,7 @@ func TestFullInbox_SurvivesCanceledRestart(t *testing.T) {
 }
 
 // Waits that the handler never reads return their signals to the inbox.
-func TestFullInbox_SurvivesContinueAsNew(t *testing.T) {
+func TestLongFullInbox_SurvivesContinueAsNew(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.node = append(f.node, largePayloads)
 		f.run(func(ctx context.Context, in string) (string, error) {

@@ -20,7 +20,7 @@ func lock(ctx context.Context) scheduler.StepOption {
 	return locked
 }
 
-func TestRetry_KeepsChargeThatNeededCleanedUpStep(t *testing.T) {
+func TestLongRetry_KeepsChargeThatNeededCleanedUpStep(t *testing.T) {
 	for name, handler := range map[string]handlerFunc{
 		"needs": func(ctx context.Context, _ string) (string, error) {
 			paid := effect.Step(ctx, "card", "card", lock(ctx))
@@ -164,7 +164,7 @@ func (f *fixture) idempotentHandler() scheduler.Option {
 
 // A child that restarts must not reuse the key of work that was reverted, or an
 // idempotent service would skip it.
-func TestRetry_RestartedChildRenewsKeysOfRevertedSteps(t *testing.T) {
+func TestLongRetry_RestartedChildRenewsKeysOfRevertedSteps(t *testing.T) {
 	order := func(ctx context.Context, level string) (string, error) {
 		switch level {
 		case "outer":

@@ -84,7 +84,7 @@ func TestSignalStep_SendsOnce(t *testing.T) {
 	})
 }
 
-func TestSignalStep_SendsOnceToRecipientThatForgetsTheKey(t *testing.T) {
+func TestLongSignalStep_SendsOnceToRecipientThatForgetsTheKey(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		other := scheduler.NewSignal[int]("other")
 		f.codec = failingResultCodec{failed: new(atomic.Bool)}

@@ -271,7 +271,7 @@ func TestRetrySteps_RejectsAtMostOnceStepThatNothingReverted(t *testing.T) {
 	})
 }
 
-func TestRetry_KeepsCheckpointOfStep(t *testing.T) {
+func TestLongRetry_KeepsCheckpointOfStep(t *testing.T) {
 	load := scheduler.NewTask[string, string]("load")
 	var machines atomic.Int32
 	for _, c := range []struct {

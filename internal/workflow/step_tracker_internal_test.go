@@ -65,7 +65,7 @@ func declare(t *testing.T, f *StepTracker, name string, needs ...store.RunID) {
 	}
 }
 
-func TestDeclare_EnforcesLimits(t *testing.T) {
+func TestLongDeclare_EnforcesLimits(t *testing.T) {
 	f := newTestTracker(nil)
 	n := store.NewStep{Step: store.Step{Name: "join", Needs: make([]store.RunID, store.MaxNeeds+1)}}
 	if _, err := f.Declare(t.Context(), n, testSpec); !errors.Is(err, store.ErrInvalid) {

@@ -55,7 +55,7 @@ func TestStrictRetry_DoesNotRepeatWhatFinallyReads(t *testing.T) {
 	})
 }
 
-func TestStrictRetry_RefusesAfterReaction(t *testing.T) {
+func TestLongStrictRetry_RefusesAfterReaction(t *testing.T) {
 	for name, refund := range map[string]func(context.Context, *fixture){
 		"task":   func(ctx context.Context, _ *fixture) { _, _ = step(ctx, "refund") },
 		"inline": func(ctx context.Context, f *fixture) { _, _ = f.inline(ctx, "refund") },
@@ -230,7 +230,7 @@ func TestStrictRetry_RefusesRestartByAncestor(t *testing.T) {
 }
 
 // Each step would end five minutes after the start, had the workflow not been canceled.
-func TestStrictRetry_KeepsDeadlines(t *testing.T) {
+func TestLongStrictRetry_KeepsDeadlines(t *testing.T) {
 	const limit = 5 * time.Minute
 	hang := scheduler.NewTask[string, string]("hang")
 	for name, wait := range map[string]func(context.Context) error{
@@ -306,7 +306,7 @@ func TestStrictRetry_DoesNotStartStepAfterItsDeadline(t *testing.T) {
 	})
 }
 
-func TestStrictRetry_KeepsSignalAddress(t *testing.T) {
+func TestLongStrictRetry_KeepsSignalAddress(t *testing.T) {
 	for _, when := range []string{"before the failure", "after the retry"} {
 		for _, where := range []string{"parent", "child"} {
 			t.Run(when+"/"+where, func(t *testing.T) {

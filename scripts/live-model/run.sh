@@ -76,7 +76,7 @@ for stage; do
   evaluation)
     # The model often repeats itself until it reaches a limit.
     start_server
-    live_test . -run '^TestEvaluation$' -args -url "$url" -model "$model" -window $window -extra '{"n_predict": 96}'
+    live_test . -run '^TestLongEvaluation$' -args -url "$url" -model "$model" -window $window -extra '{"n_predict": 96}'
     ;;
   protocol)
     start_server

@@ -60,7 +60,7 @@ func (m *mirror) checkRestored(backup io.Reader) {
 	noError(m.t, s.Close())
 }
 
-func TestBackup_InPartsRestoresEveryState(t *testing.T) {
+func TestLongBackup_InPartsRestoresEveryState(t *testing.T) {
 	shrinkThresholds(t)
 	for seed := range uint64(thorough.Rounds(t, 1, 10)) {
 		m, pool := newMirror(t, t.TempDir(), 20+seed), newPartPool()

@@ -67,7 +67,7 @@ func makeCycle(file []byte, offset int) {
 	copy(page[24:], page[:8])
 }
 
-func TestDeferChecks_MatchesReferenceAcrossRestarts(t *testing.T) {
+func TestLongDeferChecks_MatchesReferenceAcrossRestarts(t *testing.T) {
 	shrinkThresholds(t)
 	m := newMirror(t, t.TempDir(), 3)
 	m.advance(200)
@@ -174,7 +174,7 @@ func TestDeferChecks_FailsCommitToCorruptBucket(t *testing.T) {
 	}
 }
 
-func TestDeferChecks_DetectsWhatOpenWould(t *testing.T) {
+func TestLongDeferChecks_DetectsWhatOpenWould(t *testing.T) {
 	shrinkThresholds(t)
 	dir, ids, now, before := populatedStore(t, 22)
 	whole := mustRead(t, stateFile(dir))

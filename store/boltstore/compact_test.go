@@ -205,7 +205,7 @@ func TestMaintain_CompactsMostlyFreeDatabase(t *testing.T) {
 	})
 }
 
-func TestPurge_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
+func TestLongPurge_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
 	shrinkThresholds(t)
 	m := newMirror(t, t.TempDir(), 3)
 	m.advance(200)
@@ -269,7 +269,7 @@ func (m *mirror) withFullDiskAtEachStep(work func(context.Context) error, betwee
 	}
 }
 
-func TestPurge_SurvivesFullDisk(t *testing.T) {
+func TestLongPurge_SurvivesFullDisk(t *testing.T) {
 	shrinkThresholds(t)
 	m := newMirror(t, smallDisk(t), 4)
 	m.advance(100)

@@ -21,7 +21,7 @@ func (f dataDir) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
 	return s
 }
 
-func TestStore_Conformance(t *testing.T) {
+func TestLongStore_Conformance(t *testing.T) {
 	boltstore.UseSmallLimits(t)
 	storetest.Test(t, func(tb testing.TB) storetest.Place {
 		tb.Helper()
@@ -58,7 +58,7 @@ func (s *sealingStore) Commit(f *store.Flush, configuration []byte) error {
 	return s.MaintainNow(s.tb.Context())
 }
 
-func TestStore_ConformanceWhileSealing(t *testing.T) {
+func TestLongStore_ConformanceWhileSealing(t *testing.T) {
 	boltstore.UseSmallLimits(t)
 	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 })) // the least values would make it slow
 	storetest.Test(t, func(tb testing.TB) storetest.Place {

@@ -39,7 +39,7 @@ func populatedStore(t *testing.T, seed uint64) (dir string, ids []store.RunID, n
 // Raise -layouts for a longer run with different rows and bit flips.
 var layouts = flag.Uint64("layouts", 2, "number of databases to corrupt")
 
-func TestCorruption_NeverReturnsWrongData(t *testing.T) {
+func TestLongCorruption_NeverReturnsWrongData(t *testing.T) {
 	for seed := range *layouts {
 		t.Run(fmt.Sprint("layout ", seed), func(t *testing.T) { flipBits(t, 21+seed) })
 	}

@@ -11,7 +11,7 @@ import (
 
 // Runs move between the live and history buckets during a count that spans several
 // transactions. Each must be counted exactly once.
-func TestCount_IsExactDuringCommits(t *testing.T) {
+func TestLongCount_IsExactDuringCommits(t *testing.T) {
 	const runs, hours = 6_000, 5
 	s := mustOpen(t, t.TempDir())
 	defer s.Close()

@@ -15,7 +15,7 @@ import (
 // A commit syncs its data pages, then one meta page. A power loss can leave any
 // subset of the data pages, or all of them and a partial meta page. The test builds
 // and opens such files for every commit.
-func TestStore_SurvivesPowerLoss(t *testing.T) {
+func TestLongStore_SurvivesPowerLoss(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	rng := rand.New(rand.NewPCG(1, 2))

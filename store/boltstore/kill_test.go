@@ -18,7 +18,7 @@ const (
 
 // A child process commits while it seals, deletes and compacts on other goroutines. It is
 // killed at whatever point it has reached after a number of commits.
-func TestMaintain_SurvivesKill(t *testing.T) {
+func TestLongMaintain_SurvivesKill(t *testing.T) {
 	if dir := os.Getenv(killDirEnv); dir != "" {
 		commitUntilKilled(t, dir)
 		return

@@ -64,7 +64,7 @@ func answers(t *testing.T, s *boltstore.Store) content {
 	return c
 }
 
-func TestMigration_AnswersAlikeAtEveryStep(t *testing.T) {
+func TestLongMigration_AnswersAlikeAtEveryStep(t *testing.T) {
 	shrinkThresholds(t)
 	dir := dirWith(t, legacyFile(t, legacyHistory, "half.db"))
 	s := openDeferring(t, dir)
@@ -113,7 +113,7 @@ func TestMigration_OpenLeavesRunsInPlace(t *testing.T) {
 	}
 }
 
-func TestMigration_BackupSuitsTheClusterLevel(t *testing.T) {
+func TestLongMigration_BackupSuitsTheClusterLevel(t *testing.T) {
 	for level, layout := range map[uint16]byte{store.Level2: 1, store.FormatLevel: 2} {
 		s := mustOpen(t, dirWith(t, legacyFile(t, legacyHistory, "half.db")))
 		raiseLevel(t, s, level)
@@ -161,7 +161,7 @@ func TestMigration_MaintainSealsAndConverts(t *testing.T) {
 }
 
 // The first release kept the row from before a retry if the run finished in another part.
-func TestMigration_DeletesOutdatedRowInEarlierPart(t *testing.T) {
+func TestLongMigration_DeletesOutdatedRowInEarlierPart(t *testing.T) {
 	db := legacyFile(t, legacyHistory, "full.db")
 	want := answers(t, mustOpen(t, dirWith(t, db)))["stats"]
 

@@ -16,7 +16,7 @@ const migrationFaultEnv = "BOLTSTORE_MIGRATION_FAULT"
 
 // A child process migrates in small transactions. After its nth step it is killed,
 // or all its writes start to fail as on a full disk. n grows until it succeeds.
-func TestMigration_SurvivesFaultAtEveryStep(t *testing.T) {
+func TestLongMigration_SurvivesFaultAtEveryStep(t *testing.T) {
 	if spec := os.Getenv(migrationFaultEnv); spec != "" {
 		migrateWithFault(t, spec)
 		return

@@ -110,7 +110,7 @@ func historyRows(t *testing.T, s *boltstore.Store, schedules uint64) (rows []str
 
 // Cluster members have flushed different prefixes of the log. They must all
 // reach the state that a39920b computed.
-func TestMigration_ResultIsIndependentOfFlushedPrefix(t *testing.T) {
+func TestLongMigration_ResultIsIndependentOfFlushedPrefix(t *testing.T) {
 	archives, _ := filepath.Glob(*legacyHistories)
 	if len(archives) == 0 {
 		t.Fatalf("nothing matches %s", *legacyHistories)

@@ -20,7 +20,7 @@ import (
 
 // A diskModel tracks which contents and names in a data directory have been synced.
 //
-// A database is taken as it is, since bbolt syncs each commit; [TestStore_SurvivesPowerLoss]
+// A database is taken as it is, since bbolt syncs each commit; [TestLongStore_SurvivesPowerLoss]
 // cuts those short.
 type diskModel struct {
 	t          *testing.T
@@ -114,7 +114,7 @@ func (d *diskModel) write(dir string, names listing) {
 
 // The power fails before each sync and after each step of sealing, rewriting, deleting,
 // compacting and repairing. The store must have every commit, and no corrupt file.
-func TestMaintain_SurvivesPowerLoss(t *testing.T) {
+func TestLongMaintain_SurvivesPowerLoss(t *testing.T) {
 	b := newOrderBook(t, t.TempDir())
 	model, cuts := newDiskModel(t, b.dir), 0
 	cut := func() {

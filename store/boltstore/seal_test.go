@@ -119,7 +119,7 @@ func sealedText(t *testing.T, dir string) string {
 	return string(text)
 }
 
-func TestSeal_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
+func TestLongSeal_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
 	shrinkThresholds(t)
 	for seed := range uint64(thorough.Rounds(t, 1, 5)) {
 		m := newMirror(t, t.TempDir(), 10+seed)
@@ -148,7 +148,7 @@ func TestSeal_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
 }
 
 // Each step of sealing, rewriting and deleting a file meets each kind of commit.
-func TestSeal_ReconcilesCommitAtEveryStep(t *testing.T) {
+func TestLongSeal_ReconcilesCommitAtEveryStep(t *testing.T) {
 	drop := func(b *orderBook) { b.commit(func(f *store.Flush) { f.Dropped = []store.SegmentKey{orderSegment} }) }
 	for name, change := range map[string]func(*orderBook){
 		"retry":           func(b *orderBook) { b.retry(2, 100, 198) },
@@ -178,7 +178,7 @@ func TestSeal_ReconcilesCommitAtEveryStep(t *testing.T) {
 	}
 }
 
-func TestSeal_SurvivesFullDisk(t *testing.T) {
+func TestLongSeal_SurvivesFullDisk(t *testing.T) {
 	b := newOrderBook(t, smallDisk(t))
 	next := uint64(1)
 	prepare := func() {
@@ -210,7 +210,7 @@ func TestBackup_ReservesDiskSpaceForSealedFiles(t *testing.T) {
 	mustBackup(t, b.s)
 }
 
-func TestSeal_WaitsForFormatLevel(t *testing.T) {
+func TestLongSeal_WaitsForFormatLevel(t *testing.T) {
 	shrinkThresholds(t)
 	m := newMirror(t, t.TempDir(), 1)
 	m.generator.Level = store.Level2

@@ -80,7 +80,7 @@ func TestRestore_RejectsSnapshotForOtherHistory(t *testing.T) {
 }
 
 // The follower applies the same entries, but flushes and seals at other points, and stops early.
-func TestBackupFor_MatchesGeneratedHistories(t *testing.T) {
+func TestLongBackupFor_MatchesGeneratedHistories(t *testing.T) {
 	shrinkThresholds(t)
 	kept := 0
 	for seed := range uint64(thorough.Rounds(t, 2, 20)) {

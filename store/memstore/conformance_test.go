@@ -51,6 +51,6 @@ func (p *memoryPlace) Open(tb testing.TB, b storetest.Bounds) storetest.Backend 
 	return &reopenableStore{Store: s, p: p}
 }
 
-func TestStore_Conformance(t *testing.T) {
+func TestLongStore_Conformance(t *testing.T) {
 	storetest.Test(t, func(testing.TB) storetest.Place { return new(memoryPlace) })
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Start returns during execve, while the kernel shows an empty environment.
-func TestAttemptProcessTag_VisibleDuringExec(t *testing.T) {
+func TestLongAttemptProcessTag_VisibleDuringExec(t *testing.T) {
 	for range 300 {
 		own := newAttemptProcessTag()
 		cmd := osexec.CommandContext(t.Context(), "sleep", "1000")

@@ -224,7 +224,7 @@ func TestCommand_DoesNotStartAfterCancel(t *testing.T) {
 	}
 }
 
-func TestCommand_HandlesUnboundedOutput(t *testing.T) {
+func TestLongCommand_HandlesUnboundedOutput(t *testing.T) {
 	task := exec.Command("t")
 	s, lines := start(t, exec.WithCommand(task, sh("yes endless output")))
 	future := apitest.Enqueue(t, s, task, exec.Args{})

@@ -66,7 +66,7 @@ func shell(script string) exec.Program {
 	return exec.Program{Args: []string{"sh", "-c", script}}
 }
 
-func TestContainer(t *testing.T) {
+func TestLongContainer(t *testing.T) {
 	t.Parallel()
 	for name, engine := range map[string]func(t *testing.T) string{
 		"fake":   func(t *testing.T) string { t.Helper(); return newFakeEngine(t).socket },

@@ -75,7 +75,7 @@ func forEachTracking(t *testing.T, f func(t *testing.T)) {
 	})
 }
 
-func TestCommand_LeavesNoProcess(t *testing.T) {
+func TestLongCommand_LeavesNoProcess(t *testing.T) {
 	const forever = "while :; do sleep 1000; done"
 	forEachTracking(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
@@ -248,7 +248,7 @@ func TestCommand_ExitBeforeCancelSucceeds(t *testing.T) {
 }
 
 // A daemon's parent may fork and exit in the middle of a scan.
-func TestCommand_LeavesNoDaemon(t *testing.T) {
+func TestLongCommand_LeavesNoDaemon(t *testing.T) {
 	t.Cleanup(exec.WithoutCgroups())
 	own := scheduler.NewRunID().String()
 	task := exec.Command("t")
@@ -308,7 +308,7 @@ func runChild(dir string) error {
 	return s.Shutdown(ctx)
 }
 
-func TestCommand_SweepsOrphansAfterCrash(t *testing.T) {
+func TestLongCommand_SweepsOrphansAfterCrash(t *testing.T) {
 	forEachTracking(t, func(t *testing.T) {
 		dir := t.TempDir()
 		worker := func() *osexec.Cmd {

@@ -29,7 +29,7 @@ type chaosRun struct {
 
 // Under network, node and worker faults, no lease starts twice or after it ended,
 // no worker exceeds its slots, exclusive attempts never overlap, and every run finishes.
-func TestWorker_InvariantsHoldUnderFaults(t *testing.T) {
+func TestLongWorker_InvariantsHoldUnderFaults(t *testing.T) {
 	for seed := range thorough.Rounds(t, 1, 8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *clusterFixture) {

@@ -62,7 +62,7 @@ func (w *clusterFixture) kill(id string) {
 }
 
 // The running attempt continues and its result is recorded.
-func TestWorker_SurvivesNodeFailure(t *testing.T) {
+func TestLongWorker_SurvivesNodeFailure(t *testing.T) {
 	for name, end := range map[string]func(w *clusterFixture){
 		"leader killed":              func(w *clusterFixture) { w.kill(w.Leader()) },
 		"connected node killed":      func(w *clusterFixture) { w.kill(w.connectedNode()) },
@@ -106,7 +106,7 @@ func TestWorker_SurvivesNodeFailure(t *testing.T) {
 }
 
 // Slower idle pings must not time out at the leader or at a relay.
-func TestWorker_StaysConnectedWhileIdle(t *testing.T) {
+func TestLongWorker_StaysConnectedWhileIdle(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		for _, node := range w.IDs {
 			w.startWorker(w.config("worker-"+node, node), echoHandler)
@@ -121,7 +121,7 @@ func TestWorker_StaysConnectedWhileIdle(t *testing.T) {
 }
 
 // The new leader waits ten seconds for the worker before reassigning its runs.
-func TestWorker_FailsTogetherWithLeader(t *testing.T) {
+func TestLongWorker_FailsTogetherWithLeader(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		works := scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			if scheduler.Current(ctx).Attempt() == 1 {

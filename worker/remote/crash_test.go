@@ -16,7 +16,6 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -133,10 +132,7 @@ func TestWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
 }
 
 // A worker frozen past its lease must not overwrite its successor's result.
-func TestWorker_FrozenWorkerIsFenced(t *testing.T) {
-	if thorough.Rounds(t, 0, 1) == 0 {
-		t.Skip("takes 15 s; set ESCAPEMENT_THOROUGH")
-	}
+func TestLongWorker_FrozenWorkerIsFenced(t *testing.T) {
 	t.Parallel()
 	ctx := apitest.Context(t)
 	s, address := serveTCP(t, block.Name())
@@ -184,7 +180,7 @@ func TestWorker_FrozenWorkerIsFenced(t *testing.T) {
 }
 
 // Oversized results and errors must not break the worker or the node.
-func TestWorker_EnforcesPayloadLimits(t *testing.T) {
+func TestLongWorker_EnforcesPayloadLimits(t *testing.T) {
 	const limit = 256 << 10
 	withNode(t, func(t *testing.T, w *fixture) {
 		var attempts atomic.Int32

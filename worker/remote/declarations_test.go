@@ -68,7 +68,7 @@ func (w *fixture) rejection(opts ...scheduler.Option) error {
 	return worker.Run(w.timeout(time.Minute))
 }
 
-func TestDeclarations_MatchThoseOfNode(t *testing.T) {
+func TestLongDeclarations_MatchThoseOfNode(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		rate, breaker := scheduler.Rate{N: 5, Per: time.Second, Burst: 2}, scheduler.Breaker{Share: 0.5, Min: 3, Within: time.Hour}
 		queue := scheduler.Queue{
@@ -155,7 +155,7 @@ func TestDeclarations_OlderWorkerAfterRename(t *testing.T) {
 	})
 }
 
-func TestDeclarations_PruneAfterFailover(t *testing.T) {
+func TestLongDeclarations_PruneAfterFailover(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(c *apitest.SimCluster) {
 		t, w := c.T, &fixture{t: c.T, net: c.Net}
 		leader, followers := c.Leader(), c.Followers()

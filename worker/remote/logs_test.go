@@ -87,7 +87,7 @@ func TestClient_LogsResumeAfterPartition(t *testing.T) {
 }
 
 // Many short lines exceed the message limit through overhead alone.
-func TestWorker_SplitsLogBatches(t *testing.T) {
+func TestLongWorker_SplitsLogBatches(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		w.startWorker(w.config("worker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 			return io.WriteString(scheduler.Current(ctx).Output(), strings.Repeat(".\n", n))

@@ -68,7 +68,7 @@ var (
 	fillerHandler = scheduler.WithHandler(filler, func(_ context.Context, n int) (string, error) { return strings.Repeat("x", n), nil })
 )
 
-func TestNginx_DeliversLargeBatches(t *testing.T) {
+func TestLongNginx_DeliversLargeBatches(t *testing.T) {
 	for name, directives := range map[string]string{"default limit": "", "low limit": "client_max_body_size 128k;"} {
 		t.Run(name, func(t *testing.T) {
 			const runs, size, lines = 280, 8000, 200

@@ -51,7 +51,7 @@ func (w *fixture) slowLink() (remote.Config, *atomic.Int32) {
 	return cfg, dials
 }
 
-func TestSlowLink_CarriesInputsResultsAndLogs(t *testing.T) {
+func TestLongSlowLink_CarriesInputsResultsAndLogs(t *testing.T) {
 	for _, patience := range []time.Duration{0, time.Hour} {
 		t.Run(patience.String(), func(t *testing.T) {
 			withNode(t, func(t *testing.T, w *fixture) {

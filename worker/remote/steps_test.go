@@ -105,7 +105,7 @@ func TestWorker_RunsCompensationsAndGraphs(t *testing.T) {
 }
 
 // A node may add the steps and lose the response, so the request is retried.
-func TestWorker_AddsStepsOnceAcrossFailover(t *testing.T) {
+func TestLongWorker_AddsStepsOnceAcrossFailover(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		flow := scheduler.NewTask[int, int]("flow")
 		var calls atomic.Int32

@@ -99,7 +99,7 @@ func (w *fixture) rawConn() *grpc.ClientConn {
 	return conn
 }
 
-func TestTaskDefaults_ApplyOnEveryPath(t *testing.T) {
+func TestLongTaskDefaults_ApplyOnEveryPath(t *testing.T) {
 	const once = `"every": "1m", "max_runs": 1`
 	flow := scheduler.NewJob[int]("flow")
 	flowHandler := scheduler.WithFunc(flow, func(ctx context.Context, _ int) error {
@@ -293,7 +293,7 @@ func TestTaskDefaults_RollingDeploy(t *testing.T) {
 }
 
 // Only node a has the handler, and the defaults outlive it.
-func TestTaskDefaults_ReachNodesWithoutHandler(t *testing.T) {
+func TestLongTaskDefaults_ReachNodesWithoutHandler(t *testing.T) {
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if id == "a" {
 			return payWorker(new(atomic.Int32))
@@ -307,7 +307,7 @@ func TestTaskDefaults_ReachNodesWithoutHandler(t *testing.T) {
 	})
 }
 
-func TestTaskDefaults_AreStoredAfterUpgrade(t *testing.T) {
+func TestLongTaskDefaults_AreStoredAfterUpgrade(t *testing.T) {
 	level := uint16(store.Level2)
 	local := scheduler.NewJob[int]("local", scheduler.InQueue("local"))
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {

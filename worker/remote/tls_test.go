@@ -68,7 +68,7 @@ func TestWorker_LogsUntrustedNodeCertificate(t *testing.T) {
 	})
 }
 
-func TestWorker_RejectedWithoutTrustedCertificate(t *testing.T) {
+func TestLongWorker_RejectedWithoutTrustedCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node, press, untrusted := selfSigned(t, "a"), selfSigned(t, "press"), selfSigned(t, "unauthorized")
 		trusted := x509.NewCertPool()

@@ -63,7 +63,7 @@ func TestWorker_HandlerSeesFullRun(t *testing.T) {
 	})
 }
 
-func TestWorker_ReportsProgressAndStatus(t *testing.T) {
+func TestLongWorker_ReportsProgressAndStatus(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		w.startWorker(w.config("worker", w.IDs...), scheduler.WithConcurrency(3), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			scheduler.Current(ctx).Progress(0.5, "half way")

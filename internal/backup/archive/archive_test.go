@@ -121,7 +121,7 @@ func (w *fixture) wantStates(a *archive.Archive, from, to int) {
 	}
 }
 
-func TestArchive_RebuildsStateAtEachEntry(t *testing.T) {
+func TestLongArchive_RebuildsStateAtEachEntry(t *testing.T) {
 	for seed := range uint64(2) {
 		w := newFixture(t, seed)
 		dir := t.TempDir()

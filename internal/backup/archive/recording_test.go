@@ -33,7 +33,7 @@ func record(t *testing.T, w *fixture, from, to int) []byte {
 }
 
 // The generator covers every command kind.
-func TestRecording_ReproducesFinalState(t *testing.T) {
+func TestLongRecording_ReproducesFinalState(t *testing.T) {
 	for seed := range uint64(2) {
 		w := newFixture(t, seed)
 		w.run(100)
@@ -69,7 +69,7 @@ func TestRecording_ReproducesFinalState(t *testing.T) {
 	}
 }
 
-func TestRedactor_PreservesCommandResults(t *testing.T) {
+func TestLongRedactor_PreservesCommandResults(t *testing.T) {
 	for seed := range uint64(4) {
 		w := newFixture(t, seed)
 		w.run(300)

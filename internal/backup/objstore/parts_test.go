@@ -104,7 +104,7 @@ func (b *memBucket) listedParts() map[string]string {
 	return listed
 }
 
-func TestUploader_UploadsOnlyNewParts(t *testing.T) {
+func TestLongUploader_UploadsOnlyNewParts(t *testing.T) {
 	for _, name := range []string{"plain", "encrypted"} {
 		t.Run(name, func(t *testing.T) {
 			withSmallParts(t, func(t *testing.T, b *memBucket) {
@@ -138,7 +138,7 @@ func TestUploader_UploadsOnlyNewParts(t *testing.T) {
 	}
 }
 
-func TestUploader_ReusesPartsWhenLeadershipReturns(t *testing.T) {
+func TestLongUploader_ReusesPartsWhenLeadershipReturns(t *testing.T) {
 	withSmallParts(t, func(t *testing.T, b *memBucket) {
 		b.snapshotInterval = 30 * time.Second
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return b.options() })

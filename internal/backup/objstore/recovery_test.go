@@ -51,7 +51,7 @@ func skewed(offset time.Duration) scheduler.Option {
 	return apitest.Root.Override(bridge.TestOverrides{Clock: c})
 }
 
-func TestSource_RestoresTimeAfterWrongClock(t *testing.T) {
+func TestLongSource_RestoresTimeAfterWrongClock(t *testing.T) {
 	for _, offset := range []time.Duration{30 * 24 * time.Hour, 2 * time.Minute, -30 * 24 * time.Hour} {
 		t.Run(offset.String(), func(t *testing.T) {
 			withBucket(t, func(t *testing.T, b *memBucket) {

@@ -109,7 +109,7 @@ func (b *slowDeleter) Delete(ctx context.Context, keys []string) error {
 	return nil
 }
 
-func TestRetention_SlowDeletesAreNotFailures(t *testing.T) {
+func TestLongRetention_SlowDeletesAreNotFailures(t *testing.T) {
 	for perObject, finishes := range map[time.Duration]bool{2 * time.Second: true, 20 * time.Second: false} {
 		t.Run(perObject.String(), func(t *testing.T) {
 			withBucket(t, func(t *testing.T, b *memBucket) {

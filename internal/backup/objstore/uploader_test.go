@@ -8,7 +8,6 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 func TestUploader_RestartContinuesWithoutSnapshot(t *testing.T) {
@@ -123,8 +122,7 @@ func TestUploader_StartsOverAfterObjectsAreDeleted(t *testing.T) {
 	})
 }
 
-func TestUploader_StartsOverAfterLogIsCompacted(t *testing.T) {
-	thorough.Only(t)
+func TestLongUploader_StartsOverAfterLogIsCompacted(t *testing.T) {
 	withBucket(t, func(t *testing.T, b *memBucket) {
 		s := b.start(t.TempDir())
 		b.hang.Store(true)
@@ -142,7 +140,7 @@ func TestUploader_StartsOverAfterLogIsCompacted(t *testing.T) {
 	})
 }
 
-func TestUploader_TwoInstancesOnOnePrefix(t *testing.T) {
+func TestLongUploader_TwoInstancesOnOnePrefix(t *testing.T) {
 	for _, kind := range []string{"copied", "restored", "unrelated"} {
 		t.Run(kind, func(t *testing.T) {
 			withBucket(t, func(t *testing.T, b *memBucket) {
@@ -241,8 +239,7 @@ func TestAutoRestore_FailsIfStoreIsUnreachable(t *testing.T) {
 
 // The inputs exceed the cache of the restore, which therefore replays changes to
 // evicted runs.
-func TestAutoRestore_PreservesEvictedInputs(t *testing.T) {
-	thorough.Only(t)
+func TestLongAutoRestore_PreservesEvictedInputs(t *testing.T) {
 	withBucket(t, func(t *testing.T, b *memBucket) {
 		s := b.start(t.TempDir())
 		inputs := make(map[scheduler.RunID]string)

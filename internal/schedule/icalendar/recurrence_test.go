@@ -22,7 +22,7 @@ func pick(rng *rand.Rand, n, low, high int) (list []int) {
 	return list
 }
 
-func TestRecurrence_MatchesRRuleLibrary(t *testing.T) {
+func TestLongRecurrence_MatchesRRuleLibrary(t *testing.T) {
 	weekdays := []rrule.Weekday{rrule.MO, rrule.TU, rrule.WE, rrule.TH, rrule.FR, rrule.SA, rrule.SU}
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range thorough.Rounds(t, 150, 500) {
@@ -92,7 +92,7 @@ func largestFile(rule string) []byte {
 }
 
 // Expanding such a file from its start date would take seconds.
-func TestICS_BoundsExpansionCost(t *testing.T) {
+func TestLongICS_BoundsExpansionCost(t *testing.T) {
 	for rule, wantErr := range map[string]bool{
 		"FREQ=YEARLY": false, "FREQ=YEARLY;INTERVAL=2": false, "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30": false, "FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30": true,
 		"FREQ=YEARLY;COUNT=20": false, "FREQ=WEEKLY;INTERVAL=52": false, "FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO": false,

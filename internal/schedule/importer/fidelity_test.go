@@ -146,7 +146,7 @@ func repeatf(n int, format string) string {
 	return text.String()
 }
 
-func TestImport_RefusesInputBeyondLimits(t *testing.T) {
+func TestLongImport_RefusesInputBeyondLimits(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"doubling variables": {
 			cronJob("name: a", "@daily", "a:1", "env: [{name: V0, value: x}"+repeatf(80, ", {value: '$(V%[1]d)$(V%[1]d)', name: V%[2]d}")+"]"), "more than 16 MiB",

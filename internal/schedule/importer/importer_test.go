@@ -17,7 +17,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/schedule/importer"
 	"github.com/escapement-go/scheduler/internal/test/golden"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 var samples = []string{"crontab", "cronjobs.yaml"}
@@ -87,8 +86,7 @@ func TestImport_MatchesGoldenFiles(t *testing.T) {
 	golden.Check(t, "testdata/issues.golden", issues.String())
 }
 
-func TestImport_GeneratedProgramRunsCommands(t *testing.T) {
-	thorough.Only(t)
+func TestLongImport_GeneratedProgramRunsCommands(t *testing.T) {
 	me, err := user.Current()
 	if err != nil || runtime.GOOS != "linux" {
 		t.Skip("Program.User needs Linux and a named user")

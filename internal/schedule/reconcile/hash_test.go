@@ -16,7 +16,7 @@ import (
 // manual changes. This test creates and patches random schedules, and compares
 // their hashes and rendered fields with those of release d5bda56b. Do not update
 // the digest or add options to the inputs.
-func TestChange_HashesMatchRelease(t *testing.T) {
+func TestLongChange_HashesMatchRelease(t *testing.T) {
 	const want = "b8c54258ee90b895440d0e972b94b62945e5729a6d0320d1742928fa05c0a884"
 	rng := rand.New(rand.NewPCG(1, 2))
 	randomOptions := func() string {

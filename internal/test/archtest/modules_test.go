@@ -39,7 +39,7 @@ var coreModules = []string{
 	"golang.org/x/sys",
 }
 
-func TestREADMEProgram_LinksOnlyCoreModules(t *testing.T) {
+func TestLongREADMEProgram_LinksOnlyCoreModules(t *testing.T) {
 	// The test cache tracks only files that this process opens.
 	if _, _, err := archtest.ReadSources(tree(t)); err != nil {
 		t.Fatal(err)

@@ -5,12 +5,14 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/archtest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // moduleRoot is where this package's tests run, seen from the module's root.
@@ -70,6 +72,35 @@ func TestTree_FollowsImportTable(t *testing.T) {
 	report(t, archtest.CheckPure(archtest.Escapement, fset, sources))
 	report(t, archtest.CheckLocks(fset, sources))
 	report(t, archtest.CheckLevels(fset, sources))
+}
+
+// Only testmain.Run keeps the long tests out of "go test ./...".
+func TestTree_LongTestsUseTestMain(t *testing.T) {
+	root := tree(t)
+	long, skipped := make(map[string]bool), make(map[string]bool) // by directory
+	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && name != "." && (d.Name()[0] == '.' || d.Name() == "node_modules"):
+			return fs.SkipDir
+		case !strings.HasSuffix(name, "_test.go"):
+			return nil
+		}
+		source, err := fs.ReadFile(root, name)
+		dir := path.Dir(name)
+		long[dir] = long[dir] || bytes.Contains(source, []byte("\nfunc "+thorough.LongPrefix))
+		skipped[dir] = skipped[dir] || bytes.Contains(source, []byte("testmain"+".Run(m)"))
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for dir, has := range long {
+		if has && !skipped[dir] {
+			t.Errorf("%s has long tests, so its TestMain must call testmain.Run", dir)
+		}
+	}
 }
 
 func TestTree_OnlyPurePackagesSkipRaceDetector(t *testing.T) {

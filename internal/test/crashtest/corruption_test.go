@@ -290,7 +290,7 @@ func (o *opener) corrupt(rnd *rand.Rand, name string, n int, corruptions ...corr
 	}
 }
 
-func TestCorruption_RejectedOrRepaired(t *testing.T) {
+func TestLongCorruption_RejectedOrRepaired(t *testing.T) {
 	withImages(t, true, func(o *opener, rnd *rand.Rand, _ bool) {
 		for _, name := range []string{"state.db", "raft.db"} {
 			o.corrupt(rnd, name, corruptionRounds(o.t), flipBit, zeroSector, truncate)
@@ -306,7 +306,7 @@ func TestCorruption_RejectedOrRepaired(t *testing.T) {
 
 // After a kill, a lost sector is indistinguishable from a torn write, so that case
 // is only tested after a drain.
-func TestCorruption_SegmentsRejectedOrRepaired(t *testing.T) {
+func TestLongCorruption_SegmentsRejectedOrRepaired(t *testing.T) {
 	withImages(t, false, func(o *opener, rnd *rand.Rand, drained bool) {
 		corruptions := []corruption{flipBit}
 		if drained {
@@ -331,7 +331,7 @@ func usedPages(b []byte) (used []int) {
 	return used
 }
 
-func TestCorruption_MissingFileRejectedOrRebuilt(t *testing.T) {
+func TestLongCorruption_MissingFileRejectedOrRebuilt(t *testing.T) {
 	t.Parallel()
 	for _, drained := range []bool{false, true} {
 		f := captureImage(t, true, drained)
@@ -344,7 +344,7 @@ func TestCorruption_MissingFileRejectedOrRebuilt(t *testing.T) {
 
 // Raft does not checksum the entry type and skips unknown and no-op types, so a
 // corrupt type could silently drop a command.
-func TestCorruption_EntryTypeRejected(t *testing.T) {
+func TestLongCorruption_EntryTypeRejected(t *testing.T) {
 	t.Parallel()
 	f := captureImage(t, true, false)
 	o := &opener{t: t, f: f}

@@ -138,7 +138,7 @@ func TestDataDir_LockedByAnotherProcess(t *testing.T) {
 	}
 }
 
-func TestDataDir_LockedBySameProcess(t *testing.T) {
+func TestLongDataDir_LockedBySameProcess(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := startEcho(t, dir)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 func TestDiskReserve_RejectsAllButCritical(t *testing.T) {
@@ -33,8 +32,7 @@ func TestDiskReserve_RejectsAllButCritical(t *testing.T) {
 	})
 }
 
-func TestDiskReserve_LeavesSpaceToDrain(t *testing.T) {
-	thorough.Only(t)
+func TestLongDiskReserve_LeavesSpaceToDrain(t *testing.T) {
 	for _, size := range []string{"256m", "400m"} {
 		t.Run(size, func(t *testing.T) { fillAndDrain(t, mountTmpfs(t, size)) })
 	}

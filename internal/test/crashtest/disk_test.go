@@ -30,7 +30,7 @@ type disk struct {
 	free func()
 }
 
-func TestFullDisk_RejectsCallsAndRecovers(t *testing.T) {
+func TestLongFullDisk_RejectsCallsAndRecovers(t *testing.T) {
 	t.Parallel()
 	for name, newDisk := range disks {
 		t.Run(name, func(t *testing.T) {

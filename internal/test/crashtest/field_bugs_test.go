@@ -270,7 +270,7 @@ func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 }
 
 // A weekly schedule with daily restarts, scaled to a week of 1.5 seconds.
-func TestFieldBug09_LostOnRestart(t *testing.T) {
+func TestLongFieldBug09_LostOnRestart(t *testing.T) {
 	t.Parallel()
 	a := newScenarioArgs(t, "9")
 	for n := 0; ; n++ {
@@ -389,7 +389,7 @@ func TestFieldBug09_DownAtNoon(t *testing.T) {
 }
 
 // Over a hundred ticks are missed during a pause, and again during an outage.
-func TestFieldBug22_PauseAndResume(t *testing.T) {
+func TestLongFieldBug22_PauseAndResume(t *testing.T) {
 	t.Parallel()
 	a := newScenarioArgs(t, "22")
 	p := spawnScenario(t, a)
@@ -494,7 +494,7 @@ func poisonRole(c *harness.ParentProcessConn) error {
 	}
 }
 
-func TestFieldBug16_PoisonJob(t *testing.T) {
+func TestLongFieldBug16_PoisonJob(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		attempts uint32

@@ -35,7 +35,7 @@ func killRounds(t *testing.T) int {
 }
 
 // A process under load is repeatedly killed at random points, frozen and drained.
-func TestKill_PreservesAcknowledgedCalls(t *testing.T) {
+func TestLongKill_PreservesAcknowledgedCalls(t *testing.T) {
 	t.Parallel()
 	randSeed := *seed
 	if randSeed == 0 {

@@ -130,7 +130,7 @@ func TestShutdown_Idempotent(t *testing.T) {
 
 // A handler that ignores its context is abandoned, its run is retried, and the
 // directory is released.
-func TestShutdown_AbandonsStuckHandler(t *testing.T) {
+func TestLongShutdown_AbandonsStuckHandler(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	started, release, returned := make(chan struct{}), make(chan struct{}), make(chan struct{})

@@ -16,10 +16,8 @@ import (
 
 // The format level rises only after all nodes run a build that supports it. The old
 // build is then rejected.
-func TestUpgrade_ToNextFormatLevel(t *testing.T) {
-	if thorough.Rounds(t, 0, 1) == 0 {
-		t.Skip("needs a second build; set ESCAPEMENT_THOROUGH=1")
-	}
+func TestLongUpgrade_ToNextFormatLevel(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	next := filepath.Join(t.TempDir(), "next.test")
 	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "nextformat", "-o", next, ".")
@@ -68,10 +66,8 @@ func (c *testCluster) level(id string) int {
 	return c.readDump(o.Path).Level
 }
 
-func TestUpgrade_SingleNode(t *testing.T) {
-	if thorough.Rounds(t, 0, 1) == 0 {
-		t.Skip("needs a second build; set ESCAPEMENT_THOROUGH=1")
-	}
+func TestLongUpgrade_SingleNode(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	test := exec.CommandContext(t.Context(), "go", "test", "-tags", "nextformat", "-run", "TestLevel", "-v", "../../../cluster")
 	out, err := test.CombinedOutput()

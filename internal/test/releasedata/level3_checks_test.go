@@ -26,7 +26,7 @@ func fromLevel3(t *testing.T, kind string, test func(t *testing.T, dir string, a
 
 // The fixture is a WithBackups directory. Its incremental backup holds the first phase,
 // and its log archive the second.
-func TestEncryptedBackups_RestoreWhole(t *testing.T) {
+func TestLongEncryptedBackups_RestoreWhole(t *testing.T) {
 	fromLevel3(t, "encrypted", func(t *testing.T, dir string, a *app) {
 		backups, data := filepath.Join(dir, "backups"), filepath.Join(dir, "data")
 		key, err := os.ReadFile(filepath.Join(dir, "backup.key"))

@@ -68,7 +68,7 @@ func TestSingleNode_OpensWholeAndFinishesWork(t *testing.T) {
 
 // Low limits make the fixtures count as large: the start defers its checks, and the
 // history is converted in many steps.
-func TestSingleNode_OpensWholeWithLowLimits(t *testing.T) {
+func TestLongSingleNode_OpensWholeWithLowLimits(t *testing.T) {
 	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 	forEachRelease(t, "killed", "killed", func(t *testing.T, dir string, a *app) {
 		opts := append(a.options(time.Second), scheduler.WithDataDir(filepath.Join(dir, "data")), apitest.TinyRunCache)
@@ -85,7 +85,7 @@ func TestSingleNode_OpensWholeWithLowLimits(t *testing.T) {
 	})
 }
 
-func TestSingleNode_FinishesWorkOnAnyDate(t *testing.T) {
+func TestLongSingleNode_FinishesWorkOnAnyDate(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	for name, age := range map[string]time.Duration{"earlier": -year, "later": 10 * year} {
 		forEachRelease(t, name, "killed", func(t *testing.T, dir string, a *app) {
@@ -96,7 +96,7 @@ func TestSingleNode_FinishesWorkOnAnyDate(t *testing.T) {
 
 // Members a and b were killed with different log tails, and c had stopped earlier.
 // Node d joins with an empty directory.
-func TestCluster_ConvergesAndFinishesWork(t *testing.T) {
+func TestLongCluster_ConvergesAndFinishesWork(t *testing.T) {
 	forEachRelease(t, "cluster", "cluster", func(t *testing.T, dir string, a *app) {
 		network, opts := sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}), a.options(time.Second)
 		peers := []cluster.Peer{{ID: "a", Address: "a:1"}, {ID: "b", Address: "b:1"}, {ID: "c", Address: "c:1"}}

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/recovery"
 )
 
-func TestRecover_KeepsReleasedDataWhole(t *testing.T) {
+func TestLongRecover_KeepsReleasedDataWhole(t *testing.T) {
 	for kind, source := range map[string]string{"killed-early": "data", "killed-bolt": "data", "cluster": "a"} {
 		forEachRelease(t, kind, kind, func(t *testing.T, dir string, a *app) {
 			recovered := filepath.Join(dir, "recovered")

@@ -456,7 +456,7 @@ func TestCheck_AllowsTickDecidedEarly(t *testing.T) {
 	}
 }
 
-func TestCheckers_DetectViolations(t *testing.T) {
+func TestLongCheckers_DetectViolations(t *testing.T) {
 	caught := make(map[string]bool)
 	plain := slices.Concat(mutations(), debounceMutations(), rescheduleMutations())
 	for i, m := range append(plain, workflowMutations()...) {

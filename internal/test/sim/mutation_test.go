@@ -27,7 +27,7 @@ var mutants = []struct {
 	{"loss of a stopping worker counts as a crash", "./store TestEndLease_StoppingWorkerIsNotACrash", []patch{
 		{"store/apply_attempt.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
 	}},
-	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/workflows TestCleanup_WaitsForInterruptedWork", []patch{
+	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/workflows TestLongCleanup_WaitsForInterruptedWork", []patch{
 		{"store/apply_followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
 	}},
 	{"retried call is applied twice", "./store TestSession_AppliesRetriedCommandOnce", []patch{
@@ -79,7 +79,7 @@ var mutants = []struct {
 	{"retried run bypasses the limits on active runs", "./internal/test/apitest/runs TestAdmission_CountsWaitingWorkflowsButNotTheirSteps", []patch{
 		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
-	{"rescheduled run gets no timer", "TestSim_Reschedule", []patch{
+	{"rescheduled run gets no timer", "TestLongSim_Reschedule", []patch{
 		{"internal/dispatch/applied.go", `old != nil && old.Debouncing() && old.Spec == r.Spec && old.Due == r.Due`, `old != nil && old.Spec == r.Spec && (old.Due == r.Due || !old.Debouncing())`},
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
@@ -226,7 +226,7 @@ var mutants = []struct {
 	{"removed node keeps its session", "./internal/dispatch TestDispatcher_ExclusiveRunsOutlastTheRemovalOfTheirNode", []patch{
 		{"store/model_node.go", `		s.sessionTable.endAll(id, false)`, `		_ = id`},
 	}},
-	{"node is ready before its promotion", "TestSim_RollingReplacement", []patch{
+	{"node is ready before its promotion", "TestLongSim_RollingReplacement", []patch{
 		{"cluster/promotion.go", `|| n.promoted.Load() {`, `|| true {`},
 	}},
 	{"follower that missed a promotion rejects the candidate", "TestReplace_LeaderBeforePromotionReachesFollower", []patch{
@@ -328,7 +328,7 @@ var mutants = []struct {
 	{"historical view includes a later entry", historicalViews, []patch{
 		{"internal/backup/archive/archive.go", `e.Index >= cut.Index {`, `e.Index > cut.Index {`},
 	}},
-	{"restore skips an entry", clusterTests + "TestRestoreAt_AnyTime", []patch{
+	{"restore skips an entry", clusterTests + "TestLongRestoreAt_AnyTime", []patch{
 		{"internal/backup/source_local.go", `a.Entries(after.Index)`, `a.Entries(after.Index + 1)`},
 	}},
 	{"restore uses a backup from before a gap", "./internal/backup/archive TestBackupFor_ListsRestorableRanges", []patch{
@@ -365,15 +365,15 @@ var mutants = []struct {
 
 // Tests outside the simulations package are prefixed with their package.
 const (
-	singleNode  = "TestSim_SingleNode"
-	threeNodes  = "TestSim_ThreeNodes"
-	lostWorkers = "TestSim_LostWorkers"
-	snapshots   = "TestSim_Snapshots"
-	members     = "TestSim_MembershipChanges"
-	admission   = "TestSim_Admission"
-	retention   = "TestSim_Retention"
+	singleNode  = "TestLongSim_SingleNode"
+	threeNodes  = "TestLongSim_ThreeNodes"
+	lostWorkers = "TestLongSim_LostWorkers"
+	snapshots   = "TestLongSim_Snapshots"
+	members     = "TestLongSim_MembershipChanges"
+	admission   = "TestLongSim_Admission"
+	retention   = "TestLongSim_Retention"
 
-	historicalViews = "TestSim_HistoricalViews"
+	historicalViews = "TestLongSim_HistoricalViews"
 
 	contact = "./internal/session TestClient_EnforcesStartDeadline"
 	relayed = "./internal/session TestRelay"
@@ -381,15 +381,15 @@ const (
 	drains  = "./worker/remote TestWorker_Drains"
 	sleeps  = "./worker TestPool_StartUntilCountsSuspendTime"
 
-	tenantOverload = "TestSim_TenantOverload"
+	tenantOverload = "TestLongSim_TenantOverload"
 
 	clusterTests = "./internal/test/apitest/cluster "
-	shares       = "./internal/dispatch TestFairShare_DividesSlotTimeByWeight"
+	shares       = "./internal/dispatch TestLongFairShare_DividesSlotTimeByWeight"
 
-	elections = "TestSim_SkewAtElection"
-	boots     = "TestSim_SkewAtBoot"
+	elections = "TestLongSim_SkewAtElection"
+	boots     = "TestLongSim_SkewAtBoot"
 
-	combinations = "./internal/test/apitest/combinations TestCombinations_Seeds"
+	combinations = "./internal/test/apitest/combinations TestLongCombinations_Seeds"
 )
 
 // root is the relative path of the module root.
@@ -435,7 +435,7 @@ func TestMutants_AreCaught(t *testing.T) {
 	}
 }
 
-// simulations is the package of the TestSim tests.
+// simulations is the package of the TestLongSim tests.
 const simulations = "./internal/test/apitest/cluster"
 
 func firstViolation(out string) string {

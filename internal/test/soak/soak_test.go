@@ -16,7 +16,6 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 const (
@@ -46,7 +45,7 @@ func TestMain(m *testing.M) {
 	testmain.Run(m)
 }
 
-func TestSoak_StaysHealthyAndLevelsOff(t *testing.T) {
+func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	duration := soakDuration(t)
 	seed := harness.EnvInt("ESCAPEMENT_SEED", int(time.Now().UnixNano()%math.MaxInt32))
 	t.Logf("seed %d, duration %v", seed, duration)
@@ -98,9 +97,6 @@ func soakDuration(t *testing.T) time.Duration {
 	t.Helper()
 	text := os.Getenv("ESCAPEMENT_SOAK")
 	if text == "" {
-		if !thorough.All() {
-			t.Skip("run make soak, or set ESCAPEMENT_THOROUGH=1 for a few seconds of it")
-		}
 		return 4 * time.Second
 	}
 	d, err := time.ParseDuration(text)

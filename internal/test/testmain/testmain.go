@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -16,17 +17,23 @@ import (
 )
 
 // Run runs the tests, checks for goroutine leaks and exits. A fault that production
-// code would repair fails the tests; see package invariant.
+// code would repair fails the tests; see package invariant. It skips the long tests
+// unless they are selected; see package thorough.
 func Run(m *testing.M) {
 	flag.Parse()
 	given := make(map[string]bool)
 	flag.Visit(func(f *flag.Flag) { given[f.Name] = true })
 
+	var err error
 	if !given["test.bench"] && !given["test.fuzz"] {
-		if err := speedUp(given["test.parallel"]); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
+		err = speedUp(given["test.parallel"])
+	}
+	if !given["test.run"] && !thorough.All() {
+		err = errors.Join(err, skipLongTests())
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 	if !invariant.Auditing() && !given["test.bench"] {
 		invariant.SetMode(invariant.Strict)
@@ -37,6 +44,12 @@ func Run(m *testing.M) {
 		code = 1
 	}
 	os.Exit(code)
+}
+
+// skipLongTests adds the long tests to those that the -skip flag names.
+func skipLongTests() error {
+	skip := flag.Lookup("test.skip").Value
+	return skip.Set(strings.TrimSuffix("^"+thorough.LongPrefix+"|"+skip.String(), "|"))
 }
 
 // findLeaks retries goleak, since goroutines may take seconds to exit on a busy machine.

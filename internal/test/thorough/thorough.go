@@ -1,12 +1,20 @@
-// Package thorough scales randomized tests by the ESCAPEMENT_THOROUGH variable:
+// Package thorough divides the tests into two tiers.
 //
-//	(unset)  skip slow tests, few rounds
-//	once     all tests, few rounds (used with the race detector)
-//	1        all tests, all rounds (used in CI)
+// A test that needs more than about a quarter of a second of CPU, or a second of real
+// time, is named TestLongSubject_Behavior. The ESCAPEMENT_THOROUGH variable selects
+// these tests, and scales the randomized ones:
+//
+//	(unset)  few rounds; long tests run only if -run selects them
+//	1        all tests, all rounds
 //	whole    exhaustive cases; takes hours
+//
+// A package with long tests must use testmain.Run, which skips them.
 package thorough
 
 import "os"
+
+// LongPrefix starts the name of every long test.
+const LongPrefix = "TestLong"
 
 const where = "ESCAPEMENT_THOROUGH"
 
@@ -27,19 +35,17 @@ func Rounds(t TestingT, few, many int) int {
 	return few
 }
 
-// All reports whether randomized tests should run their full number of rounds.
+// All reports whether all tests should run, with their full number of rounds.
 func All() bool { return os.Getenv(where) == "1" || Whole() }
+
+// Only skips the test unless [All] is true. It is for long tests that CI has no time for,
+// because they compile the product again or start a large server.
+func Only(t TestingT) {
+	t.Helper()
+	if !All() {
+		t.Skipf("run make thorough, or set ESCAPEMENT_THOROUGH=1")
+	}
+}
 
 // Whole reports whether tests should be exhaustive (ESCAPEMENT_THOROUGH=whole).
 func Whole() bool { return os.Getenv(where) == "whole" }
-
-// Short reports whether slow tests should be skipped.
-func Short() bool { return os.Getenv(where) == "" }
-
-// Only skips the test unless ESCAPEMENT_THOROUGH is set.
-func Only(t TestingT) {
-	t.Helper()
-	if Short() {
-		t.Skipf("slow test; set ESCAPEMENT_THOROUGH=1 to run it")
-	}
-}

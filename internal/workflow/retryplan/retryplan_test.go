@@ -47,7 +47,7 @@ func TestMake_PredictsDecisions(t *testing.T) {
 }
 
 // This holds even if the policies change after the plan was made.
-func TestMake_ObjectsBeforeAtMostOnceStepRepeats(t *testing.T) {
+func TestLongMake_ObjectsBeforeAtMostOnceStepRepeats(t *testing.T) {
 	for seed := range thorough.Rounds(t, 1500, 100_000) {
 		w := newWorld(uint64(seed), features{atMostOnce: true, edits: true}, planned)
 		var refused bool

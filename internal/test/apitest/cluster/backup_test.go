@@ -101,7 +101,7 @@ func backupsIn(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestWithBackups_KeepsNewest(t *testing.T) {
+func TestLongWithBackups_KeepsNewest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
 		const orphaned = "20000101T000000Z-1-b.backup" // from a former member

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-func TestBootClock_HoldsDelayedRunsUntilSynchronized(t *testing.T) {
+func TestLongBootClock_HoldsDelayedRunsUntilSynchronized(t *testing.T) {
 	t.Run("single node", func(t *testing.T) { testBootClock(t, apitest.Start) })
 	t.Run("cluster of one", func(t *testing.T) {
 		testBootClock(t, func(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {

@@ -14,7 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // skewedCluster is a cluster in a synctest bubble whose clocks can be stepped.
@@ -91,8 +90,7 @@ func (c *skewedCluster) partition(id string, cut bool) {
 
 // A follower's clock is briefly wrong when the leader is lost. No run may start
 // early and no history may be dropped.
-func TestClockSkew_DuringElection(t *testing.T) {
-	thorough.Only(t)
+func TestLongClockSkew_DuringElection(t *testing.T) {
 	for name, step := range map[string]time.Duration{"50 years ahead": 50 * apitest.Year, "a day behind": -24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -131,7 +129,7 @@ func TestClockSkew_DuringElection(t *testing.T) {
 
 // A single node restarts and its clock shows that eight days have passed. Nothing
 // may be dropped until the jump is confirmed.
-func TestClockSkew_AtBoot(t *testing.T) {
+func TestLongClockSkew_AtBoot(t *testing.T) {
 	const away = 8 * 24 * time.Hour
 	for name, tt := range map[string]struct {
 		synchronized bool          // as reported by the kernel

@@ -21,7 +21,7 @@ import (
 
 var square = scheduler.NewTask[int, int]("square")
 
-func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
+func TestLongCluster_EveryNodeExecutesRuns(t *testing.T) {
 	t.Parallel()
 	var done [3]atomic.Int64
 	c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
@@ -74,7 +74,7 @@ func TestCluster_RoutesRunsByHandler(t *testing.T) {
 	})
 }
 
-func TestCluster_RollingRestartUnderLoad(t *testing.T) {
+func TestLongCluster_RollingRestartUnderLoad(t *testing.T) {
 	t.Parallel()
 	var starts sync.Map // runs by input
 	c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
@@ -337,7 +337,7 @@ func TestStart_ReportsMissingPeers(t *testing.T) {
 	}
 }
 
-func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
+func TestLongRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}

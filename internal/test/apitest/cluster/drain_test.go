@@ -28,7 +28,7 @@ func wantInterrupts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, wa
 
 // A container runtime sends TERM, then KILL ten seconds later. This must never
 // count against an executing run.
-func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
+func TestLongShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 	const times = 3
 	handler := scheduler.WithFunc(once, func(ctx context.Context, _ int) error {
 		select {

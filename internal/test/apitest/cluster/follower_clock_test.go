@@ -17,7 +17,7 @@ type hourly struct{}
 func (hourly) Next(t time.Time) time.Time { return t.Truncate(time.Hour).Add(time.Hour) }
 
 // A follower's clock may be wrong, so calls must not depend on it.
-func TestFollower_ComputesTicksWithLeaderClock(t *testing.T) {
+func TestLongFollower_ComputesTicksWithLeaderClock(t *testing.T) {
 	for _, off := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
 		clocks := make(map[string]*sim.Clock)
 		apitest.RunSimCluster(t, func(id string) []scheduler.Option {

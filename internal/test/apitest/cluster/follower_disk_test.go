@@ -98,7 +98,7 @@ func (c stallingCluster) countOnFollower(ids []scheduler.RunID, want scheduler.R
 	return n
 }
 
-func TestStalledFollower_GetsNoRunsUntilItRecovers(t *testing.T) {
+func TestLongStalledFollower_GetsNoRunsUntilItRecovers(t *testing.T) {
 	slow := scheduler.NewTask[string, string]("slow", apitest.ExactBackoff(0, 1))
 	opts := []scheduler.Option{scheduler.WithHandler(slow, func(ctx context.Context, in string) (string, error) {
 		time.Sleep(20 * time.Second)
@@ -132,7 +132,7 @@ func TestStalledFollower_GetsNoRunsUntilItRecovers(t *testing.T) {
 }
 
 // Each task has a single attempt, which moving its run must not consume.
-func TestStalledFollower_BlockedHandlersContinueElsewhere(t *testing.T) {
+func TestLongStalledFollower_BlockedHandlersContinueElsewhere(t *testing.T) {
 	handlers := map[string]func(ctx context.Context, in string) (string, error){
 		"waits for a step": func(ctx context.Context, in string) (string, error) {
 			return apitest.Echo.Step(ctx, "echo", in, scheduler.In(10*time.Second)).Wait(ctx)
@@ -192,7 +192,7 @@ func TestStalledFollower_BlockedHandlersContinueElsewhere(t *testing.T) {
 }
 
 // An interruption would fail these runs permanently.
-func TestStalledFollower_AtMostOnceHandlersWaitForRecovery(t *testing.T) {
+func TestLongStalledFollower_AtMostOnceHandlersWaitForRecovery(t *testing.T) {
 	once := scheduler.NewTask[string, string]("once", scheduler.AtMostOnce())
 	opts := []scheduler.Option{scheduler.WithHandler(once, func(ctx context.Context, in string) (string, error) {
 		time.Sleep(10 * time.Second)

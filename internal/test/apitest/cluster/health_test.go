@@ -62,7 +62,7 @@ func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 
 // The cluster works with one of three nodes down, but operators need to know that
 // another failure would stop it.
-func TestHealth_NamesUnreachableNode(t *testing.T) {
+func TestLongHealth_NamesUnreachableNode(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t, lost := w.T, w.Followers()[0]
 		leader := w.Nodes[w.Leader()]
@@ -81,7 +81,7 @@ func TestHealth_NamesUnreachableNode(t *testing.T) {
 }
 
 // Disaster recovery must not require reconfiguring every node.
-func TestRestore_WorksWithOriginalConfig(t *testing.T) {
+func TestLongRestore_WorksWithOriginalConfig(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, squares)
 		ctx := apitest.Context(t)

@@ -77,7 +77,7 @@ func TestLogs_ReportUnreachableNode(t *testing.T) {
 
 // Under partitions, an attempt's line numbers increase and every missing line is
 // covered by a gap marker.
-func TestLogs_ReportEveryGap(t *testing.T) {
+func TestLongLogs_ReportEveryGap(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 1, 20)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			apitest.RunSimCluster(t, countingHandlers, func(w *apitest.SimCluster) {

@@ -77,7 +77,7 @@ func TestFind_OnLaggingFollowerSeesNewRun(t *testing.T) {
 	})
 }
 
-func TestWatch_SurvivesFailover(t *testing.T) {
+func TestLongWatch_SurvivesFailover(t *testing.T) {
 	apitest.RunSimCluster(t, gaugeOptions, func(w *apitest.SimCluster) {
 		t, first, survivor := w.T, w.Leader(), w.Nodes[w.Followers()[0]]
 
@@ -112,7 +112,7 @@ func TestWatch_SurvivesFailover(t *testing.T) {
 	})
 }
 
-func TestWatch_WakesAfterSnapshotInstall(t *testing.T) {
+func TestLongWatch_WakesAfterSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, gaugeOptions)
 		leaderID, followerID := c.Leader(), "a"

@@ -168,7 +168,7 @@ func TestAt_ReportsAvailableRange(t *testing.T) {
 }
 
 // On a quiet cluster, a log segment reaches back further than the oldest backup.
-func TestRestoreAt_AcceptsAdvertisedRange(t *testing.T) {
+func TestLongRestoreAt_AcceptsAdvertisedRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(backups, time.Hour, 2),
@@ -202,7 +202,7 @@ func (oversizedLog) Bytes() int64 { return 2 << 30 }
 
 // The archive disk is unavailable for so long that the log is truncated without
 // being archived.
-func TestWithBackups_ArchiveGap(t *testing.T) {
+func TestLongWithBackups_ArchiveGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		data, backups, movedDir := t.TempDir(), filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "away")
 		disk := sim.NewDisk(1, 0, 0)
@@ -271,7 +271,7 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 	})
 }
 
-func TestRestoreAt_AnyTime(t *testing.T) {
+func TestLongRestoreAt_AnyTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		var issued fenceRecorder
@@ -315,7 +315,7 @@ func TestRestoreAt_AnyTime(t *testing.T) {
 
 // A segment starts from the storage's state, which may be ahead of what the
 // archiver has read. The entries in between must not be lost.
-func TestRestoreAt_SegmentStartsAheadOfArchiver(t *testing.T) {
+func TestLongRestoreAt_SegmentStartsAheadOfArchiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -341,7 +341,7 @@ func TestRestoreAt_SegmentStartsAheadOfArchiver(t *testing.T) {
 }
 
 // Corruption loses only later entries, and the error names the last restorable time.
-func TestRestoreAt_UpToCorruption(t *testing.T) {
+func TestLongRestoreAt_UpToCorruption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -394,7 +394,7 @@ func TestRestoreAt_UpToCorruption(t *testing.T) {
 }
 
 // Without verification, corruption of old files would go unnoticed until a restore.
-func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
+func TestLongWithBackups_VerifiesArchiveDaily(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -624,7 +624,7 @@ func TestRestoreAt_RejectsAmbiguousOrMissingArchive(t *testing.T) {
 
 // Each node writes its own archive to the shared directory. The others cover the
 // gap left by a killed node.
-func TestAt_AcrossLeaderFailure(t *testing.T) {
+func TestLongAt_AcrossLeaderFailure(t *testing.T) {
 	backups := t.TempDir()
 	options := func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, flaky), scheduler.WithBackups(backups, time.Hour, 5)}

@@ -70,7 +70,7 @@ func TestLinearizable_RequiresQuorum(t *testing.T) {
 
 // A canceled stream first delivers every acknowledged event, even those the node
 // has not applied yet. It also terminates without a leader.
-func TestEvents_FollowEndsOnCancel(t *testing.T) {
+func TestLongEvents_FollowEndsOnCancel(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithTasks("echo")} }, func(w *apitest.SimCluster) {
 		t := w.T
 		follower := w.Followers()[0]

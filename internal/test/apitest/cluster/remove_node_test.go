@@ -31,7 +31,7 @@ func removalOffsets(t *testing.T) iter.Seq[time.Duration] {
 }
 
 // A canceled removal must not leave a member that executes nothing and fails every call.
-func TestRemoveNode_AtomicWhenCanceled(t *testing.T) {
+func TestLongRemoveNode_AtomicWhenCanceled(t *testing.T) {
 	for after := range removalOffsets(t) {
 		apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 			t := w.T
@@ -56,7 +56,7 @@ func TestRemoveNode_AtomicWhenCanceled(t *testing.T) {
 	}
 }
 
-func TestRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
+func TestLongRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
 	for after := range removalOffsets(t) {
 		apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 			t := w.T
@@ -73,7 +73,7 @@ func TestRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
 	}
 }
 
-func TestRemoveNode_AuditedFromAnyNode(t *testing.T) {
+func TestLongRemoveNode_AuditedFromAnyNode(t *testing.T) {
 	for caller := range 2 {
 		for removed := range 2 {
 			apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {

@@ -33,7 +33,7 @@ func awaitHealthy(w *apitest.SimCluster, s *scheduler.Scheduler) {
 	}
 }
 
-func TestReplace_EveryNodeTwiceGatedOnReadiness(t *testing.T) {
+func TestLongReplace_EveryNodeTwiceGatedOnReadiness(t *testing.T) {
 	for name, stop := range map[string]func(*apitest.SimCluster, string){
 		"shutdown": (*apitest.SimCluster).Stop,
 		"kill":     (*apitest.SimCluster).Kill,
@@ -64,7 +64,7 @@ func TestReplace_EveryNodeTwiceGatedOnReadiness(t *testing.T) {
 
 // The leader and the new node commit the promotion on their own. The third node
 // must then vote for a node that its own log lists as a non-voter.
-func TestReplace_LeaderBeforePromotionReachesFollower(t *testing.T) {
+func TestLongReplace_LeaderBeforePromotionReachesFollower(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		leader, followers := w.Leader(), w.Followers()
 		replaced, lagging := followers[0], followers[1]

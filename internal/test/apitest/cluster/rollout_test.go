@@ -41,7 +41,7 @@ func TestProbes_FollowLifecycle(t *testing.T) {
 	})
 }
 
-func TestAcceptSecrets_RotatesWithRollingRestarts(t *testing.T) {
+func TestLongAcceptSecrets_RotatesWithRollingRestarts(t *testing.T) {
 	const old, next = apitest.Secret, "the replacement secret"
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		restart := func(id string, cfg cluster.Config) error {

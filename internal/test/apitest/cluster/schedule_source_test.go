@@ -56,7 +56,7 @@ func wantSchedules(w *apitest.SimCluster, what string, want ...string) {
 }
 
 // One node reads the table before a change but applies it after a node that saw the change.
-func TestWithScheduleSource_StaleReadRevertsNothing(t *testing.T) {
+func TestLongWithScheduleSource_StaleReadRevertsNothing(t *testing.T) {
 	rows := func(x, y int) string {
 		return fmt.Sprintf("schedules:\n  - {id: x, cron: '0 %d * * *', task: echo}\n  - {id: y, cron: '0 %d * * *', task: echo}\n", x, y)
 	}
@@ -74,7 +74,7 @@ func TestWithScheduleSource_StaleReadRevertsNothing(t *testing.T) {
 }
 
 // A schedule missing from a stale read may be new rather than deleted.
-func TestWithScheduleSource_StaleReadPrunesNothing(t *testing.T) {
+func TestLongWithScheduleSource_StaleReadPrunesNothing(t *testing.T) {
 	const old, more = "x v1 at 01:00 every day", "\n  - {id: new, cron: '@hourly', task: echo}\n"
 	rows := func(hour int) string {
 		return fmt.Sprintf("prune: true\nschedules:\n  - {id: x, cron: '0 %d * * *', task: echo}", hour)

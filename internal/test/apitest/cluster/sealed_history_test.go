@@ -59,7 +59,7 @@ func namesFile(t *testing.T, s *scheduler.Scheduler, path string) bool {
 
 var echoHandler = scheduler.WithHandler(apitest.Echo, apitest.Echoes)
 
-func TestSealedHistory_IsRepairedFromPeer(t *testing.T) {
+func TestLongSealedHistory_IsRepairedFromPeer(t *testing.T) {
 	restore := threshold.Shrink(func(n int) int { return n - 1 })
 	defer restore()
 	synctest.Test(t, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestSealedHistory_SurvivesRecovery(t *testing.T) {
 	})
 }
 
-func TestSealedHistory_IsKeptByFollowerThatInstallsSnapshot(t *testing.T) {
+func TestLongSealedHistory_IsKeptByFollowerThatInstallsSnapshot(t *testing.T) {
 	restore := threshold.Shrink(func(n int) int { return n - 1 })
 	defer restore()
 	synctest.Test(t, func(t *testing.T) {

@@ -89,55 +89,36 @@ func oneMinute(o sim.Options) sim.Options {
 	return o
 }
 
-// quick is like oneMinute in CI and shorter under plain go test.
+// quick is like oneMinute in thorough runs, and shorter otherwise.
 func quick(t *testing.T, o sim.Options) sim.Options {
 	t.Helper()
 	if envInt(t, minutesEnv, 0) != 0 {
-		t.Skip("covered by TestSim_Explore")
+		t.Skip("covered by TestLongSim_Explore")
 	}
 	o.Faulty = time.Duration(thorough.Rounds(t, 10, 60)) * time.Second
 	return o
 }
 
-// skipOutsideCI skips the test outside CI unless a seed is set.
-func skipOutsideCI(t *testing.T) {
-	t.Helper()
-	if os.Getenv("ESCAPEMENT_SEED") == "" {
-		thorough.Only(t)
-	}
-}
-
-// skipOutsideMakeSim skips the test outside make sim unless a seed is set.
-func skipOutsideMakeSim(t *testing.T) {
-	t.Helper()
-	if os.Getenv("ESCAPEMENT_SEED") == "" && envInt(t, minutesEnv, 0) == 0 {
-		t.Skip("run make sim, or set ESCAPEMENT_SEED=1")
-	}
-}
-
-func TestSim_SingleNode(t *testing.T) {
-	skipOutsideCI(t)
+func TestLongSim_SingleNode(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, quick(t, sim.Options{Seed: seed}))
 	}
 }
 
-func TestSim_ThreeNodes(t *testing.T) {
+func TestLongSim_ThreeNodes(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, quick(t, sim.Options{Seed: seed, Nodes: 3, Pace: time.Second}))
 	}
 }
 
-func TestSim_Admission(t *testing.T) {
-	skipOutsideCI(t)
+func TestLongSim_Admission(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Admission: true, NoSchedules: true}))
 	}
 }
 
 // Pending runs change their due time, priority and queue while they compete for limits.
-func TestSim_Reschedule(t *testing.T) {
-	skipOutsideCI(t)
+func TestLongSim_Reschedule(t *testing.T) {
 	for _, seed := range seeds(t) {
 		t.Logf("%d reschedules acknowledged", simulate(t, quick(t, rescheduling(seed))).Reschedules)
 	}
@@ -149,23 +130,20 @@ func rescheduling(seed uint64) sim.Options {
 
 // Despite faults, every point since archiving began can be opened and matches the
 // state at that time.
-func TestSim_HistoricalViews(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_HistoricalViews(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}))
 	}
 }
 
 // Retention drops an hour in which live workflows started. Their step results must be kept.
-func TestSim_Retention(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_Retention(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Keep: 20, NoSchedules: true}))
 	}
 }
 
-func TestSim_FiveNodes(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_FiveNodes(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 5, Pace: 4 * time.Second}))
 	}
@@ -173,8 +151,7 @@ func TestSim_FiveNodes(t *testing.T) {
 
 // Nodes partitioned for longer than the worker timeout return with results for
 // leases they no longer hold.
-func TestSim_LostWorkers(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_LostWorkers(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(lostWorkers(seed)))
 	}
@@ -191,15 +168,13 @@ func lostWorkers(seed uint64) sim.Options {
 }
 
 // Clocks are hours or years ahead when the leader is lost.
-func TestSim_SkewAtElection(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_SkewAtElection(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(skewAtElection(seed)))
 	}
 }
 
-func TestSim_SkewAtBoot(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_SkewAtBoot(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(skewAtBoot(seed)))
 	}
@@ -217,8 +192,7 @@ func skewAtBoot(seed uint64) sim.Options {
 }
 
 // Under load and faults, nodes leave, are removed or lose their disks, and rejoin empty.
-func TestSim_MembershipChanges(t *testing.T) {
-	skipOutsideCI(t)
+func TestLongSim_MembershipChanges(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, quick(t, membershipChanges(seed)))
 	}
@@ -235,8 +209,7 @@ func membershipChanges(seed uint64) sim.Options {
 
 // Responses to committed calls are lost, and delayed requests arrive after a retry
 // and a leader change.
-func TestSim_LostResponses(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_LostResponses(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(lostResponses(seed)))
 	}
@@ -253,8 +226,7 @@ func lostResponses(seed uint64) sim.Options {
 }
 
 // Under load and faults, nodes fall behind the retained log and catch up from snapshots.
-func TestSim_Snapshots(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_Snapshots(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, longOutages(seed))
 	}
@@ -270,8 +242,7 @@ func longOutages(seed uint64) sim.Options {
 }
 
 // Back-to-back leader failures neither lose nor duplicate ticks.
-func TestSim_RepeatedFailover(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_RepeatedFailover(t *testing.T) {
 	for _, seed := range seeds(t) {
 		const want = 5
 		if r := simulate(t, oneMinute(repeatedFailover(seed))); r.Leaders < want {
@@ -292,8 +263,7 @@ func repeatedFailover(seed uint64) sim.Options {
 
 // Under overload and leader changes, tenants get their shares and urgent runs
 // preempt long ones.
-func TestSim_TenantOverload(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_TenantOverload(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(tenantOverload(seed)))
 	}
@@ -306,8 +276,7 @@ func tenantOverload(seed uint64) sim.Options {
 	}
 }
 
-func TestSim_RollingReplacement(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_RollingReplacement(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, rollingReplacement(seed))
 	}
@@ -325,8 +294,7 @@ func rollingReplacement(seed uint64) sim.Options {
 
 // Add every seed that finds a bug here, with its scenario. A seed fixes faults
 // and load but not goroutine scheduling, so the bug also needs its own test.
-func TestSim_RegressionSeeds(t *testing.T) {
-	skipOutsideMakeSim(t)
+func TestLongSim_RegressionSeeds(t *testing.T) {
 	for name, o := range map[string]sim.Options{
 		"stale snapshot truncates the log":           membershipChanges(1795990880),
 		"unique key expiry diverges after a restart": skewAtBoot(1799400006),
@@ -353,7 +321,7 @@ func envInt(t *testing.T, name string, fallback int) int {
 const minutesEnv = "ESCAPEMENT_SIM_FOR_MINUTES"
 
 // Runs every scenario with new seeds until the time budget is spent.
-func TestSim_Explore(t *testing.T) {
+func TestLongSim_Explore(t *testing.T) {
 	minutes := envInt(t, minutesEnv, 0)
 	if minutes == 0 {
 		t.Skip("run make sim")
@@ -388,7 +356,7 @@ func TestSim_Explore(t *testing.T) {
 }
 
 // Measures simulation speed without faults.
-func TestSim_Speed(t *testing.T) {
+func TestLongSim_Speed(t *testing.T) {
 	if os.Getenv("ESCAPEMENT_SIM_SPEED") == "" {
 		t.Skip("ESCAPEMENT_SIM_SPEED is not set")
 	}

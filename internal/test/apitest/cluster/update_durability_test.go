@@ -128,7 +128,7 @@ func (a accounts) verify(t *testing.T, s *scheduler.Scheduler) {
 	}
 }
 
-func TestUpdate_SurvivesSealingAndRestore(t *testing.T) {
+func TestLongUpdate_SurvivesSealingAndRestore(t *testing.T) {
 	restore := threshold.Shrink(func(n int) int { return n - 1 })
 	defer restore()
 	synctest.Test(t, func(t *testing.T) {
@@ -171,7 +171,7 @@ func wantSealed(t *testing.T, dir string, id scheduler.RunID) {
 	apitest.Shutdown(t, s)
 }
 
-func TestUpdate_SurvivesSnapshotOfJoiningNode(t *testing.T) {
+func TestLongUpdate_SurvivesSnapshotOfJoiningNode(t *testing.T) {
 	restore := threshold.Shrink(func(n int) int { return n - 1 })
 	defer restore()
 	synctest.Test(t, func(t *testing.T) {

@@ -23,7 +23,7 @@ func wantHealthReason(t *testing.T, s *scheduler.Scheduler, part string, want bo
 	}
 }
 
-func TestHealth_ReportsUndeliveredResults(t *testing.T) {
+func TestLongHealth_ReportsUndeliveredResults(t *testing.T) {
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if id != "a" {
 			return nil
@@ -81,7 +81,7 @@ func (f *egressFirewall) Dial(ctx context.Context, address string) (net.Conn, er
 }
 
 // The leader opens the replication connection, so the follower otherwise looks healthy.
-func TestHealth_ReportsWorkerWithoutSession(t *testing.T) {
+func TestLongHealth_ReportsWorkerWithoutSession(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 	}, func(w *apitest.SimCluster) {

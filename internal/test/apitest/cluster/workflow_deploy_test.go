@@ -34,7 +34,7 @@ func checkout(newer bool) func(context.Context, string) (string, error) {
 
 // During a rolling deployment both releases execute the same workflows. Steps with
 // the same name run once, new steps run, and dropped steps are canceled.
-func TestWorkflow_StepsChangeDuringRollingDeploy(t *testing.T) {
+func TestLongWorkflow_StepsChangeDuringRollingDeploy(t *testing.T) {
 	var done effects
 	deployed := make(map[string]bool)
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {

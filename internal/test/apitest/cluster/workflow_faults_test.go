@@ -82,12 +82,12 @@ type scenario struct {
 
 // With any fault at any log entry, a workflow reaches its expected outcome, loses
 // no step, and repeats no successful step.
-func TestWorkflow_FaultAtEveryEntry(t *testing.T) {
+func TestLongWorkflow_FaultAtEveryEntry(t *testing.T) {
 	all := thorough.Rounds(t, 1, 1000) > 1
 	for i := range workflowCases {
 		for j := range faults {
 			c, b := &workflowCases[i], &faults[j]
-			if !all && j%3 != i%3 || thorough.Short() && j != i {
+			if !all && j%3 != i%3 {
 				continue
 			}
 			t.Run(c.name+", "+b.name, func(t *testing.T) {

@@ -79,7 +79,7 @@ func (r *joinRecorder) options(id string) []scheduler.Option {
 
 // The step after a parallel group runs exactly once, after the whole group has
 // succeeded, even across leader changes.
-func TestFieldBug24_JoinOfAGroup(t *testing.T) {
+func TestLongFieldBug24_JoinOfAGroup(t *testing.T) {
 	e := &joinRecorder{last: make(map[int][]string), joins: make(map[scheduler.RunID]int)}
 	rounds := thorough.Rounds(t, 6, 200)
 	splitRounds := 0

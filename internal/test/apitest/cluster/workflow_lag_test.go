@@ -11,7 +11,7 @@ import (
 
 // A node with a slow disk may receive a step before it has applied the step's
 // dependencies. That must not use up the step's only attempt.
-func TestWorkflow_StepOnLaggingNode(t *testing.T) {
+func TestLongWorkflow_StepOnLaggingNode(t *testing.T) {
 	last := scheduler.NewTask[string, string]("last", apitest.ExactBackoff(0, 1))
 	join := scheduler.NewTask[[]scheduler.Future[string], string]("join", apitest.ExactBackoff(0, 1))
 	both := scheduler.NewTask[string, string]("both", apitest.ExactBackoff(0, 1))

@@ -218,7 +218,7 @@ Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Schedule
 Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
-func TestWrites_AreClassified(t *testing.T) {
+func TestLongWrites_AreClassified(t *testing.T) {
 	classified := map[string]bool{"POST triggers/preview": true}
 	for _, name := range notWrites {
 		classified[name] = true
@@ -265,7 +265,7 @@ func (f *fixture) forEachWrite(timeout time.Duration, check func(name string, er
 	}
 }
 
-func TestWrites_ObserveLeaderFromLaggingFollower(t *testing.T) {
+func TestLongWrites_ObserveLeaderFromLaggingFollower(t *testing.T) {
 	withCluster(t, func(f *fixture) {
 		f.Net.SetPath(f.leaderID, f.followerID, sim.LinkConfig{Latency: 80 * time.Millisecond})
 		f.forEachWrite(5*time.Second, func(name string, err error) {
@@ -276,7 +276,7 @@ func TestWrites_ObserveLeaderFromLaggingFollower(t *testing.T) {
 	})
 }
 
-func TestWrites_HaveNoDefiniteResultWithoutLeader(t *testing.T) {
+func TestLongWrites_HaveNoDefiniteResultWithoutLeader(t *testing.T) {
 	withCluster(t, func(f *fixture) {
 		f.Isolate(f.followerID)
 		f.forEachWrite(time.Second, func(name string, err error) {
@@ -292,7 +292,7 @@ func indefinite(err error) bool {
 }
 
 // The deadline may pass between any two steps of a call.
-func TestWrites_DeadlineIsNeverDefinite(t *testing.T) {
+func TestLongWrites_DeadlineIsNeverDefinite(t *testing.T) {
 	withCluster(t, func(f *fixture) {
 		f.name = "n"
 		f.pendingRun()

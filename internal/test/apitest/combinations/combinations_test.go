@@ -59,7 +59,7 @@ const (
 const quickSeeds, thoroughSeeds = 16, 300
 
 // The seeds run one at a time, because thresholds are process-wide.
-func TestCombinations_Seeds(t *testing.T) {
+func TestLongCombinations_Seeds(t *testing.T) {
 	first, n := envInt(t, seedEnv, 1), 1
 	if os.Getenv(seedEnv) == "" {
 		n = thorough.Rounds(t, quickSeeds, thoroughSeeds)
@@ -81,13 +81,16 @@ func TestCombinations_Seeds(t *testing.T) {
 	}
 }
 
+// The short tier's sample of TestLongCombinations_Seeds.
+func TestCombinations_FirstSeed(t *testing.T) { runSeed(t, 1) }
+
 // wantedCoverage lists events that the default seeds must produce, because their checkers
 // would otherwise pass without checking anything.
 var wantedCoverage = []string{"awaited replies", "stored replies", "stored rejections", "replayed Now and Signal.Step", "omitted log lines"}
 
 // These seeds have found bugs. Changing how plans are drawn changes what they do, so
 // each bug also has a test of its own.
-func TestCombinations_RegressionSeeds(t *testing.T) {
+func TestLongCombinations_RegressionSeeds(t *testing.T) {
 	seeds := []uint64{
 		24,            // a resuming handler reserves the permit that a cleanup step needs
 		79,            // a debounced follow-up is overtaken in an ordered queue
@@ -100,9 +103,7 @@ func TestCombinations_RegressionSeeds(t *testing.T) {
 		1798260632210, // a run that a worker releases loses its start deadline
 	}
 	for _, seed := range seeds {
-		if newPlan(seed).nodes == 1 || !thorough.Short() { // clusters take seconds
-			runSeed(t, seed)
-		}
+		runSeed(t, seed)
 	}
 }
 

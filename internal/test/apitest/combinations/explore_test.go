@@ -64,7 +64,7 @@ func TestCombinations_Explore(t *testing.T) {
 // exploreSeed runs a seed in a new process and returns the checkers that failed.
 func exploreSeed(t *testing.T, seed int, reports string) (checkers []string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestCombinations_Seeds$", "-test.v", "-test.timeout=2m")
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestLongCombinations_Seeds$", "-test.v", "-test.timeout=2m")
 	cmd.Env = append(os.Environ(), fmt.Sprint(seedEnv, "=", seed), seedsEnv+"=1")
 	out, err := cmd.CombinedOutput()
 	if err == nil {

@@ -216,7 +216,7 @@ func (p *concurrentProgram) operate(t *testing.T, s *scheduler.Scheduler) {
 	}
 }
 
-func TestPrograms_ConcurrentKeepTheirSchedule(t *testing.T) {
+func TestLongPrograms_ConcurrentKeepTheirSchedule(t *testing.T) {
 	const size = 15
 	for round := range uint64(thorough.Rounds(t, 1, 20)) {
 		for i, mode := range []string{"node", "remote", "forced replay"} {

@@ -19,7 +19,7 @@ import (
 
 var programCount = flag.Uint64("programs", 400, "number of generated workflow programs")
 
-func TestPrograms_MatchInterpreter(t *testing.T) {
+func TestLongPrograms_MatchInterpreter(t *testing.T) {
 	for n := range (*programCount + batchSize - 1) / batchSize {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			b := newBatch(n, everything)
@@ -43,7 +43,7 @@ func TestPrograms_MatchInterpreter(t *testing.T) {
 
 // A cluster at level 1 retains the old behavior of the state machine, so the
 // interpreter must reject it. Rule 3 is enforced by the handler's process alone.
-func TestPrograms_DetectLevel1Violations(t *testing.T) {
+func TestLongPrograms_DetectLevel1Violations(t *testing.T) {
 	for name, f := range rules {
 		t.Run(name, func(t *testing.T) {
 			b := newBatch(0, f)

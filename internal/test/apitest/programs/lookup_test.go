@@ -17,7 +17,7 @@ import (
 )
 
 // Programs behave the same while they are traced and watched, and each has one trace.
-func TestPrograms_AreFoundWatchedAndTraced(t *testing.T) {
+func TestLongPrograms_AreFoundWatchedAndTraced(t *testing.T) {
 	spans := tracetest.NewSpanRecorder()
 	b := newBatch(0, failures|signals|cleanups|interrupts|flakiness|level2)
 	b.operator = (*execution).operateByKey

@@ -17,7 +17,7 @@ import (
 )
 
 // The rules of StrictRetry are simple enough to check without an interpreter.
-func TestPrograms_ObeyStrictRetry(t *testing.T) {
+func TestLongPrograms_ObeyStrictRetry(t *testing.T) {
 	for n := range (*programCount/2 + batchSize - 1) / batchSize {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			b := newBatch(n, everything)

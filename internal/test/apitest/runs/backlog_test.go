@@ -81,7 +81,7 @@ func TestBacklog_EvictedPayloadsSurviveEveryTransition(t *testing.T) {
 	})
 }
 
-func TestBacklog_ViewsAndRestoresHaveEvictedInputs(t *testing.T) {
+func TestLongBacklog_ViewsAndRestoresHaveEvictedInputs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(backups, time.Hour, 1), apitest.TinyRunCache, scheduler.WithTasks("echo"))

@@ -30,7 +30,7 @@ func count(ctx context.Context, sum int) (int, error) {
 	return 0, counter.ContinueAsNew(ctx, sum+n)
 }
 
-func TestContinueAsNew_AnyIDAddressesLiveChain(t *testing.T) {
+func TestLongContinueAsNew_AnyIDAddressesLiveChain(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		for _, remote := range []bool{false, true} {
 			for position := range 2 {

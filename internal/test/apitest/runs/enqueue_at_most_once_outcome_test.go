@@ -50,7 +50,7 @@ func onEachWorker(t *testing.T, name string, test func(f *fixture), handlers ...
 	})
 }
 
-func TestAtMostOnce_OutcomeIsUnknownWithoutAnswer(t *testing.T) {
+func TestLongAtMostOnce_OutcomeIsUnknownWithoutAnswer(t *testing.T) {
 	timeout, total := scheduler.Timeout(5*time.Second), scheduler.TotalTimeout(5*time.Second)
 	for name, c := range map[string]struct {
 		input   any

@@ -145,7 +145,7 @@ func TestEnqueue_WithID(t *testing.T) {
 }
 
 // Exactly one call is accepted, however quickly its run finishes.
-func TestEnqueue_ConcurrentWithID(t *testing.T) {
+func TestLongEnqueue_ConcurrentWithID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var runs atomic.Int64
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
@@ -172,7 +172,7 @@ func TestEnqueue_ConcurrentWithID(t *testing.T) {
 	})
 }
 
-func TestEnqueueMany(t *testing.T) {
+func TestLongEnqueueMany(t *testing.T) {
 	t.Run("returns IDs in input order", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
@@ -334,7 +334,7 @@ func TestTask_Future(t *testing.T) {
 	})
 }
 
-func TestFuture_CancelingManyWaitersIsCheap(t *testing.T) {
+func TestLongFuture_CancelingManyWaitersIsCheap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		f := apitest.Enqueue(t, s, apitest.Echo, "")

@@ -215,7 +215,7 @@ func TestPurge_LeavesNoGapInTheArchive(t *testing.T) {
 	})
 }
 
-func TestPurge_ReachesEveryNodeOfACluster(t *testing.T) {
+func TestLongPurge_ReachesEveryNodeOfACluster(t *testing.T) {
 	eachLog(t, func(t *testing.T, opts ...scheduler.Option) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return new(erasureApp).options(opts...) })
 		var followers []string
@@ -255,7 +255,7 @@ func TestPurge_ReachesEveryNodeOfACluster(t *testing.T) {
 }
 
 // An idle cluster exchanges too many heartbeats to simulate a day, so it is stopped instead.
-func TestPurge_ErasesExpiredRunsOfAClusterUnasked(t *testing.T) {
+func TestLongPurge_ErasesExpiredRunsOfAClusterUnasked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return new(erasureApp).options(scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
@@ -285,7 +285,7 @@ func TestPurge_ErasesExpiredRunsOfAClusterUnasked(t *testing.T) {
 	})
 }
 
-func TestDataDir_StaysSmallWithFewRuns(t *testing.T) {
+func TestLongDataDir_StaysSmallWithFewRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(dir))...)
@@ -308,7 +308,7 @@ func TestDataDir_StaysSmallWithFewRuns(t *testing.T) {
 	})
 }
 
-func TestEvents_ExpireAfterSixteenWeeks(t *testing.T) {
+func TestLongEvents_ExpireAfterSixteenWeeks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(t.TempDir()))...)
 		for range 20 {

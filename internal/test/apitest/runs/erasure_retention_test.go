@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-func TestRetention_SuccessesDoNotPushOutFailures(t *testing.T) {
+func TestLongRetention_SuccessesDoNotPushOutFailures(t *testing.T) {
 	log := func() (cluster.LogStore, error) { return boltlog.Open(t.TempDir()) }
 	smallMemory := func() (replica.Storage, error) { return memstore.New(memstore.Options{FinalRuns: 50}), nil }
 	for name, opts := range map[string][]scheduler.Option{

@@ -72,7 +72,7 @@ func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 }
 
 // The leader reports failures, including those caused by a lost worker.
-func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
+func TestLongWithOnFailed_CalledOncePerCluster(t *testing.T) {
 	once := scheduler.NewTask[string, string]("once", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	var received, logged apitest.LineRecorder
 	var started chan string // receives the executing node's ID

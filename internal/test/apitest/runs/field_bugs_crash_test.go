@@ -108,7 +108,7 @@ func TestCrash_NotCountedAgainstWaitingHandler(t *testing.T) {
 }
 
 // A run that keeps crashing its process eventually fails, and other runs proceed.
-func TestFieldBug16_PoisonRun(t *testing.T) {
+func TestLongFieldBug16_PoisonRun(t *testing.T) {
 	for attempts, starts := range map[uint32]int{1: 1, 2: 2, 3: 3, 25: 3} {
 		t.Run(fmt.Sprintf("%d attempts", attempts), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -72,7 +72,7 @@ func TestFieldBug19_UnknownZone(t *testing.T) {
 }
 
 // Long errors are truncated with a marker. Oversized inputs are rejected.
-func TestFieldBug20_HugePayloads(t *testing.T) {
+func TestLongFieldBug20_HugePayloads(t *testing.T) {
 	for _, size := range []int{2 << 10, 1 << 20, 64 << 20} {
 		t.Run(fmt.Sprintf("error of %d KiB", size>>10), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -142,7 +142,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 }
 
 // Retry delays stay within their limits after any number of attempts.
-func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
+func TestLongFieldBug15_BackoffThatOverflows(t *testing.T) {
 	const count = 200 // enough doublings to overflow int64
 	for _, b := range []scheduler.Backoff{
 		{Initial: time.Second, Max: 10 * time.Second, Factor: 2, Jitter: scheduler.NoJitter},

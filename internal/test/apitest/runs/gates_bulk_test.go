@@ -60,7 +60,7 @@ func (f *gateFixture) enqueueLine(verb string, n int, opts ...scheduler.RunOptio
 	return inputs
 }
 
-func TestBulkRetry_KeepsOrderOfKey(t *testing.T) {
+func TestLongBulkRetry_KeepsOrderOfKey(t *testing.T) {
 	for name, retry := range bulkRetries {
 		t.Run(name, func(t *testing.T) {
 			withQueue(t, ordered, func(f *gateFixture) {
@@ -90,7 +90,7 @@ func TestBulkRetry_SkipsSupersededDebouncedRuns(t *testing.T) {
 	}
 }
 
-func TestBulkCancel_StartsNoSelectedRun(t *testing.T) {
+func TestLongBulkCancel_StartsNoSelectedRun(t *testing.T) {
 	for name, cancel := range map[string]func(f *gateFixture){
 		"Go": func(f *gateFixture) {
 			f.must(apitest.ErrOf(f.CancelMany(f.t.Context(), scheduler.RunFilter{Queues: []string{"q"}})))

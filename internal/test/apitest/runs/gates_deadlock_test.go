@@ -102,7 +102,7 @@ func outcomes(t *testing.T, s *scheduler.Scheduler, ids []scheduler.RunID) (list
 	return list
 }
 
-func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
+func TestLongMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 	one, two := scheduler.Queue{MaxActive: 1}, scheduler.Queue{MaxActive: 2}
 	options := map[string][]scheduler.RunOption{
 		"timeout": {scheduler.Timeout(time.Minute)}, "long-timeout": {scheduler.Timeout(time.Hour)},
@@ -213,7 +213,7 @@ func TestMaxActive_NewLimitExemptsPendingSteps(t *testing.T) {
 	}
 }
 
-func TestMaxActive_DetectsDeadlockAcrossNodes(t *testing.T) {
+func TestLongMaxActive_DetectsDeadlockAcrossNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c *apitest.DiskCluster
 		c = apitest.StartDiskCluster(t, func(string) []scheduler.Option {

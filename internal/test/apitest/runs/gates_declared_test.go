@@ -41,7 +41,7 @@ func findings(t *testing.T, s *scheduler.Scheduler, rule cron.Rule) (texts []str
 	return texts
 }
 
-func TestDeclaredLimits_AfterRemovalFromCode(t *testing.T) {
+func TestLongDeclaredLimits_AfterRemovalFromCode(t *testing.T) {
 	tier, tierName := scheduler.WithTenant("pro", scheduler.Tenant{Limit: 1}), store.TenantQueue("pro")
 	heir := scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"})
 	edit := func(f *gateFixture) { f.setQueue(scheduler.Queue{Limit: 2}) }
@@ -84,7 +84,7 @@ func TestDeclaredLimits_AfterRemovalFromCode(t *testing.T) {
 	}
 }
 
-func TestDeclaredLimits_PrunedAfterRollingDeploy(t *testing.T) {
+func TestLongDeclaredLimits_PrunedAfterRollingDeploy(t *testing.T) {
 	release := options{limited, app(1)}
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return release }, func(w *apitest.SimCluster) {
 		deploy := func(id string, limit uint32, opts ...scheduler.Option) {

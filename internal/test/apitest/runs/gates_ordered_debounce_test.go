@@ -96,7 +96,7 @@ func TestOrdered_WaitBehindOwnFollowUpIsRejected(t *testing.T) {
 	})
 }
 
-func TestOrdered_UndecodableInput(t *testing.T) {
+func TestLongOrdered_UndecodableInput(t *testing.T) {
 	var (
 		oldJob    = scheduler.NewTask[int, string]("job", scheduler.InQueue("q"))
 		flow      = scheduler.NewJob[int]("flow", scheduler.InQueue("q"))

@@ -207,7 +207,7 @@ var (
 )
 
 // Pending runs survive a change of input type, even with a single attempt.
-func TestHandler_UndecodableInputIsRetried(t *testing.T) {
+func TestLongHandler_UndecodableInputIsRetried(t *testing.T) {
 	const wrong = "decode input: field Amount is a JSON string, but runs_test.oldTransfer expects int (did the input type change?)"
 	t.Run("until the type is fixed", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {

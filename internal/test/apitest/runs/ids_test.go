@@ -49,7 +49,7 @@ func (c *countingCluster) wantExecutions(ids int) {
 	}
 }
 
-func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
+func TestLongWithID_ConflictsOnLaggingNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		const rounds = 50
@@ -75,7 +75,7 @@ func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
 }
 
 // The first run finishes before the other nodes' requests arrive.
-func TestWithID_AcceptedOnceAcrossNodes(t *testing.T) {
+func TestLongWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		const rounds = 50
@@ -154,7 +154,7 @@ func TestWithID_SurvivesRestart(t *testing.T) {
 }
 
 // A request older than the deduplication window is rechecked and applied once.
-func TestEnqueue_RetriesStaleRequest(t *testing.T) {
+func TestLongEnqueue_RetriesStaleRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks(apitest.Echo.Name()))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))

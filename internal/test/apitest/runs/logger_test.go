@@ -125,7 +125,7 @@ func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
 	}
 }
 
-func TestCluster_ToleratesBlockedLeaderLogger(t *testing.T) {
+func TestLongCluster_ToleratesBlockedLeaderLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		logs := map[string]chanMutex{"a": newChanMutex(), "b": newChanMutex(), "c": newChanMutex()}
 		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {

@@ -112,7 +112,7 @@ func TestRate_ChangeCarriesOverUsage(t *testing.T) {
 
 // The starts must fit a reference token bucket that has the largest Burst used and
 // always refills at the current rate. Crashes and restarts interrupt running handlers.
-func TestRate_HoldsThroughChangesCrashesAndRestarts(t *testing.T) {
+func TestLongRate_HoldsThroughChangesCrashesAndRestarts(t *testing.T) {
 	for name, setter := range rateSetters {
 		for seed := range uint64(thorough.Rounds(t, 1, 4)) {
 			t.Run(fmt.Sprintf("%s/seed %d", name, seed), func(t *testing.T) {

@@ -131,7 +131,7 @@ func storedTrace(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) strin
 	return r.More.Trace
 }
 
-func TestSharedTrace_CoversWholeWorkflow(t *testing.T) {
+func TestLongSharedTrace_CoversWholeWorkflow(t *testing.T) {
 	for _, mode := range []string{"local", "remote", "remote by name", "restart"} {
 		t.Run(mode, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

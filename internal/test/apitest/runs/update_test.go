@@ -435,7 +435,7 @@ func TestUpdate_LostResponseIsNotDeliveredTwice(t *testing.T) {
 	})
 }
 
-func TestUpdate_SurvivesFailover(t *testing.T) {
+func TestLongUpdate_SurvivesFailover(t *testing.T) {
 	opts := func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithHandler(till, runTill)} }
 	apitest.RunSimCluster(t, opts, func(w *apitest.SimCluster) {
 		time.Sleep(10 * time.Second) // the format level rises
@@ -497,7 +497,7 @@ func TestUpdate_TestClientRecordsRequest(t *testing.T) {
 	}
 }
 
-func TestUpdate_LimitsOpenRequestsAndRemembersOldKeys(t *testing.T) {
+func TestLongUpdate_LimitsOpenRequestsAndRemembersOldKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(till, runTill))
 		shop := &tillShop{T: t, s: s, c: s}

@@ -11,7 +11,7 @@ import (
 )
 
 // Step results outlive retention while other runs from that hour are pruned.
-func TestWorkflow_RetainsStepsUntilFinished(t *testing.T) {
+func TestLongWorkflow_RetainsStepsUntilFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		long := scheduler.NewTask[string, string]("long")

@@ -15,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // newPeriodicTrigger creates a trigger that fires at multiples of Every.
@@ -244,8 +243,7 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 	})
 }
 
-func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
-	thorough.Only(t)
+func TestLongCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{recordStarts(&journal)} })

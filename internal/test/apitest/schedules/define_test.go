@@ -72,7 +72,7 @@ var rawTask = scheduler.NewTask[json.RawMessage, json.RawMessage]("anything",
 var inputs = []string{`null`, `"<a>"`, `{"z": 12345678901234567890, "a": [1.0, 1e400, "\ud83d\ude00"], "A": {"input": null}}`}
 
 // Reapplying a Definition is a no-op, and recreates a deleted schedule exactly.
-func TestDefinition_RoundTrips(t *testing.T) {
+func TestLongDefinition_RoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks(rawTask.Name()), scheduler.WithCalendar("closed", scheduler.Days("2000-01-01")),
 			scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return cron.MustParse("@hourly"), nil }))

@@ -41,7 +41,7 @@ func advanceClock(c *clock.SkewedClock, to time.Time, step time.Duration) {
 }
 
 // A tick in the DST gap fires once after it, without busy-looping.
-func TestFieldBug01_SpringForward(t *testing.T) {
+func TestLongFieldBug01_SpringForward(t *testing.T) {
 	zone, err := time.LoadLocation("America/New_York")
 	if err != nil {
 		t.Fatal(err)
@@ -333,7 +333,7 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 }
 
 // Restarts do not reset an interval, and late ticks keep their nominal time.
-func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
+func TestLongFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		var journal apitest.LineRecorder

@@ -18,7 +18,7 @@ func hasUnappliedSchedules(t *testing.T, s *scheduler.Scheduler) bool {
 	return slices.ContainsFunc(s.Health(t.Context()).Problems, func(p scheduler.HealthProblem) bool { return p.Kind == "schedules_not_applied" })
 }
 
-func TestWithApp_RollbackKeepsRenamedScheduleSingle(t *testing.T) {
+func TestLongWithApp_RollbackKeepsRenamedScheduleSingle(t *testing.T) {
 	for name, declare := range map[string]func(t *testing.T, id string) scheduler.Option{
 		"code": func(_ *testing.T, id string) scheduler.Option {
 			return scheduler.WithSchedule(id, scheduler.Cron("@hourly"), apitest.Echo.With(""))

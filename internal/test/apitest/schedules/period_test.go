@@ -103,7 +103,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 }
 
 // The first run's period includes any ticks missed before it.
-func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
+func TestLongSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 	berlin := scheduler.Zone("Europe/Berlin")
 	feb := time.Date(2000, 2, 1, 0, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {

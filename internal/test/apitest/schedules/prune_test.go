@@ -101,7 +101,7 @@ func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
 }
 
 // A rolling upgrade must not prune schedules that older nodes still declare.
-func TestWithPrune_WaitsForOlderNodes(t *testing.T) {
+func TestLongWithPrune_WaitsForOlderNodes(t *testing.T) {
 	generation := uint64(1)
 	opts := func(string) []scheduler.Option {
 		return []scheduler.Option{

@@ -61,7 +61,7 @@ func queueStarts(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger)
 }
 
 // Manual runs and backfills keep their nominal times and use the new definition.
-func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
+func TestLongSchedule_EditPreservesQueuedStarts(t *testing.T) {
 	hourly := scheduler.Cron("@hourly")
 	set := func(trigger scheduler.Trigger, opts ...scheduler.ScheduleOption) func(*testing.T, *scheduler.Scheduler, ...scheduler.Option) *scheduler.Scheduler {
 		return func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {

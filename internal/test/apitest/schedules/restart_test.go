@@ -12,7 +12,7 @@ import (
 )
 
 // The new release may have been deployed to correct the old declaration.
-func TestWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
+func TestLongWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
 	var (
 		pay   = scheduler.NewJob[string]("pay")
 		payV2 = scheduler.NewJob[string]("pay.v2")

@@ -122,7 +122,7 @@ func TestSchedule_RunsUseCallOptions(t *testing.T) {
 	})
 }
 
-func TestSchedule_Overlap(t *testing.T) {
+func TestLongSchedule_Overlap(t *testing.T) {
 	const (
 		skipped  = " skipped: an earlier run has not ended"
 		full     = skipped + ", and the queue of 1 is full"
@@ -683,7 +683,7 @@ func TestSchedule_EditedWhileATickIsReleasedAhead(t *testing.T) {
 }
 
 // Handlers that ignore cancellation must not consume one more slot per tick.
-func TestOverlapReplace_DoesNotExhaustSlots(t *testing.T) {
+func TestLongOverlapReplace_DoesNotExhaustSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stuck := scheduler.NewJob[int]("stuck")
 		var began atomic.Int32

@@ -54,7 +54,7 @@ type period struct{ since, to time.Time }
 
 var payroll = scheduler.NewJob[scheduler.None]("payroll")
 
-func TestSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
+func TestLongSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 40)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

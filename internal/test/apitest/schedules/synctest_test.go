@@ -41,7 +41,7 @@ func simulateDays(t *testing.T, n int, opts ...scheduler.Option) int {
 	return int(bills.Load())
 }
 
-func TestDays(t *testing.T) {
+func TestLongDays(t *testing.T) {
 	dir := t.TempDir()
 	for name, opts := range map[string][]scheduler.Option{
 		"in memory":    nil,

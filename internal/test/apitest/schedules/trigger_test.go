@@ -300,7 +300,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 }
 
 // Between uses wall-clock time even when the trigger uses elapsed time.
-func TestBetween_IntervalCreatedAfterClockStep(t *testing.T) {
+func TestLongBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
 		c := apitest.ClockAt(apitest.Epoch)

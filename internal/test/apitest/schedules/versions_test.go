@@ -66,7 +66,7 @@ func TestScheduleVersions(t *testing.T) {
 	})
 }
 
-func TestCanary(t *testing.T) {
+func TestLongCanary(t *testing.T) {
 	const ticks = 200
 	for name, c := range map[string]struct {
 		trial      scheduler.Canary

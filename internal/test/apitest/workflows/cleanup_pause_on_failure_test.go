@@ -46,7 +46,7 @@ func (f *fixture) explain(id scheduler.RunID) scheduler.Explanation {
 	return e
 }
 
-func TestPauseOnFailure_RetryRepeatsOnlyTheFailure(t *testing.T) {
+func TestLongPauseOnFailure_RetryRepeatsOnlyTheFailure(t *testing.T) {
 	scenario{order: lockedSaga}.run(t, func(f *fixture) {
 		id := f.start("", pauseAnHour)
 		f.want(30*time.Minute, "lock", "pay")

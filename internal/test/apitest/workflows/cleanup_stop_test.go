@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestCleanup_WaitsForInterruptedWork(t *testing.T) {
+func TestLongCleanup_WaitsForInterruptedWork(t *testing.T) {
 	works := map[string]workflow{
 		"inline step": func(ctx context.Context, f *fixture, _ string) error { return f.inline(ctx, slowDuration, "work") },
 		"step":        func(ctx context.Context, _ *fixture, _ string) error { return wait(ctx, declare(ctx, slow, "work")) },

@@ -15,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -285,8 +284,7 @@ func TestStream_LostItemsFailTheAttempt(t *testing.T) {
 	})
 }
 
-func TestStream_LimitsTheSizeOfARun(t *testing.T) {
-	thorough.Only(t)
+func TestLongStream_LimitsTheSizeOfARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const fitting = 160
 		item := strings.Repeat("x", 32<<20/fitting-32-len(`""`))

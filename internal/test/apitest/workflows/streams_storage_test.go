@@ -81,7 +81,7 @@ func (p retriedPair) deleteAndCheck(t *testing.T, s *scheduler.Scheduler) {
 	apitest.WantEqual(t, "pages", storedPages(t, s), 0)
 }
 
-func TestStream_SurvivesBackupAndRestore(t *testing.T) {
+func TestLongStream_SurvivesBackupAndRestore(t *testing.T) {
 	for name, sealed := range map[string]bool{"recent": false, "sealed": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestStream_SurvivesSealingAndRestart(t *testing.T) {
 	})
 }
 
-func TestStream_ReachesJoiningNodeInSnapshot(t *testing.T) {
+func TestLongStream_ReachesJoiningNodeInSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shortLog := apitest.Root.Override(bridge.TestOverrides{TrailingBytes: 1})
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{retried, shortLog} })
@@ -157,7 +157,7 @@ func TestStream_ReachesJoiningNodeInSnapshot(t *testing.T) {
 	})
 }
 
-func TestStream_SealedPagesAreRepairedFromPeer(t *testing.T) {
+func TestLongStream_SealedPagesAreRepairedFromPeer(t *testing.T) {
 	restore := threshold.Shrink(func(n int) int { return n - 1 }) // an idle cluster is costly to simulate
 	defer restore()
 	synctest.Test(t, func(t *testing.T) {
