@@ -183,6 +183,7 @@ var Escapement = ImportPolicy{
 		// Test support.
 		{Path: "internal/test/archtest"},
 		{Path: "internal/test/thorough"},
+		{Path: "internal/test/stress", May: []string{"internal/test/thorough"}},
 		{Path: "internal/test/golden"},
 		{Path: "internal/test/prereq"},
 		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/prereq", "internal/test/thorough"}},
