@@ -1,9 +1,0 @@
-package programs_test
-
-import (
-	"testing"
-
-	"github.com/escapement-go/scheduler/internal/test/testmain"
-)
-
-func TestMain(m *testing.M) { testmain.Run(m) }
