@@ -35,7 +35,7 @@ func TestOverlapReplace_WaitsForCleanup(t *testing.T) {
 
 var (
 	serialQueue = []scheduler.Option{scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{KeyLimit: 1})}
-	sameKey     = scheduler.Key("account")
+	accountKey  = scheduler.Key("account")
 )
 
 func TestKeyLimit_WaitsForCleanup(t *testing.T) {
@@ -43,9 +43,9 @@ func TestKeyLimit_WaitsForCleanup(t *testing.T) {
 		declare(ctx, slow, "unlock "+in, scheduler.Finally())
 		return f.inline(ctx, 7*time.Second, "work "+in)
 	}}.run(t, func(f *fixture) {
-		first := f.start("a", sameKey)
-		f.start("b", sameKey)
-		f.start("c", sameKey)
+		first := f.start("a", accountKey)
+		f.start("b", accountKey)
+		f.start("c", accountKey)
 		f.do(f.Cancel, first)
 		f.want(time.Minute, "work a", "unlock a", "work b", "unlock b", "work c", "unlock c")
 	})
@@ -54,10 +54,10 @@ func TestKeyLimit_WaitsForCleanup(t *testing.T) {
 func TestKeyLimit_CleanupMayUseTheKey(t *testing.T) {
 	for name, cleanup := range map[string]workflow{
 		"in a step": func(ctx context.Context, _ *fixture, _ string) error {
-			return wait(ctx, declare(ctx, quick, "done", sameKey))
+			return wait(ctx, declare(ctx, quick, "done", accountKey))
 		},
 		"in another run": func(ctx context.Context, _ *fixture, _ string) error {
-			other, err := quick.Enqueue(ctx, scheduler.Current(ctx).Client(), "done", sameKey)
+			other, err := quick.Enqueue(ctx, scheduler.Current(ctx).Client(), "done", accountKey)
 			if err != nil {
 				return err
 			}
@@ -65,7 +65,7 @@ func TestKeyLimit_CleanupMayUseTheKey(t *testing.T) {
 		},
 		"through the client": func(ctx context.Context, _ *fixture, _ string) error {
 			c := scheduler.Current(ctx).Client()
-			id, err := c.Enqueue(ctx, quick.With("done", sameKey))
+			id, err := c.Enqueue(ctx, quick.With("done", accountKey))
 			if err == nil {
 				_, err = c.Await(ctx, id)
 			}
@@ -77,7 +77,7 @@ func TestKeyLimit_CleanupMayUseTheKey(t *testing.T) {
 				declare(ctx, payment, "cleanup", scheduler.Finally())
 				return nil
 			}}.runLocal(t, func(f *fixture) {
-				id := f.start("", sameKey)
+				id := f.start("", accountKey)
 				if name == "through the client" { // a wait that the scheduler cannot see
 					f.Advance(store.StopTimeout)
 				}

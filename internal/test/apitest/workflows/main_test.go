@@ -1,5 +1,5 @@
-// Package workflows_test checks the cleanup of workflows, and that streams hold exactly
-// what handlers appended, across retries, replays, restarts and failovers.
+// Package workflows_test checks the rules of workflows with generated programs, their
+// cleanup, and that streams hold exactly what handlers appended.
 package workflows_test
 
 import (

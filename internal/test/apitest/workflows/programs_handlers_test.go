@@ -1,4 +1,4 @@
-package programs_test
+package workflows_test
 
 import (
 	"context"

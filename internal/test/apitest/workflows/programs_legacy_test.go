@@ -1,6 +1,6 @@
 //go:build legacy
 
-package programs_test
+package workflows_test
 
 import (
 	"context"

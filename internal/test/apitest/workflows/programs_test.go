@@ -1,15 +1,16 @@
-// Package programs_test checks the five workflow rules. It generates workflow
-// programs, runs them under crashes, cancels, timeouts and retries, and compares
-// their external effects with those of a reference interpreter.
-//
-//	go test ./internal/test/apitest/programs -run MatchInterpreter -programs 100000
-//
-// The build tag "legacy" restricts the package to the API of commit d5bda56b.
-// In a checkout of that commit, with this directory copied in except for
-// main_test.go, "go test -tags legacy" fails for each of the five rules.
-package programs_test
+package workflows_test
 
 import "testing"
+
+// The programs tests check the five workflow rules. They generate workflow
+// programs, run them under crashes, cancels, timeouts and retries, and compare
+// their external effects with those of a reference interpreter.
+//
+//	go test ./internal/test/apitest/workflows -run MatchInterpreter -programs 100000
+//
+// The build tag "legacy" restricts them to the API of commit d5bda56b. In a
+// checkout of that commit, with the files programs_*.go copied to a directory,
+// "go test -tags legacy" fails for each of the five rules.
 
 // rules maps each rule to the features that exercise it and no other.
 var rules = map[string]features{
