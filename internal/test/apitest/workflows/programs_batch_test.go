@@ -162,9 +162,9 @@ func (x *execution) await(ctx context.Context, s *scheduler.Scheduler, id schedu
 	}
 	for x.sent < len(x.signalGaps) && sleep(ctx, x.signalGaps[x.sent]) {
 		if x.signalGaps[x.sent]%4 == 1 {
-			_ = s.Signal(ctx, id, message.Name(), json.RawMessage(`"undecodable"`)) // rejected or set aside
+			_ = s.Signal(ctx, id, programSignal.Name(), json.RawMessage(`"undecodable"`)) // rejected or set aside
 		}
-		if message.Send(ctx, s, id, x.sent+1) != nil {
+		if programSignal.Send(ctx, s, id, x.sent+1) != nil {
 			break // the run has ended
 		}
 		x.sent++

@@ -32,10 +32,10 @@ type ref struct {
 }
 
 var (
-	retry        = scheduler.Retry(scheduler.Backoff{Attempts: attempts, Initial: time.Second, Max: time.Second})
-	workflowTask = scheduler.NewTask[ref, int]("workflow", retry)
-	effectTask   = scheduler.NewTask[ref, int]("effect", retry)
-	message      = scheduler.NewSignal[int]("message")
+	retry         = scheduler.Retry(scheduler.Backoff{Attempts: attempts, Initial: time.Second, Max: time.Second})
+	workflowTask  = scheduler.NewTask[ref, int]("workflow", retry)
+	effectTask    = scheduler.NewTask[ref, int]("effect", retry)
+	programSignal = scheduler.NewSignal[int]("message")
 
 	errBroken    = errors.New("broken")
 	errTransient = errors.New("transient")
@@ -193,7 +193,7 @@ func (x *execution) inline(ctx context.Context, o *op) error {
 }
 
 func (x *execution) receive(ctx context.Context, o *op) (err error) {
-	next := func(ctx context.Context) (int, error) { return message.Next(ctx).Wait(ctx) }
+	next := func(ctx context.Context) (int, error) { return programSignal.Next(ctx).Wait(ctx) }
 	var value int
 	switch {
 	case o.variant == 0:

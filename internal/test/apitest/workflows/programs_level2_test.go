@@ -74,7 +74,7 @@ func receiveNamed(ctx context.Context, o *op) (int, error) {
 	if err := scheduler.Publish(ctx, o.name()); err != nil {
 		return 0, err
 	}
-	return message.Receive(ctx, o.name()).Wait(ctx)
+	return programSignal.Receive(ctx, o.name()).Wait(ctx)
 }
 
 // raceTimer reports whether a timer wins against the late signal of o.
@@ -99,7 +99,7 @@ func (x *execution) checkUnread(run scheduler.Run) error {
 	defer x.mu.Unlock()
 	accounted := strings.Count(strings.Join(x.trace, " "), string(opReceive))
 	for _, unread := range run.UnreadSignals {
-		if unread.Name == message.Name() && unread.Value[0] != '"' {
+		if unread.Name == programSignal.Name() && unread.Value[0] != '"' {
 			accounted++
 		}
 	}

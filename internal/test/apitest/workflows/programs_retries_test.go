@@ -220,8 +220,8 @@ func (o *retryObserver) checkContinuations(calls []call) error {
 // answerOpenWait sends the next message to the ID that its wait had before the retry.
 func (o *retryObserver) answerOpenWait(ctx context.Context, s *scheduler.Scheduler) error {
 	for _, wait := range o.before {
-		if wait.Task == message.Name() && wait.State == scheduler.Canceled && o.sent < len(o.signalGaps) && o.timeout == 0 {
-			if err := message.Send(ctx, s, wait.ID, o.sent+1); err != nil {
+		if wait.Task == programSignal.Name() && wait.State == scheduler.Canceled && o.sent < len(o.signalGaps) && o.timeout == 0 {
+			if err := programSignal.Send(ctx, s, wait.ID, o.sent+1); err != nil {
 				return fmt.Errorf("rule 2: send to %s: %w", wait.Step, err)
 			}
 			o.sent++
