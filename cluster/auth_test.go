@@ -245,7 +245,7 @@ func TestLongAuth_JoinRequirements(t *testing.T) {
 }
 
 // The partitioned node can learn of the new leader only from its peers.
-func TestAuth_FollowsLeaderThatJoinedDuringPartition(t *testing.T) {
+func TestLongAuth_FollowsLeaderThatJoinedDuringPartition(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		absent := c.followers()[0]

@@ -154,7 +154,7 @@ func openSessionOn(c *testCluster, id string) {
 	}
 }
 
-func TestCluster_AcceptsCallsOnEveryNode(t *testing.T) {
+func TestLongCluster_AcceptsCallsOnEveryNode(t *testing.T) {
 	t.Parallel()
 	c := bootstrapCluster(t, "a", "b", "c")
 	for i, id := range []string{"a", "b", "c"} {
@@ -175,7 +175,7 @@ func TestCluster_AcceptsCallsOnEveryNode(t *testing.T) {
 	}
 }
 
-func TestCluster_LosesNoCallsOnFailover(t *testing.T) {
+func TestLongCluster_LosesNoCallsOnFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := bootstrapCluster(t, "a", "b", "c")
 		for _, p := range c.peers {
@@ -206,7 +206,7 @@ func TestCluster_LosesNoCallsOnFailover(t *testing.T) {
 	})
 }
 
-func TestCluster_RestartsAtNewAddresses(t *testing.T) {
+func TestLongCluster_RestartsAtNewAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := bootstrapCluster(t, "a", "b", "c")
 		openSessionOn(c, "a")
@@ -227,7 +227,7 @@ func TestCluster_RestartsAtNewAddresses(t *testing.T) {
 	})
 }
 
-func TestCluster_GrowsFromSingleNodeAndShrinks(t *testing.T) {
+func TestLongCluster_GrowsFromSingleNodeAndShrinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestCluster(t)
 		c.dirs["a"] = t.TempDir()
@@ -461,7 +461,7 @@ func TestConfig_AcceptsValid(t *testing.T) {
 	}
 }
 
-func TestReady_FollowerWaitsForApply(t *testing.T) {
+func TestLongReady_FollowerWaitsForApply(t *testing.T) {
 	t.Parallel()
 	c := bootstrapCluster(t, "a", "b", "c")
 	lead := c.leader()

@@ -282,7 +282,7 @@ func TestCall_UnknownIfCanceledBeforeRetry(t *testing.T) {
 }
 
 // Plain Raft panics if it cannot save its term.
-func TestNode_SurvivesFailureToSaveTerm(t *testing.T) {
+func TestLongNode_SurvivesFailureToSaveTerm(t *testing.T) {
 	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
 		log := injectLogFaults(&cfg)

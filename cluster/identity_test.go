@@ -85,7 +85,7 @@ func TestBootstrap_EmptyMajorityDoesNotStartSecondCluster(t *testing.T) {
 	})
 }
 
-func TestIdentity_RecordedIncarnationWins(t *testing.T) {
+func TestLongIdentity_RecordedIncarnationWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := bootstrapCluster(t, "a", "b", "c")
 		openSessionOn(c, "a")
@@ -183,7 +183,7 @@ func TestRemove_RejectsLastVoter(t *testing.T) {
 	})
 }
 
-func TestCluster_IgnoresGarbageOnPort(t *testing.T) {
+func TestLongCluster_IgnoresGarbageOnPort(t *testing.T) {
 	t.Parallel()
 	c := bootstrapCluster(t, "a", "b")
 	for _, garbage := range []string{

@@ -104,7 +104,7 @@ func TestOpen_WaitsForLogLock(t *testing.T) {
 	}
 }
 
-func TestOpen_DirectoryInUse(t *testing.T) {
+func TestLongOpen_DirectoryInUse(t *testing.T) {
 	cfg := cluster.Setup{Dir: t.TempDir()}
 	open(t, cfg)
 	_, err := cluster.Open(deadline(t), cluster.Setup{ID: "one", Dir: cfg.Dir, Storage: storage(t, "")})

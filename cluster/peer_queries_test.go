@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-func TestNode_AskNode(t *testing.T) {
+func TestLongNode_AskNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &simCluster{testCluster: newTestCluster(t)}
 		ids := []string{"a", "b", "c"}

@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-func TestCall_ExactlyOnceUnderRandomDiskFaults(t *testing.T) {
+func TestLongCall_ExactlyOnceUnderRandomDiskFaults(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 5, 20)) {
 		synctest.Test(t, func(t *testing.T) { runRandomFaults(t, seed) })
 	}

@@ -244,7 +244,7 @@ func TestJoin_Concurrent(t *testing.T) {
 
 // An operator may wipe a node as soon as another is reported as a voter, so the
 // promotion must be committed by then.
-func TestMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
+func TestLongMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, p := range c.peers {

@@ -85,7 +85,7 @@ func (a *authority) configOf(host string) *tls.Config {
 	}
 }
 
-func TestTLS_ClusterReplicates(t *testing.T) {
+func TestLongTLS_ClusterReplicates(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	c := newTestCluster(t)

@@ -155,7 +155,7 @@ func TestLongLeader_ForwardsCallsWhenLogFails(t *testing.T) {
 	}
 }
 
-func TestLeader_TransfersLeadershipWhenStorageFails(t *testing.T) {
+func TestLongLeader_TransfersLeadershipWhenStorageFails(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		old := c.leader()

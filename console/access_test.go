@@ -75,7 +75,7 @@ var exampleBodies = map[string]string{
 	"POST schedules/{id}/bring-back": "",
 }
 
-func TestRoutes_ServeAuthorizedUser(t *testing.T) {
+func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
 		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/reschedule": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished

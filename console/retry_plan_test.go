@@ -108,7 +108,7 @@ func TestRetryPlan_PausedWorkflowNeedsNoConfirmation(t *testing.T) {
 	}, lockedReport()...)
 }
 
-func TestRetryPlan_OmitsKeptStepsFirst(t *testing.T) {
+func TestLongRetryPlan_OmitsKeptStepsFirst(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		_, route := w.failReport(`"input": 2010`)
 		var plan retryPlan

@@ -234,7 +234,7 @@ func TestLongRecovery_LostDisks(t *testing.T) {
 	})
 }
 
-func TestRecovery_EarlierTime(t *testing.T) {
+func TestLongRecovery_EarlierTime(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		enqueue := func(task scheduler.Task[string, string], in string) {

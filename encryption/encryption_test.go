@@ -77,7 +77,7 @@ func wantRuns(t *testing.T, source string, opts recovery.Options, want int64) {
 	}
 }
 
-func TestWithBackupKeys_EveryReaderDecrypts(t *testing.T) {
+func TestLongWithBackupKeys_EveryReaderDecrypts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, dir, backups, key := t.Context(), t.TempDir(), t.TempDir(), newKey(t).String()
 		withKey := recovery.Options{Keys: []string{key}}
@@ -159,7 +159,7 @@ func TestWithBackupKeys_WrongKeyIsNotCorruption(t *testing.T) {
 	})
 }
 
-func TestWithBackupKeys_EnableAndRotate(t *testing.T) {
+func TestLongWithBackupKeys_EnableAndRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, backups, old := t.TempDir(), t.TempDir(), newKey(t).String()
 		postQuantum, err := age.GenerateHybridIdentity()
@@ -191,7 +191,7 @@ func TestWithBackupKeys_EnableAndRotate(t *testing.T) {
 	})
 }
 
-func TestWithBackupKeys_DamagedFiles(t *testing.T) {
+func TestLongWithBackupKeys_DamagedFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, backups, key := t.TempDir(), t.TempDir(), newKey(t).String()
 		withKey := recovery.Options{Keys: []string{key}}

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/engine"
 )
 
-func TestWheel_DeprecatedMethodsMatchModel(t *testing.T) {
+func TestLongWheel_DeprecatedMethodsMatchModel(t *testing.T) {
 	type pendingTimer struct {
 		handle  engine.Handle
 		payload int

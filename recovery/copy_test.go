@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/recovery"
 )
 
-func TestRestore_DetectsIdleSource(t *testing.T) {
+func TestLongRestore_DetectsIdleSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, backups := t.Context(), t.TempDir()
 		option := scheduler.WithBackups(backups, time.Hour, 2)

@@ -44,7 +44,7 @@ func startWithBackups(t *testing.T) (s *scheduler.Scheduler, stateFile, backups 
 	return s, filepath.Join(dir, "state.db"), backups
 }
 
-func TestWithBackups_CorruptDatabaseDoesNotReplaceUsableBackups(t *testing.T) {
+func TestLongWithBackups_CorruptDatabaseDoesNotReplaceUsableBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, stateFile, backups := startWithBackups(t)
 		noError(t, s.SetQueue(t.Context(), "corrupt-queue", scheduler.Queue{Limit: 1}))
@@ -74,7 +74,7 @@ func TestWithBackups_RepairsCorruptInput(t *testing.T) {
 	}
 }
 
-func TestWithBackups_RepairOutlastsBackupOutage(t *testing.T) {
+func TestLongWithBackups_RepairOutlastsBackupOutage(t *testing.T) {
 	for name, outage := range map[string]struct {
 		pattern string
 		replace func(path string) error

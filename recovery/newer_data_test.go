@@ -92,7 +92,7 @@ func TestRecover_ComparesBackupFile(t *testing.T) {
 	})
 }
 
-func TestRecover_UsesBackupsNewerThanSurvivor(t *testing.T) {
+func TestLongRecover_UsesBackupsNewerThanSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, backups, dir := t.Context(), t.TempDir(), t.TempDir()
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {

@@ -64,7 +64,7 @@ func TestLongRestore_AfterStartWithWrongClock(t *testing.T) {
 	}
 }
 
-func TestRestore_ReportsTimeThatOccurredTwice(t *testing.T) {
+func TestLongRestore_ReportsTimeThatOccurredTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, backups := t.TempDir(), t.TempDir()
 		runOnce(t, dir, backups, 1)

@@ -91,7 +91,7 @@ func TestLongRecover_AfterLosingTwoOfThree(t *testing.T) {
 	})
 }
 
-func TestRecover_FencesReturningMajority(t *testing.T) {
+func TestLongRecover_FencesReturningMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := stoppedCluster(t)
 		for range 2 { // a later repair must keep the fence

@@ -115,7 +115,7 @@ func TestLongAutoRestore_ClusterRestoresOnlyIfAllPeersAreEmpty(t *testing.T) {
 	})
 }
 
-func TestAutoRestore_ReportsBackupsThatOnlyAPeerHas(t *testing.T) {
+func TestLongAutoRestore_ReportsBackupsThatOnlyAPeerHas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := map[string]string{"a": t.TempDir(), "b": t.TempDir()}
 		_, backups["c"] = crashedNode(t)

@@ -171,7 +171,7 @@ func TestLongReplay_CurrentBuild(t *testing.T) {
 	}
 }
 
-func TestReplay_OlderBuild(t *testing.T) {
+func TestLongReplay_OlderBuild(t *testing.T) {
 	for release, file := range recordings {
 		t.Run(release, func(t *testing.T) { wantNoDifference(t, file) })
 	}
@@ -224,7 +224,7 @@ func BenchmarkReplay(b *testing.B) {
 	b.ReportMetric(float64(runs)/b.Elapsed().Seconds(), "runs/s")
 }
 
-func TestReplay_ReportsChangedDecisions(t *testing.T) {
+func TestLongReplay_ReportsChangedDecisions(t *testing.T) {
 	changes := append(shop(), scheduler.WithSchedule("monthly", scheduler.Cron("@monthly"), charge.With("x")))
 	if _, changed := schedulertest.Replay(t, golden, changes...); len(changed) > 0 {
 		t.Errorf("a schedule without a tick changes %v", changed)

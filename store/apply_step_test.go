@@ -244,7 +244,7 @@ func (d *workflowDriver) report(r *store.Run) store.Report {
 }
 
 // Canceling a large workflow must not stall the log.
-func TestSteps_AreCanceledInBatches(t *testing.T) {
+func TestLongSteps_AreCanceledInBatches(t *testing.T) {
 	m := newMachine(t)
 	m.mustApply(enqueue(mail, store.NewRun{ID: id(0)}))
 	m.mustApply(lease(id(0)))
@@ -266,7 +266,7 @@ func TestSteps_AreCanceledInBatches(t *testing.T) {
 }
 
 // The children have lower IDs than their parent.
-func TestSteps_NestedAreCanceledInBatches(t *testing.T) {
+func TestLongSteps_NestedAreCanceledInBatches(t *testing.T) {
 	m := newMachine(t)
 	const run, inner = 50_000, 3
 	many := func(from, n uint64) (steps []store.NewStep) {

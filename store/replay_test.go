@@ -124,7 +124,7 @@ func (r *replica) restart(t *testing.T, log [][]byte) {
 	}
 }
 
-func TestFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
+func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 	s, kept := store.NewState(), memstore.New(memstore.Options{})
 	g := storetest.NewGenerator(3)
 	g.Prune = false

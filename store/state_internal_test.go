@@ -196,7 +196,7 @@ func TestRetryNow_RejectionChangesNothing(t *testing.T) {
 	}
 }
 
-func TestAddSteps_SuspendedChildrenAreNotBlocked(t *testing.T) {
+func TestLongAddSteps_SuspendedChildrenAreNotBlocked(t *testing.T) {
 	s := NewState()
 	run := &Run{ID: RunID{1}, State: Running}
 	f := s.stepIndex.ensure(run.ID)

@@ -46,7 +46,7 @@ func TestAuditLog_KeepsOneRowPerInterleavedBulkOperation(t *testing.T) {
 	wantAuditRows(t, m.s, fmt.Sprint(id(3), 1), fmt.Sprint(id(2), 2), fmt.Sprint(id(1), 3))
 }
 
-func TestAuditLog_RoutineCallsDoNotEvictOtherRows(t *testing.T) {
+func TestLongAuditLog_RoutineCallsDoNotEvictOtherRows(t *testing.T) {
 	m, app := newMachineAt(t, store.Level2), &store.Author{Name: "app"}
 	m.mustApply(pause("payroll", true, app))
 	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
@@ -70,7 +70,7 @@ func TestAuditLog_OmitsLargeSignalValues(t *testing.T) {
 	}
 }
 
-func TestAuditLog_DenialsDoNotEvictOtherRows(t *testing.T) {
+func TestLongAuditLog_DenialsDoNotEvictOtherRows(t *testing.T) {
 	m, by := newMachineAt(t, store.Level2), &store.Author{Name: "ann"}
 	m.mustApply(pause("payroll", true, by))
 	for i := range store.MaxChanges + 1 {

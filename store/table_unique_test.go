@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestPrune_FreesOnlyExpiredUniqueKeys(t *testing.T) {
+func TestLongPrune_FreesOnlyExpiredUniqueKeys(t *testing.T) {
 	for seed := range uint64(50) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		m := newMachine(t)

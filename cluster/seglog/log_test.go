@@ -69,7 +69,7 @@ func TestLog_DataIsACopy(t *testing.T) {
 	}
 }
 
-func TestLog_LargeCalls(t *testing.T) {
+func TestLongLog_LargeCalls(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
 	want := append(entries(1, 1, 70, 64<<10), entry(71, 1, 5<<20), entry(72, 1, 10))

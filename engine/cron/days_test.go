@@ -13,7 +13,7 @@ import (
 )
 
 // Next and Prev must agree with the model for random day fields over two years.
-func TestExpr_Days(t *testing.T) {
+func TestLongExpr_Days(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	for range thorough.Rounds(t, 400, 1500) {
 		expr := "0 0 " + randomDays(rng)

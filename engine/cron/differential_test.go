@@ -193,7 +193,7 @@ func checkRobfig(t *testing.T, expr, zone string, at time.Time) {
 
 var robfigZones = []string{"UTC", "Asia/Kolkata", "America/New_York", "Europe/Berlin"}
 
-func TestExpr_MatchesRobfig(t *testing.T) {
+func TestLongExpr_MatchesRobfig(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 1500 {
 		at := time.Unix(1.5e9+rng.Int64N(1e9), rng.Int64N(1e9))

@@ -133,7 +133,7 @@ func subsets(flags ...cron.Dialect) []cron.Dialect {
 	return all
 }
 
-func TestString_RoundTripsPrefixesAndMacros(t *testing.T) {
+func TestLongString_RoundTripsPrefixesAndMacros(t *testing.T) {
 	var texts []string
 	for _, prefix := range []string{"", "TZ=UTC ", "\tCRON_TZ=Asia/Tokyo\t "} {
 		for _, body := range []string{

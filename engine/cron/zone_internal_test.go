@@ -7,7 +7,7 @@ import (
 
 // The searches require that periods are longer than adjacent gaps and overlaps,
 // that frontiers increase, and that offsets match package time in every year.
-func TestZoneTable_Invariants(t *testing.T) {
+func TestLongZoneTable_Invariants(t *testing.T) {
 	for _, name := range []string{
 		"UTC", "America/New_York", "Europe/Berlin", "Europe/Dublin", "Africa/Casablanca", "Africa/El_Aaiun", "Asia/Gaza",
 		"Asia/Tehran", "Australia/Lord_Howe", "Antarctica/Troll", "Antarctica/Casey", "Pacific/Apia", "Pacific/Kwajalein", "Pacific/Auckland",

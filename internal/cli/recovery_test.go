@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/encryption"
 )
 
-func TestRecovery_BackupRestoreAndRecover(t *testing.T) {
+func TestLongRecovery_BackupRestoreAndRecover(t *testing.T) {
 	t.Chdir(t.TempDir())
 	withServer(t, func(sh *shell) {
 		for range 2 {

@@ -55,7 +55,7 @@ func TestRetry_DryRunFailsIfRefused(t *testing.T) {
 	})
 }
 
-func TestRetry_AsksOnlyAtTerminal(t *testing.T) {
+func TestLongRetry_AsksOnlyAtTerminal(t *testing.T) {
 	withLockedWorkflow(t, "", func(sh *shell, id string, steps func() []scheduler.Run) {
 		retried := func(args string, code int, patterns ...string) bool {
 			before := len(steps())

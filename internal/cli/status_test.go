@@ -177,7 +177,7 @@ func TestWatch_PrintsOnlyChangesAndOutlastsOutage(t *testing.T) {
 	})
 }
 
-func TestContexts_SelectURLAndCredentials(t *testing.T) {
+func TestLongContexts_SelectURLAndCredentials(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		home := sh.TempDir()
 		token := filepath.Join(home, "token")

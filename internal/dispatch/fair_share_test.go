@@ -196,7 +196,7 @@ func TestFairShare_FloodDoesNotDelayQuietTenant(t *testing.T) {
 	}
 }
 
-func TestFairShare_PrefetchDoesNotPenalizeJoiningTenant(t *testing.T) {
+func TestLongFairShare_PrefetchDoesNotPenalizeJoiningTenant(t *testing.T) {
 	m := newTenantFixture(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": time.Second})
 	m.d.SetCapacity(m.session, 1000, 0)
 	m.enqueueFor("flood", 10_000)
@@ -225,7 +225,7 @@ func TestFairShare_PrefetchOfWholeBacklogDoesNotPenalizeJoiningTenant(t *testing
 	}
 }
 
-func TestFairShare_IdlingEarnsNoCredit(t *testing.T) {
+func TestLongFairShare_IdlingEarnsNoCredit(t *testing.T) {
 	m := newTenantFixture(t, 4, map[string]time.Duration{"steady": time.Second, "back": time.Second})
 	m.enqueueFor("back", 4)
 	m.enqueueFor("steady", 4000)

@@ -192,7 +192,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 }
 
 // The number of trigger calls must not grow with the length of an outage.
-func TestQuery_CatchUp(t *testing.T) {
+func TestLongQuery_CatchUp(t *testing.T) {
 	for what, test := range map[string]struct {
 		change func(*store.Schedule)
 		runs   int

@@ -11,7 +11,7 @@ import (
 )
 
 // The dispatcher's accounting must match the state's.
-func TestLeases_AreNeverRejected(t *testing.T) {
+func TestLongLeases_AreNeverRejected(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 10, 30)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w := newFixture(t, 0)

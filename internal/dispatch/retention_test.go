@@ -65,7 +65,7 @@ func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
 }
 
 // Allocations serve as a deterministic proxy for cost.
-func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
+func TestLongRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
 	allocs := func(hours int) float64 {
 		w := newFixture(t, 1, func(c *dispatch.Config) {
 			c.Retention = dispatch.RetentionPolicy{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}

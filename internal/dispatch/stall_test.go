@@ -11,7 +11,7 @@ import (
 func allow(sc *store.Schedule) { sc.Overlap = store.OverlapAllow }
 
 // Each tick arms the next, so losing one would stall the schedule permanently.
-func TestSchedule_KeepsTicking(t *testing.T) {
+func TestLongSchedule_KeepsTicking(t *testing.T) {
 	t.Run("run expires in the tick's entry", func(t *testing.T) {
 		w := newFixture(t, 0)
 		w.put("s", time.Minute, allow, func(sc *store.Schedule) { sc.Spec.ExpireAfter = minute / 2 })

@@ -189,7 +189,7 @@ func TestMarshal_Numbers(t *testing.T) {
 	}
 }
 
-func TestMarshal_Strings(t *testing.T) {
+func TestLongMarshal_Strings(t *testing.T) {
 	same := func(text string) {
 		t.Helper()
 		got, err := fastjson.Marshal(text)

@@ -38,7 +38,7 @@ func TestSender_FlushesPeriodically(t *testing.T) {
 	})
 }
 
-func TestSender_RecordsDroppedLines(t *testing.T) {
+func TestLongSender_RecordsDroppedLines(t *testing.T) {
 	s := runlog.NewStore("", quiet)
 	offline := true
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {

@@ -141,7 +141,7 @@ func TestLongStore_RetainsHeadAndTail(t *testing.T) {
 	})
 }
 
-func TestStore_EvictsOldestRuns(t *testing.T) {
+func TestLongStore_EvictsOldestRuns(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *runlog.Store) {
 		s.SetMaxBytes(1 << 20)
 		for n := 1; n <= 60; n++ {

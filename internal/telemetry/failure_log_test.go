@@ -74,7 +74,7 @@ func TestFailed_FinalFailureIsLast(t *testing.T) {
 	})
 }
 
-func TestFailed_LimitsDistinctErrors(t *testing.T) {
+func TestLongFailed_LimitsDistinctErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tel, _, buf := newLog(t, slog.LevelWarn, nil)
 		tel.Start()

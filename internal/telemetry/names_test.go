@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestMetrics_LimitTaskCardinality(t *testing.T) {
+func TestLongMetrics_LimitTaskCardinality(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tel, reader := newStarted(t, sdkmetric.WithCardinalityLimit(0))
 		for round := range 2 {
@@ -55,7 +55,7 @@ func TestMetrics_LimitTaskCardinality(t *testing.T) {
 	})
 }
 
-func TestMetrics_ConcurrentCounting(t *testing.T) {
+func TestLongMetrics_ConcurrentCounting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tel, reader := newStarted(t, sdkmetric.WithCardinalityLimit(0))
 		const callers, names, rounds = 4, 1100, 3

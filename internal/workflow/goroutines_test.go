@@ -206,7 +206,7 @@ func TestLongGoroutine_ListenerKeepsItsSignals(t *testing.T) {
 	}
 }
 
-func TestGoroutine_ListenerReceivesSignalsSentWhilePaused(t *testing.T) {
+func TestLongGoroutine_ListenerReceivesSignalsSentWhilePaused(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(listen)
 		f.must(f.s.PauseRun(t.Context(), f.id))
@@ -219,7 +219,7 @@ func TestGoroutine_ListenerReceivesSignalsSentWhilePaused(t *testing.T) {
 	})
 }
 
-func TestGoroutine_ContinuesAfterRestart(t *testing.T) {
+func TestLongGoroutine_ContinuesAfterRestart(t *testing.T) {
 	for name, delay := range delays {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -162,7 +162,7 @@ func TestHeartbeatTimeout_NeverOverlapsAtMostOnceOrExclusive(t *testing.T) {
 	})
 }
 
-func TestHeartbeatTimeout_BoundsAbandonedHandlers(t *testing.T) {
+func TestLongHeartbeatTimeout_BoundsAbandonedHandlers(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		var calls atomic.Int32
 		stuck := make(chan struct{})

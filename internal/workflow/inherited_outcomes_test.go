@@ -194,7 +194,7 @@ func TestLongRestartedChild_KeepsOutcomeAcrossFailedExecution(t *testing.T) {
 	}
 }
 
-func TestRestartedChild_AwaitsDependenciesOfInheritedFailure(t *testing.T) {
+func TestLongRestartedChild_AwaitsDependenciesOfInheritedFailure(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()
 		f.failSteps("card", "ship")

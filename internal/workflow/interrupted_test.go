@@ -25,7 +25,7 @@ func (contextCodec) Encode(ctx context.Context, _ scheduler.Run, plain []byte) (
 	return plain, ctx.Err()
 }
 
-func TestUndo_DeclaredAfterInterruptedChargeRuns(t *testing.T) {
+func TestLongUndo_DeclaredAfterInterruptedChargeRuns(t *testing.T) {
 	for _, variant := range []string{"task", "inline", "return", "child", "timeout", "codec", "restart", "pending cleanup"} {
 		t.Run(variant, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
@@ -118,7 +118,7 @@ func TestContinueAsNew_CancelDuringFinallyEndsChain(t *testing.T) {
 }
 
 // On a remote worker, the cancel meets each write of the handler in flight.
-func TestUndo_RunsWheneverCancelArrives(t *testing.T) {
+func TestLongUndo_RunsWheneverCancelArrives(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		charging := make(chan struct{})
 		f.serve(func(ctx context.Context, _ string) (string, error) {

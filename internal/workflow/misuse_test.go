@@ -32,7 +32,7 @@ func (f *fixture) startMisuse(body func(context.Context) error) {
 	time.Sleep(5 * time.Second)
 }
 
-func TestHealth_ReportsProgrammingErrorAtFirstAttempt(t *testing.T) {
+func TestLongHealth_ReportsProgrammingErrorAtFirstAttempt(t *testing.T) {
 	unknown := scheduler.NewTask[string, string]("unknown")
 	for name, tc := range map[string]struct {
 		body func(context.Context) error

@@ -31,7 +31,7 @@ func checkout(card, others handlerFunc) handlerFunc {
 	}
 }
 
-func TestRetry_KeepsHandledFailures(t *testing.T) {
+func TestLongRetry_KeepsHandledFailures(t *testing.T) {
 	byCard := func(card func(ctx context.Context) error) func(*fixture) handlerFunc {
 		return func(*fixture) handlerFunc {
 			return checkout(func(ctx context.Context, _ string) (string, error) { return "", card(ctx) }, step)
@@ -408,7 +408,7 @@ func TestVersion_IgnoresStepsInsertedBeforeIt(t *testing.T) {
 }
 
 // Level 1 does not record where a step was inserted.
-func TestVersion_IgnoresStepsInsertedAtLevel1(t *testing.T) {
+func TestLongVersion_IgnoresStepsInsertedAtLevel1(t *testing.T) {
 	for _, level := range []string{"level 1", "upgraded"} {
 		t.Run(level, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {

@@ -102,7 +102,7 @@ schedules:
 
 // Without options, a retry redoes the installation, and an idempotent charge
 // takes effect once.
-func TestRetry_RepeatsDependentsWithOriginalKeys(t *testing.T) {
+func TestLongRetry_RepeatsDependentsWithOriginalKeys(t *testing.T) {
 	charge := scheduler.NewTask[string, string]("charge")
 	work := func(ctx context.Context, opts ...scheduler.StepOption) scheduler.Future[string] {
 		return effect.Step(ctx, "install", "install", scheduler.Needs(charge.Step(ctx, "card", "card", opts...)))

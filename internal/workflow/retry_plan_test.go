@@ -343,7 +343,7 @@ func TestPlanRetry_MarksCleanupOfRestartedChild(t *testing.T) {
 }
 
 // A Finally step that the handler declares in response to a failure belongs to that failure.
-func TestRetryPaused_WithdrawsFinallyThatFollowsFailure(t *testing.T) {
+func TestLongRetryPaused_WithdrawsFinallyThatFollowsFailure(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		for _, shipping := range []string{"task", "inline"} {
 			for _, fixed := range []bool{false, true} {

@@ -37,7 +37,7 @@ func (f *fixture) paysOnlyFor(good, bad string) {
 	f.wantUnread("undecodable", "undecodable")
 }
 
-func TestSignal_UndecodableTypeReleasesNoStep(t *testing.T) {
+func TestLongSignal_UndecodableTypeReleasesNoStep(t *testing.T) {
 	for name, c := range map[string]struct {
 		declare   func(context.Context, ...scheduler.StepOption) scheduler.Future[string]
 		good, bad string
@@ -95,7 +95,7 @@ func TestSignal_MatchesKeysLikeEncodingJSON(t *testing.T) {
 	}
 }
 
-func TestSignal_ValidatedInEveryHandlerState(t *testing.T) {
+func TestLongSignal_ValidatedInEveryHandlerState(t *testing.T) {
 	for _, state := range []string{"not declared", "no dependents yet", "existing wait", "suspended", "returned", "static graph"} {
 		t.Run(state, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
@@ -132,7 +132,7 @@ func TestSignal_ValidatedInEveryHandlerState(t *testing.T) {
 	}
 }
 
-func TestSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
+func TestLongSignal_HeldPastExpiryCountsOnlyIfValid(t *testing.T) {
 	for value, want := range map[string]scheduler.RunState{"255": scheduler.Succeeded, "256": scheduler.Failed} {
 		t.Run(value, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {

@@ -323,7 +323,7 @@ func TestWaitAny_KeepsWinner(t *testing.T) {
 	}
 }
 
-func TestWaitAny_LoopReceivesEverySignalOnce(t *testing.T) {
+func TestLongWaitAny_LoopReceivesEverySignalOnce(t *testing.T) {
 	other := scheduler.NewSignal[string]("other")
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk()

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestFrom_ChainKeepsOriginalError(t *testing.T) {
+func TestLongFrom_ChainKeepsOriginalError(t *testing.T) {
 	// The chain is skipped by the state machine, or by the handler from the given step on.
 	for _, late := range []string{"none", "b", "c"} {
 		for level, want := range map[uint16]string{

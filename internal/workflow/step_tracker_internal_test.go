@@ -81,7 +81,7 @@ func TestLongDeclare_EnforcesLimits(t *testing.T) {
 	}
 }
 
-func TestFlush_FitsLargeJoinsInLogEntries(t *testing.T) {
+func TestLongFlush_FitsLargeJoinsInLogEntries(t *testing.T) {
 	const steps = 30
 	log := new(fakeLog)
 	f, needs := newTestTracker(log), make([]store.RunID, store.MaxNeeds)

@@ -177,7 +177,7 @@ func TestStrictRetry_RunsSkippedCleanup(t *testing.T) {
 }
 
 // The child generates its payment ID, so a restart would pay again.
-func TestStrictRetry_NeverRestartsChild(t *testing.T) {
+func TestLongStrictRetry_NeverRestartsChild(t *testing.T) {
 	for _, failing := range []string{"book", "ship"} {
 		for _, strict := range []string{"parent", "child"} {
 			t.Run(failing+"/"+strict, func(t *testing.T) {

@@ -53,7 +53,7 @@ func wantDeclined(t *testing.T, what string, err error, code string) {
 	}
 }
 
-func TestTypedError_ReachesWorkflowAndClient(t *testing.T) {
+func TestLongTypedError_ReachesWorkflowAndClient(t *testing.T) {
 	graph := scheduler.NewTask[string, string]("graph")
 	handlers := []scheduler.Option{
 		declines,

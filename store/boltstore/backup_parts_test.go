@@ -78,7 +78,7 @@ func TestLongBackup_InPartsRestoresEveryState(t *testing.T) {
 	}
 }
 
-func TestBackup_InPartsWritesOnlyNearChanges(t *testing.T) {
+func TestLongBackup_InPartsWritesOnlyNearChanges(t *testing.T) {
 	s, pool := mustOpen(t, t.TempDir()), newPartPool()
 	mustCommit(t, s, withLevel3(flushOf(1, 0, 20_000, 200)))
 	pool.backUp(t, s)

@@ -66,7 +66,7 @@ func corruptBlock(t *testing.T, dir string, number int, inKey bool) (from, to st
 	return from, to
 }
 
-func TestCorruption_AffectsOnlyOneBlock(t *testing.T) {
+func TestLongCorruption_AffectsOnlyOneBlock(t *testing.T) {
 	for name, inKey := range map[string]bool{"content": false, "key": true} {
 		for _, number := range []int{0, 1, 5} {
 			dir := t.TempDir()

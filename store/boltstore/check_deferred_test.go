@@ -230,7 +230,7 @@ func TestDeferChecks_LeavesNewerFileUnchanged(t *testing.T) {
 }
 
 // A power loss may keep any of the pages that Open writes, or part of the meta page.
-func TestDeferChecks_SurvivesPowerLossDuringOpen(t *testing.T) {
+func TestLongDeferChecks_SurvivesPowerLossDuringOpen(t *testing.T) {
 	shrinkThresholds(t)
 	dir, ids, want, _ := populatedStore(t, 23)
 	before := mustRead(t, stateFile(dir))

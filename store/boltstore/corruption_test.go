@@ -188,7 +188,7 @@ func listErrors[T any](list iter.Seq2[T, error]) (err error) {
 // flipsPerPage is the average number of single-bit trials per page.
 const flipsPerPage = 2
 
-func TestOpen_RejectsTruncatedFile(t *testing.T) {
+func TestLongOpen_RejectsTruncatedFile(t *testing.T) {
 	dir, ids, now, _ := populatedStore(t, 21)
 	whole := mustRead(t, stateFile(dir))
 	inUse := len(trimZeroPages(whole))
@@ -257,7 +257,7 @@ func TestStore_SurvivesTruncationWhileOpen(t *testing.T) {
 }
 
 // A corrupt pointer can lead to a free page that holds an older version of the same rows.
-func TestCorruption_DetectsStalePageWithValidRows(t *testing.T) {
+func TestLongCorruption_DetectsStalePageWithValidRows(t *testing.T) {
 	shrinkThresholds(t)
 	for name, opts := range map[string]boltstore.Options{"at once": {}, "deferred": deferring} {
 		t.Run(name, func(t *testing.T) {

@@ -139,7 +139,7 @@ func raiseLevel(t *testing.T, s *boltstore.Store, level uint16) {
 	mustCommit(t, s, f)
 }
 
-func TestMigration_MaintainSealsAndConverts(t *testing.T) {
+func TestLongMigration_MaintainSealsAndConverts(t *testing.T) {
 	shrinkThresholds(t)
 	synctest.Test(t, func(t *testing.T) {
 		dir := dirWith(t, legacyFile(t, legacyHistory, "full.db"))

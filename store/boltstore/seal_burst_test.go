@@ -45,7 +45,7 @@ func TestCommit_SealsBurstsWhileMaintained(t *testing.T) {
 	})
 }
 
-func TestCommit_SealedBurstsMatchUnsealedHistory(t *testing.T) {
+func TestLongCommit_SealedBurstsMatchUnsealedHistory(t *testing.T) {
 	shrinkThresholds(t)
 	sealed := 0 // over all seeds, since some generate no commit that is large enough
 	for seed := range uint64(thorough.Rounds(t, 1, 10)) {

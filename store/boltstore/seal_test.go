@@ -234,7 +234,7 @@ func TestLongSeal_WaitsForFormatLevel(t *testing.T) {
 	m.check(m.s)
 }
 
-func TestSeal_ConvertsReleasedDatabases(t *testing.T) {
+func TestLongSeal_ConvertsReleasedDatabases(t *testing.T) {
 	shrinkThresholds(t)
 	dirs := []string{dirWith(t, legacyFile(t, legacyHistory, "half.db"))}
 	for _, golden := range []string{"format1", "format2"} {

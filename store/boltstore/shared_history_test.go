@@ -51,7 +51,7 @@ func TestBackupFor_OmitsRunsThatTheReceiverHas(t *testing.T) {
 	leader.check(follower.s)
 }
 
-func TestBackupFor_SendsWhatDiffersOrIsCorrupt(t *testing.T) {
+func TestLongBackupFor_SendsWhatDiffersOrIsCorrupt(t *testing.T) {
 	for name, change := range map[string]func(leader, follower *orderBook){
 		"retried on the leader":  func(leader, _ *orderBook) { leader.retry(50) },
 		"finished on the leader": func(leader, _ *orderBook) { leader.finish(100, 101, 1) },

@@ -129,7 +129,7 @@ func TestWithCommand_RejectsInvalidProgram(t *testing.T) {
 	}
 }
 
-func TestCommand_ClassifiesExit(t *testing.T) {
+func TestLongCommand_ClassifiesExit(t *testing.T) {
 	for name, c := range map[string]struct {
 		script   string
 		judge    func(exec.Exit) error

@@ -163,7 +163,7 @@ func TestLongContainer(t *testing.T) {
 	}
 }
 
-func TestContainer_RecoversFromEngineFaults(t *testing.T) {
+func TestLongContainer_RecoversFromEngineFaults(t *testing.T) {
 	t.Parallel()
 	type resp = func(w http.ResponseWriter, r *http.Request) bool
 	lost := func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) }

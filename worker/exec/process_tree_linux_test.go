@@ -126,7 +126,7 @@ func TestLongCommand_LeavesNoProcess(t *testing.T) {
 	})
 }
 
-func TestCommand_GraceCoversDescendants(t *testing.T) {
+func TestLongCommand_GraceCoversDescendants(t *testing.T) {
 	forEachTracking(t, func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "saved")
 		task := exec.Command("t")
@@ -164,7 +164,7 @@ func TestCommand_CancelSignalsOtherProcessGroups(t *testing.T) {
 	})
 }
 
-func TestCommand_AwaitsBackgroundProcesses(t *testing.T) {
+func TestLongCommand_AwaitsBackgroundProcesses(t *testing.T) {
 	const afterExit = `until grep -q ') Z ' /proc/$$/stat; do sleep 0.01; done; sleep 0.05; `
 	forEachTracking(t, func(t *testing.T) {
 		for name, c := range map[string]struct{ script, output, result string }{

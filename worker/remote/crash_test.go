@@ -70,7 +70,7 @@ func runFaultyWorker(ctx context.Context, as, address string) error {
 }
 
 // The worker dies just before the handler or just after it, before reporting.
-// [TestProcesses] covers a kill during the handler.
+// [TestLongProcesses] covers a kill during the handler.
 func TestWorker_KilledWorkerLosesNoRun(t *testing.T) {
 	for _, as := range []string{"dies before", "dies after"} {
 		t.Run(as, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestWorker_KilledWorkerLosesNoRun(t *testing.T) {
 	}
 }
 
-func TestWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
+func TestLongWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
 	for attempts := range 3 {
 		limit := attempts + 1
 		t.Run(fmt.Sprint(limit), func(t *testing.T) {

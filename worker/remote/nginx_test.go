@@ -100,7 +100,7 @@ func TestNginx_ExplainsSizeLimit(t *testing.T) {
 	apitest.WantErr(t, "oversized input", err, scheduler.ErrPayloadTooLarge)
 }
 
-func TestNginx_LogsResumeAfterReset(t *testing.T) {
+func TestLongNginx_LogsResumeAfterReset(t *testing.T) {
 	w := behindNginx(t, "")
 	dropped := make(chan struct{})
 	w.startWorker(w.cfg, scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {

@@ -110,7 +110,7 @@ func startProcess(t *testing.T, as, address, dir string) *exec.Cmd {
 }
 
 // The worker and then the node are killed in the middle of a run.
-func TestProcesses(t *testing.T) {
+func TestLongProcesses(t *testing.T) {
 	t.Parallel()
 	ctx := apitest.Context(t)
 	address, dir := harness.FreeAddress(), t.TempDir()

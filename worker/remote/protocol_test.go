@@ -197,7 +197,7 @@ func TestProtocol_RejectsForeignLeases(t *testing.T) {
 	})
 }
 
-func TestProtocol_EveryNodeRefusesUnknownSession(t *testing.T) {
+func TestLongProtocol_EveryNodeRefusesUnknownSession(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		for _, node := range w.IDs {
 			stream, err := w.rawClient("worker", node).Work(w.Timeout(time.Minute))

@@ -16,7 +16,7 @@ import (
 
 // One of two single-slot workers is partitioned for a while. The replay must
 // reproduce the resulting queueing.
-func TestReplay_ReproducesWorkerCapacity(t *testing.T) {
+func TestLongReplay_ReproducesWorkerCapacity(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "night.log")
 	synctest.Test(t, func(t *testing.T) {
 		w := &fixture{t: t, net: newNetwork()}

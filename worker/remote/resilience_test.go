@@ -22,7 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-func TestWorker_KeepsLeasesWithinPatience(t *testing.T) {
+func TestLongWorker_KeepsLeasesWithinPatience(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		slow, starts := countStarts(10*time.Minute, 1)
 		cfg := w.config("edge")

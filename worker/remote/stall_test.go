@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-func TestHealth_ReportsStalledCalls(t *testing.T) {
+func TestLongHealth_ReportsStalledCalls(t *testing.T) {
 	for _, method := range []string{"Report", "Say", "Checkpoint"} {
 		t.Run(method, func(t *testing.T) {
 			var healed atomic.Bool

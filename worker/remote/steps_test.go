@@ -17,7 +17,7 @@ import (
 )
 
 // Completed steps are not repeated.
-func TestWorker_ResumesWorkflowOnAnotherWorker(t *testing.T) {
+func TestLongWorker_ResumesWorkflowOnAnotherWorker(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		var once atomic.Int32
 		publish := scheduler.NewTask[string, string]("publish")

@@ -47,7 +47,7 @@ func selfSigned(t *testing.T, name string) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private, Leaf: leaf}
 }
 
-func TestWorker_LogsUntrustedNodeCertificate(t *testing.T) {
+func TestLongWorker_LogsUntrustedNodeCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before, after := selfSigned(t, "a"), selfSigned(t, "a")
 		w := serveNode(t, grpc.Creds(credentials.NewServerTLSFromCert(&after)))

@@ -200,7 +200,7 @@ func flipBit(t *testing.T, path string, offset int64) {
 	writeFile(t, path, data)
 }
 
-func TestArchive_ReportsMissingRanges(t *testing.T) {
+func TestLongArchive_ReportsMissingRanges(t *testing.T) {
 	w := newFixture(t, 2)
 	dir := t.TempDir()
 	a := archive.New(dir, "a", crypt.Keys{})

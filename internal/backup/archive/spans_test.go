@@ -44,7 +44,7 @@ func (w *fixture) segments(dir string, n int) (paths []string) {
 
 // A header records where the previous segment ends. If that segment is lost, the
 // end must not be attributed to an earlier one.
-func TestArchive_ReportsLostMiddleSegment(t *testing.T) {
+func TestLongArchive_ReportsLostMiddleSegment(t *testing.T) {
 	for name, test := range map[string]struct {
 		corrupt func(path string) error
 		want    error
@@ -166,7 +166,7 @@ func TestBackupFor_ListsRestorableRanges(t *testing.T) {
 	}
 }
 
-func TestBackupFor_ListsRangesBeforeRestore(t *testing.T) {
+func TestLongBackupFor_ListsRangesBeforeRestore(t *testing.T) {
 	w, dir := newFixture(t, 12), t.TempDir()
 	var origin *store.Origin
 	for n := range 7 {

@@ -160,7 +160,7 @@ func TestLongUploader_ReusesPartsWhenLeadershipReturns(t *testing.T) {
 	})
 }
 
-func TestUploader_KeepsPartsOfHeldHistoryOnly(t *testing.T) {
+func TestLongUploader_KeepsPartsOfHeldHistoryOnly(t *testing.T) {
 	withSmallParts(t, func(t *testing.T, b *memBucket) {
 		dir := t.TempDir()
 		b.runOnce(dir, 1)
@@ -193,7 +193,7 @@ func TestUploader_KeepsPartsOfHeldHistoryOnly(t *testing.T) {
 	})
 }
 
-func TestUploader_ResumesSnapshotAndReplacesLostParts(t *testing.T) {
+func TestLongUploader_ResumesSnapshotAndReplacesLostParts(t *testing.T) {
 	withSmallParts(t, func(t *testing.T, b *memBucket) {
 		s := b.start(t.TempDir())
 		finish(t, s, 20)

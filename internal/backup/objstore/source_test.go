@@ -45,7 +45,7 @@ func TestSource_ReadsFormat3(t *testing.T) {
 	})
 }
 
-func TestSource_DetectsCorruptObjects(t *testing.T) {
+func TestLongSource_DetectsCorruptObjects(t *testing.T) {
 	withBucket(t, func(t *testing.T, b *memBucket) {
 		dir := t.TempDir()
 		s := b.start(dir)

@@ -71,7 +71,7 @@ func TestUploader_ReportsOutdatedDataDirectory(t *testing.T) {
 	})
 }
 
-func TestRetention_HoldsHistorySupersededByOutdatedDirectory(t *testing.T) {
+func TestLongRetention_HoldsHistorySupersededByOutdatedDirectory(t *testing.T) {
 	for _, kind := range []string{"restarted", "restored"} {
 		t.Run(kind, func(t *testing.T) {
 			withBucket(t, func(t *testing.T, b *memBucket) {

@@ -34,7 +34,7 @@ func TestUploader_RestartContinuesWithoutSnapshot(t *testing.T) {
 	})
 }
 
-func TestUploader_FollowsLeadership(t *testing.T) {
+func TestLongUploader_FollowsLeadership(t *testing.T) {
 	withBucket(t, func(t *testing.T, b *memBucket) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return b.options() })
 		for range 3 {

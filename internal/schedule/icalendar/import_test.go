@@ -130,7 +130,7 @@ func TestImport_SelectsEvents(t *testing.T) {
 	}
 }
 
-func TestImport_RejectsInvalidFiles(t *testing.T) {
+func TestLongImport_RejectsInvalidFiles(t *testing.T) {
 	for want, text := range map[string]string{
 		"line 1: invalid syntax":   "<html>",
 		"line 6: BEGIN has no END": file(holiday) + "BEGIN:VCALENDAR\n",

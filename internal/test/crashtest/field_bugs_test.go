@@ -227,7 +227,7 @@ func TestFieldBug05_StuckRunning(t *testing.T) {
 	})
 }
 
-func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
+func TestLongFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, die string

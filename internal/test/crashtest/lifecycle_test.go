@@ -83,7 +83,7 @@ func TestStart_OnlyOneConcurrentCallSucceeds(t *testing.T) {
 	mustShutdown(t, s)
 }
 
-func TestShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
+func TestLongShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
 	checkLeaks(t)
 	dir := t.TempDir()
 	for range 10 {

@@ -40,7 +40,7 @@ const testTimeout = 5 * time.Minute
 // Each round injects a fault into three nodes under load. Afterward every
 // acknowledged run must have one correct result, every tick one outcome, and all
 // nodes must agree.
-func TestCluster_SurvivesProcessFaults(t *testing.T) {
+func TestLongCluster_SurvivesProcessFaults(t *testing.T) {
 	t.Parallel()
 	if *rounds == 0 {
 		*rounds = thorough.Rounds(t, 1, 4)

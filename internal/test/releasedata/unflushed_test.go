@@ -51,7 +51,7 @@ func TestMigration_EmptyDatabaseWithoutLogIsNewNode(t *testing.T) {
 
 // A kill after Start can leave the converted database, which still expects entries
 // of a39920b, next to a log that continues with the final entry and new ones.
-func TestMigration_ResumesAfterKill(t *testing.T) {
+func TestLongMigration_ResumesAfterKill(t *testing.T) {
 	dir, written := extract(t, "a39920b", "killed")
 	dir = filepath.Join(dir, "data")
 

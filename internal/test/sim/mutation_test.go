@@ -47,7 +47,7 @@ var mutants = []struct {
 	{"overlap policy is ignored", singleNode, []patch{
 		{"store/apply_overlap.go", `if !sc.Contended() {`, `if true {`},
 	}},
-	{"retrying run blocks its schedule", "./internal/test/apitest/schedules TestSchedule_RecoversByNextTickAfterOutage", []patch{
+	{"retrying run blocks its schedule", "./internal/test/apitest/schedules TestLongSchedule_RecoversByNextTickAfterOutage", []patch{
 		{"store/apply_tick.go", `r.State == Scheduled && r.Due > s.after(delay):`, `r.Due < 0:`},
 	}},
 	{"catch-up run has no timeout", singleNode, []patch{
@@ -86,14 +86,14 @@ var mutants = []struct {
 		{"store/table_queue.go", `t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority)`, `t.hasCapacity(queue, priority)`},
 		{"internal/dispatch/gates.go", `l.tenant.atLimit() && !l.tenant.limitExceedsSlots(l)`, `false`},
 	}},
-	{"lock survives a partition of its holder", clusterTests + "TestLock_HolderLost", []patch{
+	{"lock survives a partition of its holder", clusterTests + "TestLongLock_HolderLost", []patch{
 		{"internal/node/locks.go", `Exclusive: true,`, ``},
 	}},
 	{"worker resources are ignored", singleNode, []patch{
 		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.at.uses())`, `w.retired`},
 		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
-	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_HoldsForCriticalRuns", []patch{
+	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLongLimit_HoldsForCriticalRuns", []patch{
 		{"store/table_queue.go", `priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)`, `t.slots <= uint64(limit)`},
 		{"internal/dispatch/usage.go", `return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
 	}},
@@ -337,7 +337,7 @@ var mutants = []struct {
 	{"restore advances fences by a fixed amount", clusterTests + "TestRestore_FencesKeepIncreasing", []patch{
 		{"internal/node/storageops/restore.go", `first := second<<20 |`, `first := m.Fence + 1<<20 + 0*second |`},
 	}},
-	{"historical view includes later history", clusterTests + "TestAt_MatchesEarlierQueries", []patch{
+	{"historical view includes later history", clusterTests + "TestLongAt_MatchesEarlierQueries", []patch{
 		{"internal/node/storageops/historical_storage.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
 	}},
 	{"rebuilt ready queue keeps discarded heaps", combinations, []patch{

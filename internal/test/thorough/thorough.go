@@ -1,6 +1,6 @@
 // Package thorough divides the tests into two tiers.
 //
-// A test that needs more than about a quarter of a second of CPU, or a second of real
+// A test that needs more than about 100 ms of CPU, or half a second of real
 // time, is named TestLongSubject_Behavior. The ESCAPEMENT_THOROUGH variable selects
 // these tests, and scales the randomized ones:
 //

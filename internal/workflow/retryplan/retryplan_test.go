@@ -23,7 +23,7 @@ func TestPlanner_DecidesLikeReleasedCode(t *testing.T) {
 	}
 }
 
-func TestMake_PredictsDecisions(t *testing.T) {
+func TestLongMake_PredictsDecisions(t *testing.T) {
 	for seed := range thorough.Rounds(t, 1500, 100_000) {
 		w := newWorld(uint64(seed), features{atMostOnce: true}, planned)
 		if w.legacy { // such records lack the policies

@@ -156,7 +156,7 @@ func TestLongWithBackups_KeepsNewest(t *testing.T) {
 }
 
 // Otherwise a deployment that renames every node would delete all backups.
-func TestWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
+func TestLongWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
 		apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(dir, time.Hour, 3))
@@ -174,7 +174,7 @@ func TestWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
 }
 
 // Otherwise frequent deployments would each write a backup and push out older ones.
-func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
+func TestLongWithBackups_IntervalSurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		c := apitest.ClockAt(apitest.Epoch.Add(apitest.Year))

@@ -221,7 +221,7 @@ func TestLongClockSkew_AtBoot(t *testing.T) {
 
 // A machine without a clock battery boots with an old time that is corrected later.
 // The correction must not count as elapsed time.
-func TestClockSkew_AtShutdown(t *testing.T) {
+func TestLongClockSkew_AtShutdown(t *testing.T) {
 	const behind = 8 * 24 * time.Hour
 	for name, synchronized := range map[string]bool{"synchronized at start": true, "verified later": false} {
 		t.Run(name, func(t *testing.T) {
@@ -255,7 +255,7 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 }
 
 // Ticks decided under a wrong clock must not silence a schedule after the correction.
-func TestClockSkew_Repeated(t *testing.T) {
+func TestLongClockSkew_Repeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(apitest.Epoch)
 		var runs atomic.Int32

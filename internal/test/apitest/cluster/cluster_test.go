@@ -53,7 +53,7 @@ func TestLongCluster_EveryNodeExecutesRuns(t *testing.T) {
 	}
 }
 
-func TestCluster_RoutesRunsByHandler(t *testing.T) {
+func TestLongCluster_RoutesRunsByHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
 			if id != "b" {
@@ -138,7 +138,7 @@ func TestLongCluster_RollingRestartUnderLoad(t *testing.T) {
 	}
 }
 
-func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
+func TestLongCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		ran := make(map[time.Time]int)
@@ -223,7 +223,7 @@ func TestCluster_AnyNodeExplainsWaitingRun(t *testing.T) {
 	})
 }
 
-func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
+func TestLongCluster_GrowsFromRestoredBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
@@ -382,7 +382,7 @@ func TestLongRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 	})
 }
 
-func TestCluster_NoLeaderWithoutQuorum(t *testing.T) {
+func TestLongCluster_NoLeaderWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return nil })
 		for _, id := range []string{"b", "c"} {

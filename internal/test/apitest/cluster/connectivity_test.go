@@ -49,7 +49,7 @@ func (f *firewall) block(to string) {
 
 // Heartbeats arrive on connections that the leader dials, while calls and runs use
 // connections that the follower dials. A bad firewall rule can block only the latter.
-func TestHealth_FollowerCannotDialLeader(t *testing.T) {
+func TestLongHealth_FollowerCannotDialLeader(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		leader, id := w.Leader(), w.Followers()[0]
@@ -70,7 +70,7 @@ func TestHealth_FollowerCannotDialLeader(t *testing.T) {
 	})
 }
 
-func TestStart_ReportsSecretMismatch(t *testing.T) {
+func TestLongStart_ReportsSecretMismatch(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		id := w.Followers()[0]

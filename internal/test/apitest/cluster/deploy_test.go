@@ -11,7 +11,7 @@ import (
 )
 
 // A node that restarts on the old release during a rollout must not revert queue limits.
-func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
+func TestLongWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 	release := make(map[string]int)
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{
@@ -35,7 +35,7 @@ func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 
 // All nodes miss a tick and restart on a new release. The tick must not run before
 // the new declaration is applied.
-func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
+func TestLongWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 	var recorded apitest.LineRecorder
 	release, inputs := uint64(1), []string{1: "wrong", 2: "right"}
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {

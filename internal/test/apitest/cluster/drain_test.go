@@ -89,7 +89,7 @@ func TestLongShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 }
 
 // When all nodes stop, the last one has no quorum to report results to.
-func TestShutdown_GivesUpWithoutQuorum(t *testing.T) {
+func TestLongShutdown_GivesUpWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, end := make(chan struct{}), make(chan struct{})
 		slow := scheduler.NewJob[int]("slow")

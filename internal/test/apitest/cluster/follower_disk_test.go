@@ -213,7 +213,7 @@ func TestLongStalledFollower_AtMostOnceHandlersWaitForRecovery(t *testing.T) {
 	})
 }
 
-func TestStalledFollower_LockRequestDoesNotBlockOthers(t *testing.T) {
+func TestLongStalledFollower_LockRequestDoesNotBlockOthers(t *testing.T) {
 	runWithStallingFollower(t, []string{fullLog}, nil, func(t *testing.T, c stallingCluster) {
 		t.Helper()
 		c.stall()

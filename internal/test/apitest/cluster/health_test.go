@@ -45,7 +45,7 @@ func TestStart_ReportsMissingQuorum(t *testing.T) {
 	})
 }
 
-func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
+func TestLongRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		id := w.Followers()[0]

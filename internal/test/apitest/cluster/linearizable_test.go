@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestLinearizable_NoQuerySucceedsWithoutQuorum(t *testing.T) {
+func TestLongLinearizable_NoQuerySucceedsWithoutQuorum(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option {
 		return []scheduler.Option{
 			scheduler.WithHandler(apitest.Echo, apitest.Echoes),

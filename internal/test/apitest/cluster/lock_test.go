@@ -13,7 +13,7 @@ import (
 
 // A partitioned holder learns that it lost the lock before anyone else acquires it.
 // A killed holder's lock is released.
-func TestLock_HolderLost(t *testing.T) {
+func TestLongLock_HolderLost(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		others := w.Followers()
 		isolated, next := w.Nodes[others[0]], w.Nodes[others[1]]

@@ -33,7 +33,7 @@ func countingHandler(node string) scheduler.Option {
 
 func countingHandlers(id string) []scheduler.Option { return []scheduler.Option{countingHandler(id)} }
 
-func TestLogs_SameOnEveryNode(t *testing.T) {
+func TestLongLogs_SameOnEveryNode(t *testing.T) {
 	apitest.RunSimCluster(t, countingHandlers, func(w *apitest.SimCluster) {
 		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
 		time.Sleep(50 * time.Millisecond) // let the run replicate
@@ -55,7 +55,7 @@ func TestLogs_SameOnEveryNode(t *testing.T) {
 	})
 }
 
-func TestLogs_ReportUnreachableNode(t *testing.T) {
+func TestLongLogs_ReportUnreachableNode(t *testing.T) {
 	apitest.RunSimCluster(t, countingHandlers, func(w *apitest.SimCluster) {
 		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
 		at, err := f.Wait(w.Timeout(time.Minute))

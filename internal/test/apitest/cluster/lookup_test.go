@@ -52,7 +52,7 @@ func watchGauge(t *testing.T, c scheduler.Client, id scheduler.RunID) *apitest.L
 	return seen
 }
 
-func TestFind_OnLaggingFollowerSeesNewRun(t *testing.T) {
+func TestLongFind_OnLaggingFollowerSeesNewRun(t *testing.T) {
 	apitest.RunSimCluster(t, gaugeOptions, func(w *apitest.SimCluster) {
 		t, leader, id := w.T, w.Nodes[w.Leader()], w.Followers()[0]
 		earlier := apitest.Enqueue(t, leader, gauge, 0, scheduler.Unique("k"))

@@ -62,7 +62,7 @@ func flaky(ctx context.Context, in string) (string, error) {
 	return in, nil
 }
 
-func TestAt_MatchesEarlierQueries(t *testing.T) {
+func TestLongAt_MatchesEarlierQueries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, flaky),
 			scheduler.WithBackups(t.TempDir(), time.Hour, 5), scheduler.WithConcurrency(2))

@@ -13,7 +13,7 @@ import (
 )
 
 // An isolated node serves stale local reads but no linearizable ones.
-func TestLinearizable_RequiresQuorum(t *testing.T) {
+func TestLongLinearizable_RequiresQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{
@@ -111,7 +111,7 @@ func TestLongEvents_FollowEndsOnCancel(t *testing.T) {
 
 // Progress lives only in the executing node's memory. Every node reports it, and
 // none blocks when that node is unreachable.
-func TestProgress_VisibleOnEveryNode(t *testing.T) {
+func TestLongProgress_VisibleOnEveryNode(t *testing.T) {
 	load := scheduler.NewJob[int]("import")
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if id != "b" {
@@ -171,7 +171,7 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 }
 
 // An autoscaler may query any node, even when the backlog is empty.
-func TestDemand_EmptyBacklogOnEveryNode(t *testing.T) {
+func TestLongDemand_EmptyBacklogOnEveryNode(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second) // let all nodes connect

@@ -115,7 +115,7 @@ func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 }
 
 // Other nodes retry a removed node's runs, so its handlers must stop.
-func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
+func TestLongRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
 	causes := make(map[string]chan error) // handler cancellation causes, by node
 	var free chan struct{}
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {

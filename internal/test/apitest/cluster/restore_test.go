@@ -205,7 +205,7 @@ func TestRestore_RejectsInvalidNodeID(t *testing.T) {
 }
 
 // A returning former member would bring back the abandoned timeline.
-func TestRestore_IsolatedFromOldMembers(t *testing.T) {
+func TestLongRestore_IsolatedFromOldMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return nil })
 		ctx := apitest.Context(t)

@@ -69,7 +69,7 @@ func TestLongAcceptSecrets_RotatesWithRollingRestarts(t *testing.T) {
 	})
 }
 
-func TestHandover_LeavesOneWorkingNode(t *testing.T) {
+func TestLongHandover_LeavesOneWorkingNode(t *testing.T) {
 	for name, stopped := range map[string]int{"deploy": 0, "roll back": 1} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testHandover(t, stopped) }) })
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestBroadcast_DoesNotReassignAtMostOnceStep(t *testing.T) {
+func TestLongBroadcast_DoesNotReassignAtMostOnceStep(t *testing.T) {
 	shard := scheduler.NewTask[time.Duration, string]("shard")
 	var starts atomic.Int32
 	options := func(string) []scheduler.Option {

@@ -64,7 +64,7 @@ func wantReason(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want s
 	}
 }
 
-func TestBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
+func TestLongBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
 	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
 		t, s, all := c.T, c.Nodes[c.Followers()[0]], scheduler.Broadcast(shardWork, scheduler.FailIfLost)
 
@@ -84,7 +84,7 @@ func TestBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
 	})
 }
 
-func TestBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
+func TestLongBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
 	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
 		t, victim, s := c.T, c.Leader(), c.Nodes[c.Followers()[0]]
 		start := func(policy scheduler.BroadcastPolicy, opts ...scheduler.RunOption) scheduler.Future[shardResults] {

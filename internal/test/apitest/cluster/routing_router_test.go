@@ -49,7 +49,7 @@ func wantRouterGate(t *testing.T, s *scheduler.Scheduler, want string) {
 	}
 }
 
-func TestRouter_PrefersHighestScoreWithFreeSlot(t *testing.T) {
+func TestLongRouter_PrefersHighestScoreWithFreeSlot(t *testing.T) {
 	var reported atomic.Int64
 	router := func(ctx context.Context, task string, candidates []scheduler.RouteCandidate) ([]float64, error) {
 		if task != shardWork.Name() {
@@ -78,7 +78,7 @@ func TestRouter_PrefersHighestScoreWithFreeSlot(t *testing.T) {
 	})
 }
 
-func TestRouter_FallsBackAndRecovers(t *testing.T) {
+func TestLongRouter_FallsBackAndRecovers(t *testing.T) {
 	type fault = func() ([]float64, error)
 	var active atomic.Pointer[fault]
 	router := func(ctx context.Context, task string, candidates []scheduler.RouteCandidate) ([]float64, error) {

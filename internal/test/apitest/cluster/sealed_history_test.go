@@ -91,7 +91,7 @@ func TestLongSealedHistory_IsRepairedFromPeer(t *testing.T) {
 	})
 }
 
-func TestSealedHistory_IsRepairedFromBackup(t *testing.T) {
+func TestLongSealedHistory_IsRepairedFromBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, backups := t.TempDir(), t.TempDir()
 		opts := []scheduler.Option{echoHandler, scheduler.WithDataDir(dir), scheduler.WithBackups(backups, time.Hour, 2)}
@@ -172,7 +172,7 @@ func TestLongSealedHistory_IsKeptByFollowerThatInstallsSnapshot(t *testing.T) {
 	})
 }
 
-func TestStart_ReportsCorruptEventsLater(t *testing.T) {
+func TestLongStart_ReportsCorruptEventsLater(t *testing.T) {
 	restore := threshold.Shrink(func(n int) int { return n - 1 })
 	defer restore()
 	synctest.Test(t, func(t *testing.T) {

@@ -82,7 +82,7 @@ func (hourly) Next(t time.Time) time.Time { return t.Truncate(time.Hour).Add(tim
 
 var withHourly = scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return hourly{}, nil })
 
-func TestAdd_SchedulesAndQueues(t *testing.T) {
+func TestLongAdd_SchedulesAndQueues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const entry = "schedules: [{id: %s, cron: '0 6 * * *', task: echo, input: x}]"
 		file := filepath.Join(t.TempDir(), "schedules.yaml")

@@ -239,7 +239,7 @@ func TestBacklog_CleanupDoesNotWaitForUndeliveredStep(t *testing.T) {
 	})
 }
 
-func TestBacklog_ClockCorrectionIsFlushedInBoundedCommits(t *testing.T) {
+func TestLongBacklog_ClockCorrectionIsFlushedInBoundedCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const runs, size = 20, 1_000_000
 		disk, wall := sim.NewDisk(1, time.Millisecond, 2*time.Millisecond), apitest.ClockAt(time.Now())

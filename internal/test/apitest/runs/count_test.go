@@ -42,7 +42,7 @@ func startMixed(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	return s
 }
 
-func TestCount_MatchesListing(t *testing.T) {
+func TestLongCount_MatchesListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for storage, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
 			s := startMixed(t, opts...)

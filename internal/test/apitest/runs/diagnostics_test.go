@@ -266,7 +266,7 @@ func TestWait_KeepsNestedErrorsConcise(t *testing.T) {
 }
 
 // FailedInARow lets an application alert once per outage and once on recovery.
-func TestWithOnRecovered(t *testing.T) {
+func TestLongWithOnRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var received apitest.LineRecorder
 		began := time.Now()

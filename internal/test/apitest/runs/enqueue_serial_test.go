@@ -40,7 +40,7 @@ func handleLinger(ctx context.Context, in string) error {
 	return nil
 }
 
-func TestSerialKey_WaitsForCanceledHandler(t *testing.T) {
+func TestLongSerialKey_WaitsForCanceledHandler(t *testing.T) {
 	for name, tt := range map[string]struct {
 		in     string
 		opts   []scheduler.RunOption

@@ -55,7 +55,7 @@ func TestDeleteRun_FreesTheID(t *testing.T) {
 	})
 }
 
-func TestDeleteRun_RacesWithRetry(t *testing.T) {
+func TestLongDeleteRun_RacesWithRetry(t *testing.T) {
 	eachBackend(t, func(t *testing.T, s *scheduler.Scheduler) {
 		for range 20 {
 			id := finish(t, s, outer, "fail")

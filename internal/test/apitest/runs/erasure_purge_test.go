@@ -92,7 +92,7 @@ func eachLog(t *testing.T, test func(t *testing.T, opts ...scheduler.Option)) {
 	}
 }
 
-func TestPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
+func TestLongPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
 	eachLog(t, func(t *testing.T, opts ...scheduler.Option) {
 		dir := t.TempDir()
 		s := apitest.Start(t, new(erasureApp).options(append(opts, scheduler.WithDataDir(dir))...)...)
@@ -115,7 +115,7 @@ func TestPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
 	})
 }
 
-func TestPurge_ErasesExpiredRunsWithinADay(t *testing.T) {
+func TestLongPurge_ErasesExpiredRunsWithinADay(t *testing.T) {
 	eachLog(t, func(t *testing.T, opts ...scheduler.Option) {
 		dir := t.TempDir()
 		opts = new(erasureApp).options(append(opts, scheduler.WithDataDir(dir), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))...)

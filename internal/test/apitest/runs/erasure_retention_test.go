@@ -67,7 +67,7 @@ func TestRetention_FailuresAreLimitedByNewerFailures(t *testing.T) {
 	})
 }
 
-func TestRetention_ByOutcomeAndTask(t *testing.T) {
+func TestLongRetention_ByOutcomeAndTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := new(erasureApp).options(scheduler.WithDataDir(t.TempDir()), scheduler.WithRetention(scheduler.Retention{MaxAge: day, FailedMaxAge: 3 * day}))
 		s := apitest.Start(t, opts...)

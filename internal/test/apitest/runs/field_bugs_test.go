@@ -55,7 +55,7 @@ func TestFieldBug13_CancelOverridesHandlerResult(t *testing.T) {
 }
 
 // Every outcome releases a unique key, and restarts leave no orphaned keys.
-func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
+func TestLongFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 	endings := map[string]func(t *testing.T, s *scheduler.Scheduler) []scheduler.RunOption{
 		"canceled while delayed": func(*testing.T, *scheduler.Scheduler) []scheduler.RunOption {
 			return []scheduler.RunOption{scheduler.In(time.Hour)}
@@ -192,7 +192,7 @@ func TestLongFieldBug15_BackoffThatOverflows(t *testing.T) {
 
 // Critical runs start even when their parents occupy every slot, and a stream of
 // critical runs does not starve a low-priority one.
-func TestFieldBug17_Starvation(t *testing.T) {
+func TestLongFieldBug17_Starvation(t *testing.T) {
 	t.Run("low-priority parents", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			parent := scheduler.NewTask[int, int]("parent", scheduler.InQueue("low"), scheduler.Priority(scheduler.Low))

@@ -116,7 +116,7 @@ func TestDeclaredLimits_PruningYieldsToConcurrentChange(t *testing.T) {
 
 var tripsAtFive = scheduler.Breaker{Min: 5, Within: 10 * time.Minute}
 
-func TestLint_ReportsConflictingLimits(t *testing.T) {
+func TestLongLint_ReportsConflictingLimits(t *testing.T) {
 	hourly := scheduler.Rate{N: 1, Per: time.Hour}
 	for name, tc := range map[string]struct {
 		queue    scheduler.Queue

@@ -117,7 +117,7 @@ func TestResume_HandlerPrecedesNewRuns(t *testing.T) {
 }
 
 // Canceled runs leave stale timers, which are compacted together with the ready queue.
-func TestKeyLimit_BlockedRunsSurviveManyCancellations(t *testing.T) {
+func TestLongKeyLimit_BlockedRunsSurviveManyCancellations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log apitest.LineRecorder
 		s := startScripted(t, &log, map[string]func(context.Context) error{

@@ -63,7 +63,7 @@ func TestLongWithID_ConflictsOnLaggingNode(t *testing.T) {
 	})
 }
 
-func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
+func TestLongWithID_ConflictsWithGeneratedID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		f := apitest.Enqueue(t, c.leader, apitest.Echo, "")
@@ -102,7 +102,7 @@ func TestLongWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 	})
 }
 
-func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
+func TestLongWithID_ConflictRejectsWholeBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		f := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
@@ -115,7 +115,7 @@ func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 
 // While a request is in flight, a run with the same ID finishes and the other nodes
 // restart. The duplicate must be detected from persisted state.
-func TestWithID_SurvivesRestart(t *testing.T) {
+func TestLongWithID_SurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		id := scheduler.NewRunID()

@@ -133,7 +133,7 @@ func TestRate(t *testing.T) {
 }
 
 // An interrupted run must not wait for the next token, which may take a day.
-func TestRate_ExemptsInterruptedRuns(t *testing.T) {
+func TestLongRate_ExemptsInterruptedRuns(t *testing.T) {
 	daily := scheduler.Rate{N: 1, Per: 24 * time.Hour}
 	for name, queue := range map[string]scheduler.Queue{"key rate": {KeyRate: daily}, "queue rate": {Rate: daily}} {
 		t.Run(name, func(t *testing.T) {
@@ -208,7 +208,7 @@ func TestKey_SharedByScheduledAndEnqueuedRuns(t *testing.T) {
 
 // Neither prefetching nor the slots reserved for critical runs may exceed a queue
 // limit equal to the worker's concurrency.
-func TestLimit_HoldsForCriticalRuns(t *testing.T) {
+func TestLongLimit_HoldsForCriticalRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slots = 8
 		var mu sync.Mutex // guards both

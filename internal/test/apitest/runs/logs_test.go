@@ -70,7 +70,7 @@ func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 	})
 }
 
-func TestLogs_Follow(t *testing.T) {
+func TestLongLogs_Follow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 			for i := range 3 {
@@ -132,7 +132,7 @@ func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 	})
 }
 
-func TestLogs_ExpireWithHistory(t *testing.T) {
+func TestLongLogs_ExpireWithHistory(t *testing.T) {
 	hourly := scheduler.WithCron("hourly", "@hourly", func(context.Context) error { return nil })
 	for name, others := range map[string]scheduler.Option{"busy": hourly, "idle": apitest.Quiet} {
 		t.Run(name, func(t *testing.T) {

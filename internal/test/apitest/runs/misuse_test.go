@@ -173,7 +173,7 @@ func enqueueAndWait(t *testing.T, s *scheduler.Scheduler) scheduler.RunID {
 }
 
 // Errors state the operation once, then the cause and the remedy.
-func TestMisuse(t *testing.T) {
+func TestLongMisuse(t *testing.T) {
 	var texts bytes.Buffer
 	check := func(m misuse) {
 		err := m.do()

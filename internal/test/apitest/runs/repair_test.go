@@ -37,7 +37,7 @@ func overwriteStored(t *testing.T, dir, from, to string) {
 	}
 }
 
-func TestRepair_CorruptInputFailsOnlyItsRun(t *testing.T) {
+func TestLongRepair_CorruptInputFailsOnlyItsRun(t *testing.T) {
 	for _, foundBy := range []string{"dispatch", "get", "list", "count", "backup", "flush"} {
 		t.Run(foundBy, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestRepair_CorruptCheckpointFailsRun(t *testing.T) {
 	})
 }
 
-func TestRepair_ClusterFetchesIntactCopy(t *testing.T) {
+func TestLongRepair_ClusterFetchesIntactCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
@@ -177,7 +177,7 @@ func TestRepair_ClusterFetchesIntactCopy(t *testing.T) {
 	})
 }
 
-func TestRepair_UnreachablePeerCostsOneTimeout(t *testing.T) {
+func TestLongRepair_UnreachablePeerCostsOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{apitest.TinyRunCache, scheduler.WithTasks("echo")}

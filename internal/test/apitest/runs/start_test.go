@@ -42,7 +42,7 @@ func TestStart_HandlersMayCall(t *testing.T) {
 }
 
 // A lease granted during a drain is released, not counted as a crash.
-func TestShutdown_LosesNoLease(t *testing.T) {
+func TestLongShutdown_LosesNoLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		for range 20 {

@@ -228,7 +228,7 @@ func TestWorkflow_FanOut(t *testing.T) {
 	})
 }
 
-func TestWorkflow_LargeGraphs(t *testing.T) {
+func TestLongWorkflow_LargeGraphs(t *testing.T) {
 	side := thorough.Rounds(t, 30, 100)
 	add := scheduler.NewTask[[]scheduler.Future[int], int]("add")
 	chain, layers := scheduler.NewTask[int, int]("chain"), scheduler.NewTask[int, int]("layers")

@@ -52,7 +52,7 @@ func (w *treeWorker) handle(ctx context.Context, fanOut int) (int, error) {
 	return sum, nil
 }
 
-func TestYield_AvoidsDeadlockInFullQueue(t *testing.T) {
+func TestLongYield_AvoidsDeadlockInFullQueue(t *testing.T) {
 	for _, limit := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			f := new(treeWorker)

@@ -308,7 +308,7 @@ func TestLongCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	})
 }
 
-func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
+func TestLongCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
@@ -328,7 +328,7 @@ func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 
 // An unavailable trigger leaves its schedule inactive but does not fail Start.
 // Start does not reevaluate active schedules.
-func TestWithSchedule_Custom(t *testing.T) {
+func TestLongWithSchedule_Custom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
 		var m fakeTrigger

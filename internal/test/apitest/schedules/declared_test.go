@@ -289,7 +289,7 @@ func TestMaxRuns_Changed(t *testing.T) {
 	})
 }
 
-func TestMaxRuns_RaisedByDeclaration(t *testing.T) {
+func TestLongMaxRuns_RaisedByDeclaration(t *testing.T) {
 	for name, trigger := range map[string]scheduler.Trigger{
 		"cron": scheduler.Cron("* * * * *"), "every": scheduler.Every(time.Minute), "after": scheduler.After(time.Minute),
 		"custom": scheduler.Custom("each", map[string]any{"Every": time.Minute}),

@@ -72,7 +72,7 @@ func TestExplainTick(t *testing.T) {
 	})
 }
 
-func TestExplainTick_DSTGap(t *testing.T) {
+func TestLongExplainTick_DSTGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(time.Date(2024, 3, 9, 12, 0, 0, 0, time.UTC))
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes))

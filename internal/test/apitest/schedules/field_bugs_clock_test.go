@@ -296,7 +296,7 @@ func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 }
 
 // A restart at 09:00 does not repeat the 08:00 tick, in any zone.
-func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
+func TestLongFieldBug07_RestartAfterTheRun(t *testing.T) {
 	for _, zone := range []string{"Europe/Paris", "America/Los_Angeles", "Pacific/Kiritimati", "Pacific/Pago_Pago"} {
 		t.Run(zone, func(t *testing.T) {
 			loc, err := time.LoadLocation(zone)

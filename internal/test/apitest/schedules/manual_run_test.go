@@ -100,7 +100,7 @@ func TestBackfill_RunsNoTickTwice(t *testing.T) {
 	})
 }
 
-func TestBackfill(t *testing.T) {
+func TestLongBackfill(t *testing.T) {
 	backfill := func(t *testing.T, s *scheduler.Scheduler, from, to, pace time.Duration, want int) {
 		t.Helper()
 		n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(from), apitest.Epoch.Add(to), pace)

@@ -14,7 +14,7 @@ import (
 
 var errDown = errors.New("the database is down")
 
-func TestSchedule_RecoversByNextTickAfterOutage(t *testing.T) {
+func TestLongSchedule_RecoversByNextTickAfterOutage(t *testing.T) {
 	for _, recoveredAt := range []time.Duration{7*time.Hour + time.Minute, 7*time.Hour + 27*time.Minute, 7*time.Hour + 44*time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			var at atomic.Int64 // the first success

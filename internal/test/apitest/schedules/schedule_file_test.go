@@ -40,7 +40,7 @@ const (
 	hourlyB = "  - {id: b, cron: '@hourly', task: echo, input: y}\n"
 )
 
-func TestWithScheduleFile(t *testing.T) {
+func TestLongWithScheduleFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, dailyA+hourlyB)

@@ -436,7 +436,7 @@ func TestDeleteSchedule_RecreateAfterClockSetBack(t *testing.T) {
 	})
 }
 
-func TestCatchUp(t *testing.T) {
+func TestLongCatchUp(t *testing.T) {
 	const gone = "the scheduler was not running"
 	for _, c := range []struct {
 		name   string

@@ -64,7 +64,7 @@ func lastRun(t *testing.T, s *scheduler.Scheduler, id string) (run scheduler.Run
 	return runs[0], apitest.Steps(t, s, runs[0].ID)
 }
 
-func TestSteps_RunFromScheduleFile(t *testing.T) {
+func TestLongSteps_RunFromScheduleFile(t *testing.T) {
 	for _, tt := range []struct {
 		broken, log string
 		state       scheduler.RunState
@@ -96,7 +96,7 @@ func TestSteps_RunFromScheduleFile(t *testing.T) {
 	}
 }
 
-func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
+func TestLongSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, nightly)

@@ -326,7 +326,7 @@ func TestLongBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 	})
 }
 
-func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
+func TestLongBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 	for name, off := range map[string]time.Duration{"ahead": 24 * time.Hour, "behind": -24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -217,7 +217,7 @@ func TestPauseOnFailure_KeepsCleanupOrder(t *testing.T) {
 }
 
 // The cleanup survives a retry whose handler never declares it again.
-func TestPauseOnFailure_CleanupSurvivesBrokenFix(t *testing.T) {
+func TestLongPauseOnFailure_CleanupSurvivesBrokenFix(t *testing.T) {
 	scenario{order: func(ctx context.Context, f *fixture, in string) error {
 		if f.repaired.Load() {
 			return errDeclined
@@ -384,7 +384,7 @@ func TestPauseOnFailure_AtMostOnceNeedsRetrySteps(t *testing.T) {
 	})
 }
 
-func TestPauseOnFailure_SurvivesLeaderChange(t *testing.T) {
+func TestLongPauseOnFailure_SurvivesLeaderChange(t *testing.T) {
 	f := new(fixture)
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return scenario{order: lockedSaga}.handlers(f) }, func(w *apitest.SimCluster) {
 		old := w.Leader()

@@ -167,7 +167,7 @@ func TestConversation_SurvivesCrashes(t *testing.T) {
 	})
 }
 
-func TestConversation_SurvivesFailover(t *testing.T) {
+func TestLongConversation_SurvivesFailover(t *testing.T) {
 	opts := func(string) []scheduler.Option {
 		return []scheduler.Option{keepsAccount, scheduler.WithCodec(reversingCodec{})}
 	}

@@ -56,7 +56,7 @@ func TestStream_SurvivesCrash(t *testing.T) {
 	}
 }
 
-func TestStream_RemoteReaderAndWorkerSurviveFailover(t *testing.T) {
+func TestLongStream_RemoteReaderAndWorkerSurviveFailover(t *testing.T) {
 	const count = 300
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		t := w.T
