@@ -37,6 +37,7 @@ linters:
     - fatcontext
     - forbidigo
     - godoclint
+    - govet
     - ineffassign
     - modernize
     - nilerr

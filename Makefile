@@ -8,6 +8,11 @@ export GO
 # break path-based exclusions.
 export GOLANGCI_LINT_CACHE ?= $(CURDIR)/.cache/golangci-lint
 
+# The releases to compare with and to upgrade from, newest first. The first release,
+# a39920b, supports neither; its data is tested in internal/test/releasedata.
+BASELINE ?= ce73d4f1 a098e0ee d5bda56b
+RELEASE := $(firstword $(BASELINE))
+
 # Users import the public modules. The others contain tests and tools.
 PUBLIC_MODULES := . ai
 MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser integration outbox/outboxtest scripts/compat
@@ -26,7 +31,7 @@ demo: ## run a sample shop with the web console
 # Static checks and code generation
 
 .PHONY: check
-check: fmt-check vet lint archtest compat race ## run the checks required before a commit
+check: lint test test-long compat race ## run the checks required before a commit
 
 .PHONY: fmt
 fmt: ## format Go code (gofumpt, gci)
@@ -40,9 +45,20 @@ fmt-check: ## fail on unformatted Go code
 vet: ## run go vet
 	@set -e; for m in $(MODULES); do $(GO) -C $$m vet ./...; done
 
+# Several modules compile the product again, with other versions of its dependencies.
+# So only the root and the modules whose Go files changed since the release are linted.
+CHANGED_MODULES = $(foreach m,$(MODULES),$(if $(filter .,$(m))$(shell \
+	git diff --name-only $(RELEASE) -- '$(m)/*.go' $(m)/go.mod; git ls-files --others --exclude-standard -- '$(m)/*.go'),$(m)))
+
+lint_modules = set -e; for m in $(1); do echo "lint $$m"; (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...); done
+
 .PHONY: lint
-lint: ## run golangci-lint
-	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...); done
+lint: ## run golangci-lint, with go vet and the formatters, on the changed modules
+	@$(call lint_modules,$(CHANGED_MODULES))
+
+.PHONY: lint-all
+lint-all: ## run golangci-lint on all modules
+	@$(call lint_modules,$(MODULES))
 
 .PHONY: tidy-check
 tidy-check: ## fail if a go.mod or go.sum is not tidy
@@ -66,37 +82,56 @@ generate-check: ## fail if generated files are stale
 
 # Tests
 
-# The fast packages run first for early feedback; their results are then cached.
 .PHONY: test
-test: ## test the public modules
-	$(GO) test ./engine/... ./dag ./store ./worker
+test: ## run the short tests
 	$(GO) test ./...
-	$(GO) -C ai test ./...
+
+# Naming only these packages saves linking the others.
+LONG_PACKAGES = $(shell grep -ls '^func TestLong' $$($(GO) list -f '{{.Dir}}/*_test.go' ./...) | xargs -n 1 dirname | sort -u)
+
+.PHONY: test-long
+test-long: ## run the tests named TestLong, which include the regression seeds
+	@$(GO) test -timeout 20m -run '^TestLong' $(LONG_PACKAGES)
+
+.PHONY: test-ai
+test-ai: ## run the short and the long tests of the ai module
+	$(GO) -C ai test -run . ./...
+
+.PHONY: thorough
+thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed
+	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLongSim_' ./...
+	ESCAPEMENT_THOROUGH=1 $(GO) -C ai test -timeout 30m ./...
 
 # These packages start no goroutines and are slow under the race detector.
 RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest
 
-# These long scenarios and sequential sweeps take minutes under the race detector, so
-# CI runs them only without it. RACE_SKIP= includes them.
-SLOW_TESTS := Sim_(Admission|MembershipChanges|Reschedule) Combinations_RegressionSeeds Programs_(ObeyStrictRetry|DetectLevel1Violations) \
-	Night Recovery_ChangedCalendarsAndQueues Docs_SnippetsCompile WithBackups_VerifiesArchiveDaily \
-	Since_BeginsOnePeriodBeforeTheFirstTick Events_ExpireAfterSixteenWeeks Dispatcher_(NothingGetsStuck|MatchesFullScan) \
-	Store_(Conformance|SurvivesPowerLoss) Seal_WaitsForFormatLevel Migration_SurvivesFaultAtEveryStep .*Corruption_NeverReturnsWrongData \
-	Findings_Detect.* Propose_SimulatesNewestTicks Reject_SuppressesRepeatProposal Failures_Correlate.* Evaluation
-RACE_SKIP ?= ^Test($(shell echo '$(SLOW_TESTS)' | tr -s ' ' '|'))$$
-
-# CI clears this to stay within its time limit, and so omits the slow tests.
-RACE_THOROUGH ?= once
+concurrent = $(filter-out $(RACELESS:%=$(CURDIR)/%),$(1))
 
 # Go 1.26 gives all timers of a synctest bubble one race detector context, and can
 # crash if two threads fire them at once. One thread avoids that. Races are still
 # found, since the detector tracks synchronization rather than timing.
-RACE := -race -cpu 1
+RACE := CGO_ENABLED=1 $(GO) test -race -cpu 1 -timeout 30m
 
 .PHONY: race
-race: ## run the tests under the race detector
-	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) test $(RACE) -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
-	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) -C ai test $(RACE) -skip '$(RACE_SKIP)' .
+race: ## run the short tests under the race detector
+	@$(RACE) $(call concurrent,$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))
+
+.PHONY: race-long
+race-long: ## run the long tests under the race detector, except the simulations
+	@$(RACE) -run '^TestLong' -skip '^TestLongSim_' $(call concurrent,$(LONG_PACKAGES))
+
+.PHONY: race-extra
+race-extra: ## run two simulations and the advisor's short tests under the race detector
+	$(RACE) -run '^TestLongSim_(SingleNode|ThreeNodes)$$' ./internal/test/apitest/cluster
+	cd ai && $(RACE) .
+
+.PHONY: stress
+stress: ## repeat the tests changed since the release, or RUN in PACKAGES, for ROUNDS under load
+	$(GO) run ./internal/test/stress -since $(or $(SINCE),$(RELEASE)) -rounds $(or $(ROUNDS),10) -run '$(value RUN)' $(PACKAGES)
+
+.PHONY: browser-short
+browser-short: ## run a sample of the browser tests (needs Chromium)
+	$(GO) -C console/browser test -count 1 -run '^Test(Pages_Escape|Runs_|Workflow_)' .
 
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed
@@ -115,6 +150,10 @@ schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and E
 .PHONY: python
 python: ## lint, install and test the Python package, and run the worker conformance suite (needs Python)
 	@scripts/python-check.sh
+
+.PHONY: python-short
+python-short: ## like python, with one version of the dependencies and part of the suite
+	@scripts/python-check.sh --short
 
 .PHONY: live-model
 live-model: ## test the advisor and the agent example against llama.cpp and a small model, in STAGES (needs micromamba)
@@ -158,12 +197,12 @@ SEED  ?=
 .PHONY: sim
 sim: ## explore new simulator seeds for HOURS, starting at SEED
 	ESCAPEMENT_SEED=$(SEED) ESCAPEMENT_SIM_FOR_MINUTES=$(if $(HOURS),$(shell expr $(HOURS) '*' 60),3) \
-		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
+		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestLongSim_' ./internal/test/apitest/cluster
 
 .PHONY: sim-fixed
 sim-fixed: ## simulate fixed seeds and every seed that has found a bug
 	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=1 \
-		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
+		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestLongSim_' ./internal/test/apitest/cluster
 
 # The combination test keeps going after a failure and ends with a summary.
 MINUTES   ?= 3
@@ -183,13 +222,14 @@ SOAK ?= 1h
 
 .PHONY: soak
 soak: ## run three nodes and remote workers under a random mix for SOAK, and check for leaks
-	ESCAPEMENT_SOAK=$(SOAK) ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 0 -v -run '^TestSoak_' ./internal/test/soak
+	ESCAPEMENT_SOAK=$(SOAK) ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 0 -v -run '^TestLongSoak_' ./internal/test/soak
 
 # Compatibility and releases (docs/compatibility.md, docs/releasing.md)
 
-# The releases to compare with and to upgrade from, newest first. The first release,
-# a39920b, supports neither; its data is tested in internal/test/releasedata.
-BASELINE ?= ce73d4f1 a098e0ee d5bda56b
+# STEPS selects among those in .ci/run.
+.PHONY: release-check
+release-check: ## run the checks that CI leaves out, or only STEPS
+	bash .ci/run $(or $(STEPS),--release)
 
 .PHONY: compat
 compat: ## fail on changes that break a release in BASELINE
@@ -205,6 +245,10 @@ replay: ## verify that logs of older builds replay identically
 .PHONY: upgrade-test
 upgrade-test: ## upgrade three nodes and a remote worker from each release in BASELINE under load
 	ESCAPEMENT_UPGRADE_FROM='$(BASELINE)' $(GO) test -count 1 -v -run '^TestUpgrade_FromRelease' ./internal/test/harness
+
+.PHONY: upgrade-newest
+upgrade-newest: ## like upgrade-test, from the newest release only
+	@$(MAKE) --no-print-directory upgrade-test BASELINE=$(RELEASE)
 
 .PHONY: install-check
 install-check: ## install HEAD as a user would and run the README program on released data

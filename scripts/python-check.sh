@@ -1,9 +1,20 @@
 #!/usr/bin/env bash
+# Usage: python-check.sh [--short] [GO_TEST_FLAG...]
+#
 # Lints the Python sources, installs the package in python/ as users do, and runs its
-# unit tests and the conformance suite. Arguments are passed to "go test". Requires
-# Python 3.11 or later with the venv module; the first run installs tools under .cache.
+# unit tests and the conformance suite. Requires Python 3.11 or later with the venv
+# module; the first run installs tools under .cache.
+#
+# --short omits the installation from Git, the oldest dependencies, and the conformance
+# scenarios about a worker's lifecycle.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+short=false
+if [ "${1:-}" = --short ]; then
+  short=true
+  set -- -run '^Test(Client|Run)_' "${@:2}"
+fi
 
 cache=$PWD/.cache/python
 venv=$cache/venv
@@ -38,10 +49,12 @@ tests=(python/tests internal/test/conformance/testdata)
 # The converter's libraries are too large to install for their types alone.
 "$venv/bin/mypy" --config-file python/pyproject.toml --ignore-missing-imports scripts/live-model
 
-echo 'install HEAD from a Git URL'
 rm -rf "$cache/git" "$cache/wheel"
-pip_install --no-deps --target "$cache/git" "git+file://$PWD@$(git rev-parse HEAD)#subdirectory=python"
-PYTHONPATH=$cache/git "$venv/bin/python" -c 'import escapement, sys; assert escapement.__file__.startswith(sys.argv[1])' "$cache/git"
+if ! $short; then
+  echo 'install HEAD from a Git URL'
+  pip_install --no-deps --target "$cache/git" "git+file://$PWD@$(git rev-parse HEAD)#subdirectory=python"
+  PYTHONPATH=$cache/git "$venv/bin/python" -c 'import escapement, sys; assert escapement.__file__.startswith(sys.argv[1])' "$cache/git"
+fi
 
 echo 'install the working tree from a wheel'
 "$venv/bin/pip" wheel --no-deps --no-build-isolation --wheel-dir "$cache/wheel" ./python
@@ -50,7 +63,9 @@ pip_install --no-deps --force-reinstall "$cache"/wheel/*.whl
 echo 'test with the newest dependencies'
 pytest=(env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$venv/bin/python" -m pytest -q -p no:cacheprovider python/tests)
 "${pytest[@]}"
-if floors_installable; then
+if $short; then
+  echo 'skip the oldest dependencies'
+elif floors_installable; then
   echo 'test with the oldest dependencies'
   PYTHONPATH=$cache/oldest "${pytest[@]}"
 else
