@@ -50,7 +50,9 @@ vet: ## run go vet
 CHANGED_MODULES = $(foreach m,$(MODULES),$(if $(filter .,$(m))$(shell \
 	git diff --name-only $(RELEASE) -- '$(m)/*.go' $(m)/go.mod; git ls-files --others --exclude-standard -- '$(m)/*.go'),$(m)))
 
-lint_modules = set -e; for m in $(1); do echo "lint $$m"; (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...); done
+lint_modules = status=0; for m in $(1); do \
+	echo "lint $$m"; (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...) || status=1; \
+done; exit $$status
 
 .PHONY: lint
 lint: ## run golangci-lint, with go vet and the formatters, on the changed modules

@@ -312,7 +312,7 @@ func TestPool_PanicReleasesSlot(t *testing.T) {
 	}{
 		"with an error":         {func() { panic(errors.New("bad error")) }, "bad error"},
 		"with a string":         {func() { panic("bad string") }, "bad string"},
-		"with nil":              {func() { panic(nil) }, "panic called with nil argument"}, //nolint:govet // the case under test
+		"with nil":              {func() { panic(nil) }, "panic called with nil argument"},
 		"with a runtime error":  {func() { nilMap["x"] = 1 }, "assignment to entry in nil map"},
 		"with a bad Stringer":   {func() { panic((*badStringer)(nil)) }, "nil"},
 		"with 1 MiB of text":    {func() { panic(strings.Repeat("x", 1<<20)) }, "[cut: 1048576 bytes in all]"},

@@ -102,7 +102,7 @@ func (r *runner) test(ctx context.Context, b binary, work string) error {
 	cmd.WaitDelay = 10 * time.Second // a leaked child process may hold the output open
 	out, failure := cmd.CombinedOutput()
 	if failure == nil || ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // an interrupted test did not fail, and run reports the interruption
 	}
 
 	repeat := fmt.Sprintf("go -C '%s' test -count 1 -shuffle %s", b.dir, seed)

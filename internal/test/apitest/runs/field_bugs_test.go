@@ -265,7 +265,7 @@ func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 	for name, inject := range map[string]func(){
 		"error":         func() { panic(errors.New("kaput")) },
 		"string":        func() { panic("kaput") },
-		"nil":           func() { panic(nil) }, //nolint:govet // intentional nil panic
+		"nil":           func() { panic(nil) },
 		"runtime error": func() { none["x"]++ },
 		"Goexit":        runtime.Goexit,
 		"propagated from a goroutine": func() {

@@ -146,7 +146,7 @@ func TestHandler_Panic(t *testing.T) {
 	}{
 		"error":         {func() { panic(errors.New("kaput")) }, "kaput"},
 		"string":        {func() { panic("text") }, "text"},
-		"nil":           {func() { panic(nil) }, "nil"}, //nolint:govet // intentional nil panic
+		"nil":           {func() { panic(nil) }, "nil"},
 		"value":         {func() { panic(custom{7}) }, "{7}"},
 		"runtime error": {func() { m["x"] = 1 }, "nil map"},
 		"Goexit":        {runtime.Goexit, "called runtime.Goexit"},
