@@ -67,9 +67,12 @@ func TestGoAPI_ReportsOnlyBreaks(t *testing.T) {
 			import "` + modulePath + `/internal/door"
 			type Client interface{ Get() }
 			type Run struct{ ID int "json:\"id\"" }
+			type mixin = door.Mixin
+			type Remote struct{ *mixin }
 			func Configure(s []*door.Setting) {}`,
 		"store/store.go":        "package store\nconst FormatLevel = 1\nconst Unlimited = 7",
 		"internal/door/door.go": "package door\ntype Setting struct{ Name string }\nfunc (*Setting) Apply() {}\nfunc Hidden() {}",
+		"internal/door/mix.go":  "package door\ntype Mixin struct{}\nfunc (Mixin) Close() Result { return Result{} }\ntype Result struct{ Code int }",
 		"examples/demo/main.go": "package main\nfunc main() {}\nfunc Demo() {}",
 	}
 	compare := func(released, current fs.FS) ([]string, error) {
@@ -90,6 +93,9 @@ func TestGoAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"renamed package", "store", "storage", "store: package removed"},
 		{"exposed internal field", "Name", "Key", "Setting.Name: removed"},
 		{"exposed internal method", "Apply", "Set", "Apply: removed"},
+		{"type embedded under an unexported name", "Mixin", "Extension", ""},
+		{"promoted method", "Close", "Stop", "Close"},
+		{"result of a promoted method", "Code", "Status", "Result.Code: removed"},
 		{"JSON key", `\"id`, `\"run`, "Run.ID: changed from id to run"},
 	})
 }
@@ -147,6 +153,9 @@ func TestAdvisorAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"renamed file", "http.go", "routes.go", ""},
 		{"route", "GET", "POST", "route GET /findings: removed"},
 		{"parameter", "days", "hours", "query parameter days: removed"},
+		{"type embedded under an unexported name", "Mixin", "Extension", ""},
+		{"promoted method", "Close", "Stop", "Close"},
+		{"result of a promoted method", "Code", "Status", "Result.Code: removed"},
 		{"JSON key", "why", "reason", "JSON key why: removed"},
 	})
 }

@@ -30,8 +30,22 @@ func publicObjects(library map[string]*types.Package) iter.Seq[types.Object] {
 }
 
 func (s typeNamesByPackage) addObject(obj types.Object) {
-	if field, ok := obj.(*types.Var); obj.Exported() || ok && field.Embedded() {
+	if obj.Exported() {
 		s.addType(obj.Type())
+	} else if field, ok := obj.(*types.Var); ok && field.Embedded() {
+		s.addPromoted(field.Type())
+	}
+}
+
+// addPromoted adds the types that the members of a type lead to, when it is embedded under
+// an unexported name. Users cannot reach the type itself, and apidiff compares its members
+// as part of the outer type.
+func (s typeNamesByPackage) addPromoted(embedded types.Type) {
+	switch t := types.Unalias(embedded).(type) {
+	case *types.Pointer:
+		s.addPromoted(t.Elem())
+	case *types.Named:
+		s.addMembers(t, "embedded "+t.Obj().Name())
 	}
 }
 
@@ -62,12 +76,15 @@ func (s typeNamesByPackage) addType(t types.Type) {
 	}
 }
 
-func (s typeNamesByPackage) addNamed(t *types.Named) {
+func (s typeNamesByPackage) addNamed(t *types.Named) { s.addMembers(t, t.Obj().Name()) }
+
+// addMembers records t under name, and adds the types that it leads to.
+func (s typeNamesByPackage) addMembers(t *types.Named, name string) {
 	for arg := range t.TypeArgs().Types() {
 		s.addType(arg)
 	}
 
-	pkg, name := t.Obj().Pkg(), t.Obj().Name()
+	pkg := t.Obj().Pkg()
 	if pkg == nil || s[pkg.Path()][name] {
 		return
 	}
