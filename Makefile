@@ -31,7 +31,7 @@ demo: ## run a sample shop with the web console
 # Static checks and code generation
 
 .PHONY: check
-check: lint test test-long compat race ## run the checks required before a commit
+check: lint test test-long compat-newest race ## run the checks required before a commit
 
 .PHONY: fmt
 fmt: ## format Go code (gofumpt, gci)
@@ -107,7 +107,13 @@ thorough: ## run all tests with all their rounds and a real disk, except those o
 # These packages start no goroutines and are slow under the race detector.
 RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest
 
-concurrent = $(filter-out $(RACELESS:%=$(CURDIR)/%),$(1))
+# These packages add little concurrency to the ones they use, and take long to build or
+# test. CI leaves them to race-extra.
+RACE_LATER := cmd/% docs docs/% encryption examples/% offsite internal/backup/s3 internal/cli internal/commandfile \
+	internal/schedule/importer internal/service internal/test/conformance internal/test/releasedata internal/test/soak
+
+TEST_PACKAGES = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...)
+concurrent = $(filter-out $(addprefix $(CURDIR)/,$(RACELESS) $(RACE_LATER)),$(1))
 
 # Go 1.26 gives all timers of a synctest bubble one race detector context, and can
 # crash if two threads fire them at once. One thread avoids that. Races are still
@@ -115,16 +121,21 @@ concurrent = $(filter-out $(RACELESS:%=$(CURDIR)/%),$(1))
 RACE := CGO_ENABLED=1 $(GO) test -race -cpu 1 -timeout 30m
 
 .PHONY: race
-race: ## run the short tests under the race detector
-	@$(RACE) $(call concurrent,$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))
+race: ## run the short tests of the concurrent packages under the race detector
+	@$(RACE) $(call concurrent,$(TEST_PACKAGES))
 
 .PHONY: race-long
-race-long: ## run the long tests under the race detector, except the simulations
-	@$(RACE) -run '^TestLong' -skip '^TestLongSim_' $(call concurrent,$(LONG_PACKAGES))
+race-long: ## run their long tests under the race detector, except the API tests
+	@$(RACE) -run '^TestLong' $(filter-out $(CURDIR)/internal/test/apitest/%,$(call concurrent,$(LONG_PACKAGES)))
+
+.PHONY: race-api
+race-api: ## run the long API tests and two simulations under the race detector
+	$(RACE) -run '^TestLong' -skip '^TestLongSim_' ./internal/test/apitest/...
+	$(RACE) -run '^TestLongSim_(SingleNode|ThreeNodes)$$' ./internal/test/apitest/cluster
 
 .PHONY: race-extra
-race-extra: ## run two simulations and the advisor's short tests under the race detector
-	$(RACE) -run '^TestLongSim_(SingleNode|ThreeNodes)$$' ./internal/test/apitest/cluster
+race-extra: ## run the other packages and the advisor's short tests under the race detector
+	@$(RACE) -run . $(filter $(addprefix $(CURDIR)/,$(RACE_LATER)),$(TEST_PACKAGES))
 	cd ai && $(RACE) .
 
 .PHONY: stress
@@ -239,6 +250,10 @@ compat: ## fail on changes that break a release in BASELINE
 		echo "compare with $$release"; \
 		$(GO) -C scripts/compat run . -repo "$(CURDIR)" -baseline $$release || status=1; \
 	done; exit $$status
+
+.PHONY: compat-newest
+compat-newest: ## like compat, for the newest release only, which passed it for the others
+	@$(MAKE) --no-print-directory compat BASELINE=$(RELEASE)
 
 .PHONY: replay
 replay: ## verify that logs of older builds replay identically

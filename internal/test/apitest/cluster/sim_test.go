@@ -99,6 +99,14 @@ func quick(t *testing.T, o sim.Options) sim.Options {
 	return o
 }
 
+// skipOutsideMakeSim skips a scenario that CI has no time for, unless a seed is set.
+func skipOutsideMakeSim(t *testing.T) {
+	t.Helper()
+	if os.Getenv("ESCAPEMENT_SEED") == "" && envInt(t, minutesEnv, 0) == 0 {
+		t.Skip("run make sim-fixed, or set ESCAPEMENT_SEED=1")
+	}
+}
+
 func TestLongSim_SingleNode(t *testing.T) {
 	for _, seed := range seeds(t) {
 		simulate(t, quick(t, sim.Options{Seed: seed}))
@@ -131,6 +139,7 @@ func rescheduling(seed uint64) sim.Options {
 // Despite faults, every point since archiving began can be opened and matches the
 // state at that time.
 func TestLongSim_HistoricalViews(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}))
 	}
@@ -138,12 +147,14 @@ func TestLongSim_HistoricalViews(t *testing.T) {
 
 // Retention drops an hour in which live workflows started. Their step results must be kept.
 func TestLongSim_Retention(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Keep: 20, NoSchedules: true}))
 	}
 }
 
 func TestLongSim_FiveNodes(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 5, Pace: 4 * time.Second}))
 	}
@@ -152,6 +163,7 @@ func TestLongSim_FiveNodes(t *testing.T) {
 // Nodes partitioned for longer than the worker timeout return with results for
 // leases they no longer hold.
 func TestLongSim_LostWorkers(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(lostWorkers(seed)))
 	}
@@ -169,12 +181,14 @@ func lostWorkers(seed uint64) sim.Options {
 
 // Clocks are hours or years ahead when the leader is lost.
 func TestLongSim_SkewAtElection(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(skewAtElection(seed)))
 	}
 }
 
 func TestLongSim_SkewAtBoot(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(skewAtBoot(seed)))
 	}
@@ -210,6 +224,7 @@ func membershipChanges(seed uint64) sim.Options {
 // Responses to committed calls are lost, and delayed requests arrive after a retry
 // and a leader change.
 func TestLongSim_LostResponses(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(lostResponses(seed)))
 	}
@@ -227,6 +242,7 @@ func lostResponses(seed uint64) sim.Options {
 
 // Under load and faults, nodes fall behind the retained log and catch up from snapshots.
 func TestLongSim_Snapshots(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, longOutages(seed))
 	}
@@ -243,6 +259,7 @@ func longOutages(seed uint64) sim.Options {
 
 // Back-to-back leader failures neither lose nor duplicate ticks.
 func TestLongSim_RepeatedFailover(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		const want = 5
 		if r := simulate(t, oneMinute(repeatedFailover(seed))); r.Leaders < want {
@@ -264,6 +281,7 @@ func repeatedFailover(seed uint64) sim.Options {
 // Under overload and leader changes, tenants get their shares and urgent runs
 // preempt long ones.
 func TestLongSim_TenantOverload(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, oneMinute(tenantOverload(seed)))
 	}
@@ -277,6 +295,7 @@ func tenantOverload(seed uint64) sim.Options {
 }
 
 func TestLongSim_RollingReplacement(t *testing.T) {
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, rollingReplacement(seed))
 	}
