@@ -48,18 +48,36 @@ func reachedLimits(st *store.State, run *store.Run) (limits []contendedResource)
 	return limits
 }
 
-// blockingLimits returns the active run limits and debounce key that could keep run from
+// blockingLimits returns the active run limits and debounce keys that could keep run from
 // ever starting, and so deadlock a handler that awaits it. run may be nil.
 func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 	// A workflow step or a run with a deadline can end without ever starting.
-	if run == nil || run.Step != nil || !run.NeedsAdmission() || run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0) {
+	if run == nil || run.Step != nil || !run.NeedsAdmission() || hasDeadline(run) {
 		return nil
 	}
-	limits := reachedLimits(st, run)
-	if behind := run.DebouncedBehind(); !behind.IsZero() {
-		limits = append(limits, contendedResource{debounce: behind, capacity: 1})
+	return neededToStart(st, run)
+}
+
+func hasDeadline(run *store.Run) bool {
+	return run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0)
+}
+
+// neededToStart returns the resources that the pending run needs and that are used up.
+// In an ordered queue, a run also needs whatever the first run of its key needs.
+func neededToStart(st *store.State, run *store.Run) []contendedResource {
+	needs, line := reachedLimits(st, run), []*store.Run{run}
+	if st.AwaitsTurn(run) {
+		first, _ := st.OrderedBehind(run)
+		if first := st.LiveRun(first); !hasDeadline(first) {
+			line = append(line, first)
+		}
 	}
-	return limits
+	for _, r := range line {
+		if behind := r.DebouncedBehind(); !behind.IsZero() {
+			needs = append(needs, contendedResource{debounce: behind, capacity: 1})
+		}
+	}
+	return needs
 }
 
 // A waitGraph lists the handlers that are waiting for other runs, sorted by
@@ -145,7 +163,7 @@ func blockedSteps(st *store.State, run *store.Run) (steps waitGraph) {
 		if step.Step == nil || !step.NeedsAdmission() || step.Due == store.Never || step.Deadline() != 0 {
 			continue
 		}
-		h := &waitGraphNode{runWaitEdge: runWaitEdge{Run: step.ID}, needs: reachedLimits(st, step)}
+		h := &waitGraphNode{runWaitEdge: runWaitEdge{Run: step.ID}, needs: neededToStart(st, step)}
 		if h.addHolder(st, step); len(h.needs) > 0 && !h.hasTimeout {
 			steps = append(steps, h)
 		}

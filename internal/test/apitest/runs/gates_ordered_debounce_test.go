@@ -2,6 +2,8 @@ package runs_test
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,6 +135,60 @@ func TestLongOrdered_UndecodableInput(t *testing.T) {
 				}
 				f.wantAfter(30*time.Hour, "next")
 				apitest.WantState(t, f.Scheduler, head, scheduler.Failed)
+			})
+		})
+	}
+}
+
+// A debounced run waits, through another run, for one that is queued behind its follow-up.
+func TestOrdered_DeadlockThroughFollowUpIsBroken(t *testing.T) {
+	inQ, inOther := scheduler.InQueue("q"), scheduler.InQueue("other")
+	await := func(ctx context.Context, in string, opts ...scheduler.RunOption) error {
+		f, err := job.Enqueue(ctx, scheduler.Current(ctx).Client(), in, opts...)
+		if err == nil {
+			_, err = f.Wait(ctx)
+		}
+		return err
+	}
+	for name, tc := range map[string]struct {
+		middle func(context.Context) error
+		want   error
+	}{
+		"run": {func(ctx context.Context) error { return await(ctx, "last", inQ, keyB) }, scheduler.ErrInvalid},
+		"step": {func(ctx context.Context) error {
+			_, err := job.Step(ctx, "step", "last", inQ, keyB).Wait(ctx)
+			return err
+		}, scheduler.ErrInvalid},
+		"another key": {func(ctx context.Context) error { return await(ctx, "last", inQ, scheduler.Key("c")) }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var log apitest.LineRecorder
+				waits := make(chan error, 2)
+				s := startScripted(t, &log, map[string]func(context.Context) error{
+					"first": func(ctx context.Context) error {
+						waits <- await(ctx, "middle", inOther, scheduler.In(time.Minute))
+						return nil
+					},
+					"middle": func(ctx context.Context) error {
+						if err := tc.middle(ctx); errors.Is(err, scheduler.ErrInvalid) {
+							waits <- err
+						} else if err != nil {
+							return err
+						}
+						return nil
+					},
+				}, scheduler.WithQueue("q", ordered))
+				apitest.Enqueue(t, s, job, "first", inQ, keyA, scheduler.Debounce("d", 0))
+				time.Sleep(time.Second)
+				apitest.Enqueue(t, s, job, "follow-up", inQ, keyB, scheduler.Debounce("d", 0))
+
+				time.Sleep(5 * time.Minute)
+				if len(waits) == 0 {
+					t.Fatal("the handlers still wait")
+				}
+				apitest.WantErr(t, "Wait", <-waits, tc.want)
+				apitest.WantLines(t, "executed", slices.Sorted(slices.Values(log.Take())), "follow-up", "last")
 			})
 		})
 	}
