@@ -199,7 +199,7 @@ var gates = [...]runStartCondition{
 			return l.tenant.atLimit() && !l.tenant.limitExceedsSlots(l)
 		},
 		reason: func(l *runStartCandidate) string {
-			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots))
+			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots)) + l.tenant.resumingAhead()
 		},
 		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most = l.tenant.executing(l.slots), int(l.tenant.Limit)
@@ -211,11 +211,7 @@ var gates = [...]runStartCondition{
 		blocker: queueBlocker,
 		blocks:  func(l *runStartCandidate) bool { return l.queue.atLimit() && !l.queue.limitExceedsSlots(l) },
 		reason: func(l *runStartCandidate) string {
-			text := fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots))
-			if n := l.queue.permits[store.PlaceResuming]; n > 0 {
-				text += fmt.Sprintf("; "+message.ResumingAhead, n)
-			}
-			return text
+			return fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots)) + l.queue.resumingAhead()
 		},
 		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most = l.queue.executing(l.slots), int(l.queue.Limit)
@@ -435,4 +431,13 @@ func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) 
 		}
 	}
 	return d.explainRouter(all, &l), true
+}
+
+// resumingAhead returns a clause about the handlers that precede new runs at the
+// concurrency limit, or "" if there are none.
+func (u *rateAndConcurrencyUsage) resumingAhead() string {
+	if n := u.permits[store.PlaceResuming]; n > 0 {
+		return fmt.Sprintf("; "+message.ResumingAhead, n)
+	}
+	return ""
 }

@@ -146,6 +146,7 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 	ofTenant := func(r *run) bool { return r.last.Tenant == v.Tenant }
 	hasKey := func(r *run) bool { return inQueue(r) && ofTenant(r) && r.last.Key == v.Key }
 	permitted := func(r *run) bool { return r.holdsPermit() || w.mayAwaitSlot(r) }
+	permittedOrReserving := func(r *run) bool { return permitted(r) || w.mayReservePermits(r) }
 	reaches := func(n, limit int) bool { return limit > 0 && n >= limit }
 	timed := g.Until.After(time.Now().Add(-slack))
 	q, t := w.current().queues[v.Queue], w.current().tenants[v.Tenant]
@@ -163,9 +164,9 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 			return p.to == never && (p.run != nil || p.queue == v.Queue || p.tenant == v.Tenant)
 		})
 	case "queue_limit":
-		return reaches(count(inQueue, permitted), q.Limit)
+		return reaches(count(inQueue, permittedOrReserving), q.Limit)
 	case "tenant_limit":
-		return reaches(count(ofTenant, permitted), t.Limit)
+		return reaches(count(ofTenant, permittedOrReserving), t.Limit)
 	case "key_limit":
 		return reaches(count(hasKey, func(r *run) bool { return permitted(r) || r.mayBeCleaningUp() }), q.KeyLimit)
 	case "queue_active":
@@ -224,6 +225,13 @@ func (w *world) mayAwaitSlot(r *run) bool {
 		}
 	}
 	return x.waiting() && busy >= x.process.slots
+}
+
+// mayReservePermits reports whether r's handler may have reserved a permit of its queue
+// and of its tenant, because it needs both to resume.
+func (w *world) mayReservePermits(r *run) bool {
+	n, limits := len(r.executions), w.current()
+	return n > 0 && r.executions[n-1].waiting() && limits.queues[r.last.Queue].Limit > 0 && limits.tenants[r.last.Tenant].Limit > 0
 }
 
 func (r *run) mayBeCleaningUp() bool {

@@ -97,7 +97,7 @@ func TestLongCombinations_RegressionSeeds(t *testing.T) {
 		81,            // a rebuilt ready queue keeps discarded heaps
 		87,            // several unawaited steps deadlock on MaxActive
 		315,           // the dispatcher spins while a costly run lacks tokens and a worker
-		453,           // the shards of a broadcast deadlock on ordered keys
+		453,           // the shards of a broadcast deadlock on ordered keys; a cycle passes through a follow-up
 		1798259166403, // a new limit makes workflows active while their steps await admission
 		1798259166832, // a wait cycle includes a debounce key
 		1798260632210, // a run that a worker releases loses its start deadline

@@ -2,6 +2,8 @@ package runs_test
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
@@ -108,7 +111,13 @@ func TestResume_HandlerPrecedesNewRuns(t *testing.T) {
 				time.Sleep(2 * time.Second)
 
 				apitest.Enqueue(t, s, job, "critical", keyA, acme, scheduler.Priority(scheduler.Critical))
-				apitest.Enqueue(t, s, job, "normal", keyA, acme)
+				normal := apitest.Enqueue(t, s, job, "normal", keyA, acme)
+				synctest.Wait()
+				e, err := s.Explain(t.Context(), normal.ID())
+				apitest.NoError(t, err)
+				if want := fmt.Sprintf(message.ResumingAhead, 1); name != "key limit" && !strings.HasSuffix(e.Reason, want) {
+					t.Errorf("Reason = %q, want it to end with %q", e.Reason, want)
+				}
 				time.Sleep(4 * time.Second)
 				apitest.WantLines(t, "executed", log.Take(), "child", "resumed", "critical", "normal")
 			})
