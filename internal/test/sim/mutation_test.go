@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -70,7 +71,7 @@ var mutants = []struct {
 		{"store/table_queue.go", `t.usage.keyUsage(r).permits < queue.KeyLimit`, `t.usage.keyUsage(r).permits <= queue.KeyLimit`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
-	{"ordered run overlaps a canceled handler", admission, []patch{
+	{"ordered run overlaps a canceled handler", "./internal/test/apitest/runs TestLongSerialKey_WaitsForCanceledHandler", []patch{
 		{"store/apply_revoked_lease.go", `return stopping && f.runs.BlocksKey(r)`, `return stopping && r.Key == "" && f.runs.BlocksKey(r)`},
 	}},
 	{"ordered run overtakes an older one", admission, []patch{
@@ -229,7 +230,7 @@ var mutants = []struct {
 	{"node is ready before its promotion", "TestLongSim_RollingReplacement", []patch{
 		{"cluster/promotion.go", `|| n.promoted.Load() {`, `|| true {`},
 	}},
-	{"follower that missed a promotion rejects the candidate", "TestReplace_LeaderBeforePromotionReachesFollower", []patch{
+	{"follower that missed a promotion rejects the candidate", clusterTests + "TestLongReplace_LeaderBeforePromotionReachesFollower", []patch{
 		{"cluster/promotion.go", `if nonvoter && voter >= 0 {`, `if nonvoter && false {`},
 	}},
 	{"hung disk is not detected", "./cluster TestNode_ReportsHungLog", []patch{
@@ -355,7 +356,7 @@ var mutants = []struct {
 	{"debounced follow-up loses its place in an ordered key", combinations, []patch{
 		{"store/apply_debounce.go", `format.DebounceKeepsOrder.Open(h)`, `false`},
 	}},
-	{"undecodable run gives up its ordered key", combinations, []patch{
+	{"undecodable run gives up its ordered key", "./internal/test/apitest/runs TestLongOrdered_UndecodableInput", []patch{
 		{"store/table_incompatible.go", `format.UndecodableKeepsOrder.Open(h)`, `false`},
 	}},
 	{"at-most-once timeout has a known outcome", combinations, []patch{
@@ -397,6 +398,26 @@ const root = "../../.."
 
 func TestMutants_PatchesApply(t *testing.T) { mutatedSources(t) }
 
+func TestMutants_TestsExist(t *testing.T) {
+	sources := make(map[string]string)
+	for _, m := range mutants {
+		pkg, test := splitTest(m.test)
+		if sources[pkg] == "" {
+			files, _ := filepath.Glob(filepath.Join(root, pkg, "*_test.go"))
+			for _, file := range files {
+				text, err := os.ReadFile(file)
+				if err != nil {
+					t.Fatal(err)
+				}
+				sources[pkg] += string(text)
+			}
+		}
+		if !strings.Contains(sources[pkg], "func "+test+"(") {
+			t.Errorf("%s: %s has no %s", m.name, pkg, test)
+		}
+	}
+}
+
 // maxSeeds is how many seeds are tried per mutant.
 const maxSeeds = 8
 
@@ -408,35 +429,52 @@ func TestMutants_AreCaught(t *testing.T) {
 	if t.Failed() {
 		return
 	}
+	var controls sync.Map // by test and seed, a function that runs the test without a mutant
 	for _, m := range mutants {
-		pkg, test, other := strings.Cut(m.test, " ")
-		if !other {
-			pkg, test = simulations, m.test
-		}
+		pkg, test := splitTest(m.test)
 		if binaries[pkg] == "" {
 			binaries[pkg] = build(t, pkg, sources)
 		}
-		t.Run(m.name, func(t *testing.T) {
-			for seed := 1; seed <= maxSeeds; seed++ {
-				run := exec.CommandContext(t.Context(), binaries[pkg], "-test.failfast", "-test.run", "^"+test+"$")
-				run.Dir = filepath.Join(root, pkg)
-				run.Env = append(os.Environ(), mutantVariable+"="+m.name, fmt.Sprint("ESCAPEMENT_SEED=", seed))
-				if m.test == combinations { // its seeds are much shorter
-					run.Env = append(run.Env, fmt.Sprint("ESCAPEMENT_SEED=", 1+(seed-1)*100), "ESCAPEMENT_SEEDS=100")
-				}
-				out, err := run.CombinedOutput()
-				if err != nil {
-					t.Logf("caught by seed %d: %s", seed, firstViolation(string(out)))
-					return
-				}
+		run := func(mutant string, seed int) ([]byte, error) {
+			// A mutant may loop forever, which the timeout turns into a failure.
+			cmd := exec.CommandContext(t.Context(), binaries[pkg], "-test.failfast", "-test.timeout=5m", "-test.run", "^"+test+"$")
+			cmd.Dir = filepath.Join(root, pkg)
+			cmd.Env = append(os.Environ(), mutantVariable+"="+mutant, fmt.Sprint("ESCAPEMENT_SEED=", seed))
+			if m.test == combinations { // its seeds are much shorter
+				cmd.Env = append(cmd.Env, fmt.Sprint("ESCAPEMENT_SEED=", 1+(seed-1)*100), "ESCAPEMENT_SEEDS=100")
 			}
-			t.Errorf("mutant survived %d seeds", maxSeeds)
+			return cmd.CombinedOutput()
+		}
+		t.Run(m.name, func(t *testing.T) {
+			t.Parallel()
+			for seed := 1; seed <= maxSeeds; seed++ {
+				out, err := run(m.name, seed)
+				if err == nil {
+					continue
+				}
+				t.Logf("caught by seed %d: %s", seed, firstViolation(string(out)))
+
+				control, _ := controls.LoadOrStore(fmt.Sprint(m.test, " ", seed), sync.OnceValues(func() ([]byte, error) { return run("", seed) }))
+				if out, err := control.(func() ([]byte, error))(); err != nil {
+					t.Errorf("the test also fails without the mutant: %s", firstViolation(string(out)))
+				}
+				return
+			}
+			t.Errorf("mutant survived %d seeds of %s", maxSeeds, test)
 		})
 	}
 }
 
 // simulations is the package of the TestLongSim tests.
 const simulations = "./internal/test/apitest/cluster"
+
+// splitTest splits a mutant's test into its package and its name.
+func splitTest(s string) (pkg, test string) {
+	if pkg, test, ok := strings.Cut(s, " "); ok {
+		return pkg, test
+	}
+	return simulations, s
+}
 
 func firstViolation(out string) string {
 	_, rest, found := strings.Cut(out, "violates invariants:\n")
