@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // A patch is a source edit that introduces a bug.
@@ -119,7 +121,7 @@ var mutants = []struct {
 	{"tenant weight is not inherited", tenantOverload, []patch{
 		{"store/model_queue.go", `cmp.Or(q.Weight, o.Weight)`, `cmp.Or(q.Weight, 1)`},
 	}},
-	{"tenant quota is not inherited", tenantOverload, []patch{
+	{"tenant quota is not inherited", "./internal/test/apitest/schedules TestBlockedTick_ShowsInHealthAndWritesNothing", []patch{
 		{"store/model_queue.go", `cmp.Or(q.MaxWaiting, o.MaxWaiting)`, `cmp.Or(q.MaxWaiting, 0)`},
 	}},
 	{"schedule quota is off by one", tenantOverload, []patch{
@@ -350,7 +352,7 @@ var mutants = []struct {
 	{"blocked handler reserves a permit to resume", combinations, []patch{
 		{"internal/dispatch/usage.go", `return int(u.permits[store.PlaceHeld])`, `return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])`},
 	}},
-	{"unchanged checkpoint resets the crash count", combinations, []patch{
+	{"unchanged checkpoint resets the crash count", "./internal/test/apitest/runs TestCheckpoint_ResetsCrashesOnlyOnProgress", []patch{
 		{"store/apply_checkpoint.go", `format.CheckpointProgress.Open(h)`, `false`},
 	}},
 	{"debounced follow-up loses its place in an ordered key", combinations, []patch{
@@ -421,6 +423,9 @@ func TestMutants_TestsExist(t *testing.T) {
 // maxSeeds is how many seeds are tried per mutant.
 const maxSeeds = 8
 
+// maxRunTime ends a test that a mutant sends into a loop. That does not count as catching it.
+const maxRunTime = 10 * time.Minute
+
 func TestMutants_AreCaught(t *testing.T) {
 	if os.Getenv("ESCAPEMENT_MUTANTS") == "" {
 		t.Skip("builds and simulates each mutant; run make sim-mutants")
@@ -435,26 +440,31 @@ func TestMutants_AreCaught(t *testing.T) {
 		if binaries[pkg] == "" {
 			binaries[pkg] = build(t, pkg, sources)
 		}
-		run := func(mutant string, seed int) ([]byte, error) {
-			// A mutant may loop forever, which the timeout turns into a failure.
-			cmd := exec.CommandContext(t.Context(), binaries[pkg], "-test.failfast", "-test.timeout=5m", "-test.run", "^"+test+"$")
+		run := func(t *testing.T, mutant string, seed int) ([]byte, error) {
+			ctx, cancel := context.WithTimeout(t.Context(), maxRunTime)
+			defer cancel()
+			cmd := exec.CommandContext(ctx, binaries[pkg], "-test.failfast", "-test.run", "^"+test+"$")
 			cmd.Dir = filepath.Join(root, pkg)
 			cmd.Env = append(os.Environ(), mutantVariable+"="+mutant, fmt.Sprint("ESCAPEMENT_SEED=", seed))
 			if m.test == combinations { // its seeds are much shorter
 				cmd.Env = append(cmd.Env, fmt.Sprint("ESCAPEMENT_SEED=", 1+(seed-1)*100), "ESCAPEMENT_SEEDS=100")
 			}
-			return cmd.CombinedOutput()
+			out, err := cmd.CombinedOutput()
+			if ctx.Err() != nil {
+				t.Errorf("%s with seed %d did not finish in %v; assign the mutant to a deterministic test", test, seed, maxRunTime)
+			}
+			return out, err
 		}
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := 1; seed <= maxSeeds; seed++ {
-				out, err := run(m.name, seed)
+				out, err := run(t, m.name, seed)
 				if err == nil {
 					continue
 				}
 				t.Logf("caught by seed %d: %s", seed, firstViolation(string(out)))
 
-				control, _ := controls.LoadOrStore(fmt.Sprint(m.test, " ", seed), sync.OnceValues(func() ([]byte, error) { return run("", seed) }))
+				control, _ := controls.LoadOrStore(fmt.Sprint(m.test, " ", seed), sync.OnceValues(func() ([]byte, error) { return run(t, "", seed) }))
 				if out, err := control.(func() ([]byte, error))(); err != nil {
 					t.Errorf("the test also fails without the mutant: %s", firstViolation(string(out)))
 				}
