@@ -102,6 +102,9 @@ test-ai: ## run the short and the long tests of the ai module
 .PHONY: thorough
 thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed
 	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLongSim_' ./...
+
+.PHONY: thorough-ai
+thorough-ai: ## like thorough, for the ai module
 	ESCAPEMENT_THOROUGH=1 $(GO) -C ai test -timeout 30m ./...
 
 # These packages start no goroutines and are slow under the race detector.
