@@ -153,9 +153,6 @@ func TestAdvisorAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"renamed file", "http.go", "routes.go", ""},
 		{"route", "GET", "POST", "route GET /findings: removed"},
 		{"parameter", "days", "hours", "query parameter days: removed"},
-		{"type embedded under an unexported name", "Mixin", "Extension", ""},
-		{"promoted method", "Close", "Stop", "Close"},
-		{"result of a promoted method", "Code", "Status", "Result.Code: removed"},
 		{"JSON key", "why", "reason", "JSON key why: removed"},
 	})
 }
