@@ -2,9 +2,9 @@ package runs_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
