@@ -160,9 +160,11 @@ func TestLogger_SurvivesHandlerPanic(t *testing.T) {
 				panic("no paper")
 			}
 		})
-		tel.Start()
+
+		// Drops are reported after each batch. Starting later puts both records in one.
 		log.Info("bad")
 		log.Info("good")
+		tel.Start()
 		synctest.Wait()
 		wantLog(t, buf.take(), `level=INFO msg=good`, `level=WARN msg="log records dropped" lines=1`)
 	})
