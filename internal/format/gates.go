@@ -3,9 +3,9 @@ package format
 // Declare each change of format as a constant of type [Gate], whose value is the first level
 // that no release has written. Describe the old and the new behavior in its comment.
 //
-// Level 3 is frozen, and a test in package store rejects new gates at a frozen level. If
-// store.FormatLevel is frozen, first follow "Opening the next format level" in
-// docs/releasing.md.
+// Level 4 is open. Level 3 is frozen, and a test in package store rejects new gates at a
+// frozen level. If store.FormatLevel is frozen, first follow "Opening the next format level"
+// in docs/releasing.md.
 
 // AtMostOnceEffects records whether the side effects of an at-most-once run are known
 // each time an attempt ends. Before, an attempt that timed out looked like one that

@@ -19,6 +19,7 @@ import (
 func TestFormat1_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level1) }
 func TestFormat2_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level2) }
 func TestFormat3_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level3) }
+func TestFormat4_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level4) }
 
 // checkGolden opens a state.db with rows of every kind and verifies its content. With
 // -update it first writes the database, unless the level is frozen.

@@ -1,0 +1,32 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format4Records extends the level-3 records with every field and command that
+// level 4 adds. Commands are appended in the order of their kinds.
+func format4Records() map[string]record {
+	records := format3Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level4, store.Level4
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level4
+
+	return records
+}
+
+func TestFormat4_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level4, format4Records()) }
+
+// A cluster that is held at level 3 must accept everything that release accepted.
+func TestFormat4_KeepsLevel3CommandsAtLevel3(t *testing.T) {
+	for _, c := range format3Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level3 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
