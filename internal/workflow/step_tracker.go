@@ -62,6 +62,7 @@ type StepTracker struct {
 	interruption   error // why the attempt ended early, once a write has failed
 	exited         bool  // the handler has returned, panicked or been suspended
 	withoutLease   bool  // the current flush is made after losing the lease
+	excessSteps    int   // declared beyond [store.MaxSteps]
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
 	replay         *determinismCheckState // nil outside of tests
@@ -193,7 +194,7 @@ func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order 
 		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
 	}
 	if len(t.declared) >= store.MaxSteps {
-		return stepLookupResult{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
+		return stepLookupResult{}, t.rejectExcessStepLocked()
 	}
 	t.declared[id] = name
 	t.noteDeclaredLocked(name)

@@ -79,6 +79,14 @@ func TestLongDeclare_EnforcesLimits(t *testing.T) {
 	if _, err := f.Declare(t.Context(), n, testSpec); !errors.Is(err, store.ErrInvalid) || len(f.batch.steps) > 0 {
 		t.Errorf("too many steps: got %v with %d buffered, want ErrInvalid with none", err, len(f.batch.steps))
 	}
+
+	// Check ends the attempt for any error that is not a rejection.
+	for i := 2; i <= maxExcessSteps+1; i++ {
+		_, err := f.reserveNameLocked(t.Context(), fmt.Sprint(i), sequential)
+		if want := i <= maxExcessSteps; err == nil || isRejection(err) != want {
+			t.Fatalf("excess step %d: got %v, want an error that is a rejection: %t", i, err, want)
+		}
+	}
 }
 
 func TestLongFlush_FitsLargeJoinsInLogEntries(t *testing.T) {

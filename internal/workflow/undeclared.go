@@ -49,6 +49,20 @@ func (t *StepTracker) NoteUndeclared(ctx context.Context, err error) error {
 	return e
 }
 
+// maxExcessSteps is how many steps beyond [store.MaxSteps] an attempt may declare. It
+// lets a handler react to the first errors, as by continuing as a new run.
+const maxExcessSteps = 1000
+
+// rejectExcessStepLocked returns the error for a step beyond [store.MaxSteps]. Once the
+// handler is evidently ignoring those errors, it returns one that [StepTracker.Check]
+// turns into a permanent failure, since a retry would replay the same loop.
+func (t *StepTracker) rejectExcessStepLocked() error {
+	if t.excessSteps++; t.excessSteps > maxExcessSteps {
+		return worker.Permanent(fmt.Errorf("the workflow kept declaring steps after it reached the limit of %d: end its loop, or use child workflows or ContinueAsNew", store.MaxSteps))
+	}
+	return fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
+}
+
 // ReadError returns the error of a future, and notes that the handler has received it.
 func ReadError(err error) error {
 	e, ok := err.(*undeclaredError) //nolint:errorlint // it is never wrapped
