@@ -18,6 +18,12 @@ type Failure[T any] struct {
 }
 
 const (
+	// SendTimeout is enough time to send one notification and record its delivery.
+	SendTimeout = RequestTimeout + 5*time.Second
+
+	// maxRepeatPause limits the pause before another tracker repeats a notification.
+	maxRepeatPause = 10 * time.Minute
+
 	// retryBudget is how long one call of Deliver goes on after a failure.
 	retryBudget = 30 * time.Second
 
@@ -77,10 +83,12 @@ func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records
 		if r.Value.Announced && r.Value.Resolved.IsZero() {
 			continue
 		}
-		pending = append(pending, r)
 		if f, ok := t.failures[r.Value.ID]; ok {
 			failures[r.Value.ID] = f
+		} else if r.Value.awaitsEarlierSender() {
+			continue
 		}
+		pending = append(pending, r)
 	}
 	t.failures = failures
 	slices.SortStableFunc(pending, func(a, b records.Record[Incident[T]]) int {
@@ -89,16 +97,34 @@ func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records
 	return pending, nil
 }
 
+// awaitsEarlierSender reports whether a tracker that did not record a delivery began to
+// send too recently to repeat it. Its request may still be in flight. It may also have
+// died after sending, so the pause doubles, or a crash loop would repeat the message
+// at every restart.
+func (i *Incident[T]) awaitsEarlierSender() bool {
+	// Abs tolerates a clock that was set back.
+	return i.Senders > 0 && time.Since(i.SendingSince).Abs() < min(SendTimeout<<min(i.Senders-1, 10), maxRepeatPause)
+}
+
 // deliver sends an incident's opening and resolution notifications, if pending. It
 // records each delivery in the store, and updates r's version to match.
 func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (sendErr, storeErr error) {
+	if _, retrying := t.failures[r.Value.ID]; !retrying {
+		r.Value.Senders, r.Value.SendingSince = r.Value.Senders+1, time.Now().UTC()
+		if r.Version, storeErr = t.Store.Put(ctx, r.Key, r.Value, r.Version); storeErr != nil {
+			return nil, storeErr
+		}
+	}
+
 	if !r.Value.Announced {
 		opening := r.Value
 		opening.Resolved = time.Time{} // it may have cleared while the receiver was down
 		if err := t.Send(ctx, opening); err != nil {
 			return err, nil
 		}
-		r.Value.Announced = true
+		if r.Value.Announced = true; r.Value.Resolved.IsZero() {
+			r.Value.Senders, r.Value.SendingSince = 0, time.Time{}
+		}
 		if r.Version, storeErr = t.Store.Put(ctx, r.Key, r.Value, r.Version); storeErr != nil {
 			return nil, storeErr
 		}

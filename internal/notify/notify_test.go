@@ -55,6 +55,26 @@ func TestTracker_Timeline(t *testing.T) {
 	}
 }
 
+func TestTracker_SpacesRepeatsOfSendersThatDie(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store, sent := notify.MemoryStore[int]{}, 0
+		for range 300 { // ten minutes of restarts
+			tracker := notify.IncidentTracker[int]{Store: store, Delay: time.Hour, Send: func(context.Context, notify.Incident[int]) error {
+				sent++
+				return errors.New("the process ended before the response")
+			}}
+			if err := tracker.OpenNow(t.Context(), map[string]int{"key": 1}); err != nil {
+				t.Fatal(err)
+			}
+			_ = tracker.Deliver(t.Context())
+			time.Sleep(2 * time.Second)
+		}
+		if sent != 6 {
+			t.Errorf("sent %d messages, want 6: at once, and after 15 s, 30 s, 1, 2 and 4 minutes", sent)
+		}
+	})
+}
+
 func TestTracker_LimitsIncidentsAndContinuesAfterRejection(t *testing.T) {
 	tries := 0
 	tracker := notify.IncidentTracker[int]{Store: notify.MemoryStore[int]{}, Send: func(context.Context, notify.Incident[int]) error {

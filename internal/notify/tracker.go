@@ -23,6 +23,11 @@ type Incident[T any] struct {
 	Opened    time.Time `json:"opened"`
 	Announced bool      `json:"announced,omitzero"`
 	Resolved  time.Time `json:"resolved,omitzero"`
+
+	// Senders counts the trackers that have begun to send the pending notification, the
+	// last of them at SendingSince; see [Incident.awaitsEarlierSender].
+	Senders      int       `json:"senders,omitzero"`
+	SendingSince time.Time `json:"sending_since,omitzero"`
 }
 
 // An IncidentStore holds incidents by problem key. [records.Space] implements it.
@@ -77,12 +82,10 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 		return false
 	}
 
-	stored := make(map[string]bool)
 	for r, err := range t.Store.All(ctx) {
 		if err != nil {
 			return err
 		}
-		stored[r.Key] = true
 		_, present := active.Problems[r.Key]
 		present = present || active.KeepOpen != nil && active.KeepOpen(r.Key, r.Value.Problem)
 		if present || !r.Value.Resolved.IsZero() || !delayElapsed(r.Key) {
@@ -93,13 +96,32 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 			return err
 		}
 	}
+	return t.open(ctx, active.Problems, delayElapsed)
+}
 
-	for _, key := range slices.Sorted(maps.Keys(active.Problems)) {
-		if stored[key] || len(stored) >= MaxIncidents || !delayElapsed(key) {
+// OpenNow opens an incident for each problem that has none, without waiting for t.Delay.
+func (t *IncidentTracker[T]) OpenNow(ctx context.Context, problems map[string]T) error {
+	return t.open(ctx, problems, func(string) bool { return true })
+}
+
+func (t *IncidentTracker[T]) open(ctx context.Context, problems map[string]T, due func(key string) bool) error {
+	if len(problems) == 0 {
+		return nil
+	}
+	stored := make(map[string]bool)
+	for r, err := range t.Store.All(ctx) {
+		if err != nil {
+			return err
+		}
+		stored[r.Key] = true
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(problems)) {
+		if stored[key] || len(stored) >= MaxIncidents || !due(key) {
 			continue
 		}
 		stored[key] = true
-		if _, err := t.Store.Put(ctx, key, Incident[T]{ID: rand.Text(), Problem: active.Problems[key], Opened: now.UTC()}, 0); err != nil {
+		if _, err := t.Store.Put(ctx, key, Incident[T]{ID: rand.Text(), Problem: problems[key], Opened: time.Now().UTC()}, 0); err != nil {
 			return err
 		}
 	}
