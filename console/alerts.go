@@ -15,9 +15,10 @@ import (
 type alertRuleInput struct {
 	now           time.Time
 	health        []node.MemberHealth
-	causes        []Cause        // failures in the last 15 minutes
-	baseline      map[string]int // failures by cause in the last 24 hours
-	schedules     []Schedule     // with their recent ticks
+	causes        []Cause         // failures in the last 15 minutes
+	baseline      map[string]int  // failures by cause in the last 24 hours
+	failingTasks  map[string]bool // whose retries are not a brief failure
+	schedules     []Schedule      // with their recent ticks
 	queues        []Queue
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
@@ -25,7 +26,7 @@ type alertRuleInput struct {
 }
 
 // alertRules generate the overview's alerts. They are few, to avoid alert fatigue.
-var alertRules = []func(*alertRuleInput) []Need{healthAlerts, causeAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
+var alertRules = []func(*alertRuleInput) []Need{healthAlerts, causeAlerts, lostRunAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
 // alertLevels is ordered by decreasing severity. "person" marks alerts that await
 // a human decision.
@@ -47,14 +48,22 @@ func evaluateAlerts(in *alertRuleInput) []Need {
 }
 
 // covers reports whether one alert (a [Need]) makes another redundant. The other alert
-// is redundant in two cases:
+// is redundant in these cases:
 //   - It is a health warning about the same task or schedule as the workload alert n.
+//     One that blames either is redundant only if n quotes the same failure.
 //   - It reports failed scheduled runs of a task, and alert n says why that task fails.
 func (n *Need) covers(other *Need) bool {
 	switch other.Kind {
 	case "health":
 		v := &other.Values
-		if other.problem().Is(health.WorkflowsPaused) { // no other alert states its deadline
+		switch p := other.problem(); {
+		case p.Is(health.WorkflowsPaused): // no other alert states its deadline
+			return false
+		case p.Is(health.TaskFailing):
+			return n.Kind == "cause" && v.Task == n.Values.Task
+		case p.Is(health.ScheduleFailed):
+			return n.Proof != "" && v.Schedule == n.Values.Schedule
+		case p.Blames():
 			return false
 		}
 		return n.Kind != "health" && other.Level == "warn" && (v.Task != "" && v.Task == n.Values.Task || v.Schedule != "" && v.Schedule == n.Values.Schedule)
@@ -69,11 +78,21 @@ const (
 	spikeFactor      = 5  // multiple of the baseline, and also the minimum failure count
 )
 
-// causeAlerts alerts on each error that occurs often or far above its baseline rate.
+// isFrequent reports whether an error occurs often or far above its baseline rate.
+// Retrying runs count only if the node has found that their task keeps failing.
+func (in *alertRuleInput) isFrequent(c *Cause) bool {
+	n := c.Failed
+	if in.failingTasks[c.Task] && !c.lost {
+		n = c.N
+	}
+	baseline := float64(in.baseline[c.Cause]) / (24 * 4) // per 15 minutes
+	return c.Failed >= failureThreshold || n >= spikeFactor && float64(n) >= spikeFactor*baseline
+}
+
+// causeAlerts alerts on each frequent error of a handler.
 func causeAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, c := range in.causes {
-		baseline := float64(in.baseline[c.Cause]) / (24 * 4) // per 15 minutes
-		if c.Failed < failureThreshold && (c.N < spikeFactor || float64(c.N) < spikeFactor*baseline) {
+		if c.lost || !in.isFrequent(&c) {
 			continue
 		}
 		alerts = append(alerts, Need{
@@ -84,6 +103,26 @@ func causeAlerts(in *alertRuleInput) (alerts []Need) {
 		})
 	}
 	return alerts
+}
+
+// lostRunAlerts raises one alert for the runs that failed because they were lost with
+// their process. It names no task, since any of that process may have been the cause.
+func lostRunAlerts(in *alertRuleInput) []Need {
+	n := Need{Kind: "cause", Level: "failed", Title: "Runs were lost with their worker", Values: NeedAbout{Outcome: "crashed"}}
+	for _, c := range in.causes {
+		if !c.lost || !in.isFrequent(&c) {
+			continue
+		}
+		if n.Values.Failed == 0 || c.First.Before(n.Since) {
+			n.Since, n.Values.Run = c.First, c.Run
+		}
+		n.Values.Failed += c.Failed
+	}
+	if n.Values.Count = n.Values.Failed; n.Values.Count == 0 {
+		return nil
+	}
+	n.Text = plural(n.Values.Count, "run") + " failed permanently in the last 15 minutes because a worker's process ended."
+	return []Need{n}
 }
 
 // tickAlerts raises an alert for each unpaused schedule that has had a failed, blocked,
@@ -107,7 +146,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 			outcome := tick.Outcome.String()
 			switch {
 			case tick.State == scheduler.Failed.String():
-				outcome, n.Level = tick.State, "failed"
+				outcome, n.Level, n.Proof = tick.State, "failed", cmp.Or(n.Proof, tick.failure)
 			case tick.Outcome == scheduler.TickBlocked:
 				n.Level = "blocked"
 			case tick.Outcome != scheduler.TickSkipped && tick.Outcome != scheduler.TickMissed:

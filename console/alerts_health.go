@@ -12,11 +12,15 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 	shared := make(map[string]bool) // every node reports what it finds in the replicated state
 	for _, h := range in.health {
 		for _, p := range h.Problems {
-			if p.Severity == health.Info || shared[p.Reason] {
+			identity := p.Reason
+			if p.Blames() { // a follower's copy may have older counts
+				identity = p.Key()
+			}
+			if p.Severity == health.Info || shared[identity] {
 				continue
 			}
 			resource, _ := p.About()
-			shared[p.Reason] = resource != health.Self
+			shared[identity] = resource != health.Self
 
 			alert := newHealthAlert(h.Node, p)
 			if p.Severity == health.Error {
@@ -28,10 +32,19 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 	return alerts
 }
 
+// blameTitles holds, by kind of problem, what follows the subject in its alert's title.
+var blameTitles = map[string]string{
+	health.ScheduleRetrying.Kind(): "is failing", health.ScheduleStarved.Kind(): "cannot start", health.TaskFailing.Kind(): "keeps failing",
+	health.SlotsHeld.Kind(): "is holding a worker's slots", health.WorkflowOversized.Kind(): "keeps adding steps",
+}
+
 func newHealthAlert(node string, p health.Problem) Need {
 	n := Need{
-		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: p.Reason,
+		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: maskText(p.Reason),
 		Values: NeedAbout{Node: node, Problem: p.Kind, Subject: p.Subject},
+	}
+	if p.Blames() {
+		n.Title = p.Subject + " " + cmp.Or(blameTitles[p.Kind], "needs attention")
 	}
 	if p.Text.English != "" {
 		n.Message = new(newNeedMessage(p.Text))
@@ -66,7 +79,7 @@ func (n *Need) problem() health.Problem {
 }
 
 func newNeedMessage(t health.Text) NeedMessage {
-	m := NeedMessage{Text: t.English, ID: t.ID}
+	m := NeedMessage{Text: maskText(t.English), ID: t.ID}
 	for _, part := range t.Parts {
 		m.Parts = append(m.Parts, newNeedMessage(part))
 	}

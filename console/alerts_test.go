@@ -37,6 +37,18 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		{"19 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 19, Failed: 19}}, baseline: map[string]int{"c": 19 * 96}}},
 		{"20 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, baseline: map[string]int{"c": 20 * 96}}},
 		{"five retrying runs with a new cause", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},
+		{"the same once their task keeps failing", alertRuleInput{
+			causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}, failingTasks: map[string]bool{"mail": true},
+			health: reports(true, health.TaskFailing.New("mail", "mail", 5, "r", "refused")),
+		}},
+		{"runs of two tasks that were lost with a process", alertRuleInput{causes: []Cause{
+			{Cause: "c", Task: "mail", N: 30, Failed: 20, Retrying: 10, lost: true}, {Cause: "d", Task: "sms", N: 5, Failed: 5, lost: true},
+		}}},
+		{"lost runs that are being retried", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 30, Retrying: 30, lost: true}}}},
+		{"a failing schedule that also skips ticks", alertRuleInput{
+			schedules: []Schedule{schedule("sync", false, ran, skipped)},
+			health:    reports(true, health.ScheduleRetrying.New("sync", "sync", "r", 9, "denied for password=hunter2")),
+		}},
 		{"a run that hangs", alertRuleInput{schedules: []Schedule{schedule("sync", false, ran, Mark{Outcome: scheduler.TickRan, State: "running"}, skipped, skipped)}}},
 		{"a run that has failed", alertRuleInput{schedules: []Schedule{schedule("payroll", false, ran, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
 		{"a schedule whose task already has an alert", alertRuleInput{

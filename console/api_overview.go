@@ -50,7 +50,7 @@ type NeedAbout struct {
 	Run      scheduler.RunID `json:"run,omitzero"`
 	Cause    string          `json:"cause,omitempty"`   // value for the cause filter
 	Signal   string          `json:"signal,omitempty"`  // name of the awaited signal
-	Outcome  string          `json:"outcome,omitempty"` // outcome of the latest affected tick
+	Outcome  string          `json:"outcome,omitempty"` // outcome of the latest affected tick; for cause, crashed if the runs were lost with their worker
 	Count    int             `json:"count,omitempty"`   // number of affected runs, ticks or proposals
 	Failed   int             `json:"failed,omitempty"`  // runs that failed permanently in the last 15 minutes
 	Retrying int             `json:"retrying,omitempty"`

@@ -177,6 +177,8 @@ type Cause struct {
 	First    time.Time       `json:"first,omitzero"`
 	Last     time.Time       `json:"last,omitzero"`
 	Run      scheduler.RunID `json:"run"` // the newest run
+
+	lost bool // the newest run was lost with its worker
 }
 
 // Tasks lists the tasks that had a run recently, have a schedule, or are registered

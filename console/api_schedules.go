@@ -48,6 +48,8 @@ type Mark struct {
 	Run     scheduler.RunID       `json:"run,omitzero"`
 	State   string                `json:"state,omitempty"` // state of the tick's run
 	Trial   bool                  `json:"trial,omitempty"` // the tick ran the canary version
+
+	failure string // the error of a failed run
 }
 
 // A Finding is a likely mistake reported by the schedule linter.

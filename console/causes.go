@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/store"
 )
 
 func (h *statsHTTPHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, error) {
@@ -132,12 +133,26 @@ func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 func (c *Cause) observe(r *scheduler.Run) {
 	at := r.ID.Time()
 	if c.Run.IsZero() || at.After(c.Last) {
-		text, _, _ := strings.Cut(maskText(r.Error), "\n")
-		c.Task, c.Queue, c.Error, c.Run, c.Last = r.Task, r.Queue, text, r.ID, at
+		c.Task, c.Queue, c.Error, c.Run, c.Last, c.lost = r.Task, r.Queue, errorLine(r), r.ID, at, wasLost(r)
 	}
 	if c.First.IsZero() || at.Before(c.First) {
 		c.First = at
 	}
+}
+
+// errorLine returns the first line of a run's error, with its secrets masked.
+func errorLine(r *scheduler.Run) string {
+	line, _, _ := strings.Cut(maskText(r.Error), "\n")
+	return line
+}
+
+// wasLost reports whether a run's error is the loss of the process that executed it.
+func wasLost(r *scheduler.Run) bool {
+	if len(r.Attempts) == 0 || r.TimedOut {
+		return false
+	}
+	outcome := r.Attempts[len(r.Attempts)-1].Outcome
+	return outcome == store.OutcomeCrashed.String() || r.OutcomeUnknown && outcome == store.OutcomeInterrupted.String()
 }
 
 func (c *Cause) addCount(state string, n int) {

@@ -18,7 +18,7 @@ func (h *clusterHTTPHandler) health(q *apiRequest, _ noContent) (scheduler.Healt
 	if !q.scope.unrestricted() {
 		return scheduler.Health{}, errClusterScope
 	}
-	health := h.sched.Health(q.ctx())
+	health := maskHealth(h.sched.Health(q.ctx()))
 	if !health.OK && q.authorizeLive == nil { // a historical view is never OK, which says nothing about this node
 		q.status = http.StatusServiceUnavailable
 	}
@@ -29,7 +29,7 @@ func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err e
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
-	out.Health = h.sched.Health(q.ctx())
+	out.Health = maskHealth(h.sched.Health(q.ctx()))
 	reports := internals.Node(h.sched).MemberHealth(q.ctx())
 	if out.Nodes, err = clusterMembers(q, h.sched, reports); err != nil {
 		return out, err

@@ -80,5 +80,6 @@ func addMemberStatus(rows []Node, reports []node.MemberHealth) {
 		for _, p := range h.Problems {
 			row.Health.Problems = append(row.Health.Problems, scheduler.HealthProblem{Kind: p.Kind, Subject: p.Subject, Severity: string(p.Severity), Reason: p.Reason})
 		}
+		*row.Health = maskHealth(*row.Health)
 	}
 }

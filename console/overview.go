@@ -71,6 +71,8 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		return err
 	}
 
+	s.failingTasks = internals.Node(h.sched).FailingTasks()
+
 	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
 

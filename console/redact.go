@@ -128,6 +128,18 @@ func maskText(text string) string {
 	return secretAssignment.ReplaceAllString(text, "${1}"+masked)
 }
 
+// maskHealth masks the secrets in h's reasons, which may quote the errors of handlers.
+func maskHealth(h scheduler.Health) scheduler.Health {
+	h.Reasons, h.Problems = slices.Clone(h.Reasons), slices.Clone(h.Problems)
+	for i := range h.Reasons {
+		h.Reasons[i] = maskText(h.Reasons[i])
+	}
+	for i := range h.Problems {
+		h.Problems[i].Reason = maskText(h.Problems[i].Reason)
+	}
+	return h
+}
+
 // redactChange redacts a difference between two versions of a schedule.
 func (rd *redactor) redactChange(q *apiRequest, prev, next Target, c scheduler.Change) Change {
 	out := Change{Field: c.Field, From: masked, To: masked}

@@ -94,7 +94,9 @@ func (h *tickHTTPHandler) describeTick(ctx context.Context, s *scheduler.Schedul
 	if err != nil {
 		return out, 0, err
 	}
-	out.State = r.State.String()
+	if out.State = r.State.String(); r.State == scheduler.Failed {
+		out.failure = errorLine(&r)
+	}
 	if !r.State.Final() {
 		return out, 0, nil
 	}

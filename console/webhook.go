@@ -29,7 +29,8 @@ type Webhook struct {
 	ConsoleURL string
 
 	// Delay is how long an alert must last before it is sent, and how long it must
-	// be absent before it is resolved. The default is 30 seconds.
+	// be absent before it is resolved. The default is 30 seconds. An alert about a task
+	// that may kill the process is sent at once.
 	Delay time.Duration
 
 	// Filter selects the alerts to send, by default all. It may be called

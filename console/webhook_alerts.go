@@ -50,6 +50,19 @@ func (e *alertEvaluator) observeReadiness(context.Context) (active notify.Active
 	return active, nil
 }
 
+// urgentAlerts returns the alerts that cannot wait for a full check, by key.
+func (e *alertEvaluator) urgentAlerts() map[string]Need {
+	alerts := make(map[string]Need)
+	h := internals.Node(e.sched).Health()
+	for _, p := range h.Problems {
+		if p.Urgent() {
+			alert := newHealthAlert(h.Node, p)
+			alerts[alert.key()] = alert.forWebhook()
+		}
+	}
+	return alerts
+}
+
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
 	alerts, err := e.workloadAlerts(ctx)

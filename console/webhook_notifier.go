@@ -24,7 +24,12 @@ const (
 	maxCheckInterval = 2 * time.Minute
 
 	// takeoverDelay lets the previous leader finish and record its last request.
-	takeoverDelay = notify.RequestTimeout + 5*time.Second
+	takeoverDelay = notify.SendTimeout
+
+	// A process that has just started may be in a crash loop, so for startupPeriod it
+	// also looks for urgent alerts between the checks.
+	startupPeriod   = time.Minute
+	startupInterval = 200 * time.Millisecond
 )
 
 // A webhookNotifier sends alerts from this node to one webhook.
@@ -39,8 +44,12 @@ func (n *webhookNotifier) id() string { return fmt.Sprintf("%.8x", sha256.Sum256
 // An alertSource provides alerts and the storage for their delivery status.
 type alertSource struct {
 	store   notify.IncidentStore[Need]
-	active  func(context.Context) bool // whether this node is responsible now
 	observe func(context.Context) (notify.ActiveProblems[Need], error)
+	urgent  func() map[string]Need // alerts to send at once, by key; it is cheap; may be nil
+
+	// tenure reports whether this node is responsible now, and whether it has been for
+	// long enough to judge all alerts.
+	tenure func(context.Context) (responsible, settled bool)
 }
 
 // run sends alerts until ctx is done. Cluster alerts and this node's own alerts use
@@ -51,18 +60,19 @@ func (n *webhookNotifier) run(ctx context.Context) {
 
 	var wg sync.WaitGroup
 	for _, source := range []alertSource{
-		{records.Open[notify.Incident[Need]](n.sched, space), n.isSettledLeader, evaluator.observeCluster},
-		{notify.MemoryStore[Need]{}, func(context.Context) bool { return true }, evaluator.observeReadiness},
+		{records.Open[notify.Incident[Need]](n.sched, space), evaluator.observeCluster, evaluator.urgentAlerts, n.leadership},
+		{notify.MemoryStore[Need]{}, evaluator.observeReadiness, nil, func(context.Context) (_, _ bool) { return true, true }},
 	} {
 		wg.Go(func() { n.watch(ctx, source) })
 	}
 	wg.Wait()
 }
 
-func (n *webhookNotifier) isSettledLeader(ctx context.Context) bool {
+func (n *webhookNotifier) leadership(ctx context.Context) (leads, settled bool) {
 	h := n.sched.Health(ctx)
+	leads = h.OK && h.Role == "leader"
 	// Abs tolerates a clock that was set back since the election.
-	return h.OK && h.Role == "leader" && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
+	return leads, leads && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
 func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
@@ -75,7 +85,7 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 	sender := &notify.WebhookSender{URL: n.hook.URL, Header: n.hook.Header, Transport: n.hook.Transport}
 	tracker := &notify.IncidentTracker[Need]{Store: source.store, Delay: n.hook.Delay}
 	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
-		if !source.active(ctx) {
+		if responsible, _ := source.tenure(ctx); !responsible {
 			return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
 		}
 		return n.send(ctx, sender, incident)
@@ -87,28 +97,65 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 	defer removeCheck()
 
 	var lastWarning time.Time
-	for pause := minCheckInterval; clock.Sleep(ctx, pause); {
-		if !source.active(ctx) {
+	started := time.Now()
+	for nextCheck := started.Add(minCheckInterval); clock.Sleep(ctx, source.pause(started, nextCheck)); {
+		checkDue := !time.Now().Before(nextCheck)
+		responsible, settled := source.tenure(ctx)
+		if checkDue {
+			nextCheck = time.Now().Add(minCheckInterval)
+		}
+		if !responsible {
 			tracker.Reset()
 			problems.Store(new([]health.Problem))
 			continue
 		}
 
-		started := time.Now()
-		active, err := source.observe(ctx)
-		pause = min(max(10*time.Since(started), minCheckInterval), maxCheckInterval)
-		if err == nil {
-			maps.DeleteFunc(active.Problems, func(_ string, a Need) bool { return n.hook.Filter != nil && !n.hook.Filter(a) })
-			err = tracker.Observe(ctx, active)
+		var urgent map[string]Need
+		if source.urgent != nil {
+			urgent = n.filter(source.urgent())
+		}
+		err := tracker.OpenNow(ctx, urgent)
+		switch {
+		case checkDue && settled:
+			pause, checkErr := n.check(ctx, source, tracker)
+			err = errors.Join(err, checkErr, tracker.Deliver(deliveryCtx))
+			nextCheck = time.Now().Add(pause)
+		case len(urgent) > 0 && (checkDue || len(tracker.Failures()) == 0): // failures are retried at the usual pace
+			err = errors.Join(err, tracker.Deliver(deliveryCtx))
 		}
 
-		err = errors.Join(err, tracker.Deliver(deliveryCtx))
 		problems.Store(new(n.describeFailures(tracker.Failures())))
 		if err != nil && ctx.Err() == nil && time.Since(lastWarning) >= 5*time.Minute {
 			lastWarning = time.Now()
 			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyError, err))
 		}
 	}
+}
+
+// pause returns how long a watcher that began at started should sleep.
+func (s *alertSource) pause(started, nextCheck time.Time) time.Duration {
+	if s.urgent != nil && time.Since(started) < startupPeriod {
+		return min(time.Until(nextCheck), startupInterval)
+	}
+	return time.Until(nextCheck)
+}
+
+// check passes all alerts of source to tracker, and returns the pause until the next check.
+func (n *webhookNotifier) check(ctx context.Context, source alertSource, tracker *notify.IncidentTracker[Need]) (pause time.Duration, err error) {
+	started := time.Now()
+	active, err := source.observe(ctx)
+	pause = min(max(10*time.Since(started), minCheckInterval), maxCheckInterval)
+	if err != nil {
+		return pause, err
+	}
+	active.Problems = n.filter(active.Problems)
+	return pause, tracker.Observe(ctx, active)
+}
+
+// filter removes the alerts that the webhook does not want.
+func (n *webhookNotifier) filter(alerts map[string]Need) map[string]Need {
+	maps.DeleteFunc(alerts, func(_ string, a Need) bool { return n.hook.Filter != nil && !n.hook.Filter(a) })
+	return alerts
 }
 
 // describeFailures reports the latest failed delivery. That raises an alert in turn,

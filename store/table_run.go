@@ -30,6 +30,8 @@ type runTable struct {
 	concurrent   int                // number of workflows with [Waits].Concurrent
 
 	failurePaused map[RunID]struct{} // see [State.PausedOnFailure]
+	large         map[RunID]struct{} // see [State.LargeWorkflows]
+	failing       failingTaskIndex
 
 	successors map[chainid.Tag]RunID // see [runTable.countSuccessor]
 	admission  activeRunLimiter
@@ -39,6 +41,7 @@ func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
 		stateMachineContext: shared, queues: q, streams: newStreamTable(shared), recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
 		failurePaused: make(map[RunID]struct{}), successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
+		large: make(map[RunID]struct{}), failing: make(failingTaskIndex),
 	}
 }
 
@@ -47,6 +50,9 @@ func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 func (t *runTable) load(r *Run, reused bool) error {
 	r.Spec = t.specs.internSpec(r.Spec)
 	t.count(r, +1)
+	if r.Failures > 0 {
+		t.failing.update(nil, r)
+	}
 	saved := t.eviction.savings(r)
 	evict := saved > 0 && t.cachedBytes+saved > t.eviction.CacheBytes
 	if reused && (!evict || !r.packable()) { // packing copies the run
@@ -73,6 +79,9 @@ func (t *runTable) count(r *Run, delta int) {
 		if t.failurePaused[r.ID] = struct{}{}; delta < 0 {
 			delete(t.failurePaused, r.ID)
 		}
+	}
+	if st := r.Steps(); st != nil && st.Added >= ManySteps {
+		t.countLarge(r, delta)
 	}
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		t.countSuccessor(r, delta)
@@ -103,6 +112,9 @@ func (t *runTable) replace(r, n *Run) {
 		n.keyHash = 0
 	}
 	t.count(n, +1)
+	if n.Failures > 0 || r != nil && r.Failures > 0 {
+		t.failing.update(r, n)
+	}
 
 	before := len(t.decoded) // comparing lengths saves a map lookup
 	t.decoded[n.ID] = n
@@ -145,6 +157,9 @@ func (t *runTable) archive(r, n *Run, seg SegmentKey) {
 		t.updateAdmission(r, nil)
 	}
 	t.count(r, -1)
+	if len(t.failing) > 0 {
+		t.failing.update(r, n)
+	}
 	t.retainFlushedVersion(r)
 	before := len(t.decoded)
 	delete(t.decoded, r.ID)

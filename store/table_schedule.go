@@ -17,12 +17,13 @@ type scheduleTable struct {
 	byID          map[string]*scheduleEntry
 	deleted       map[string]*Schedule // tombstones by ID
 	stalled       map[string]struct{}  // IDs, see [State.Silenced]
+	active        map[string]struct{}  // IDs, see [State.ActiveSchedules]
 	countByTenant map[string]int       // schedule count per tenant
 	graph         scheduleDependencyGraph
 }
 
 func newScheduleTable(shared *stateMachineContext) *scheduleTable {
-	return &scheduleTable{stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), stalled: make(map[string]struct{}), countByTenant: make(map[string]int)}
+	return &scheduleTable{stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), stalled: make(map[string]struct{}), active: make(map[string]struct{}), countByTenant: make(map[string]int)}
 }
 
 func (t *scheduleTable) publish(sc *Schedule) {
@@ -49,12 +50,18 @@ func (t *scheduleTable) put(sc *Schedule) {
 	} else if len(t.stalled) > 0 {
 		delete(t.stalled, sc.ID)
 	}
+	if len(sc.Live) > 0 || sc.Failing > 0 {
+		t.active[sc.ID] = struct{}{}
+	} else {
+		delete(t.active, sc.ID)
+	}
 }
 
 func (t *scheduleTable) remove(tombstone *Schedule) {
 	t.countForTenant(t.byID[tombstone.ID], -1)
 	delete(t.byID, tombstone.ID)
 	delete(t.stalled, tombstone.ID)
+	delete(t.active, tombstone.ID)
 	_ = t.graph.set(tombstone.ID, nil)
 	t.setDeleted(tombstone)
 }
@@ -202,9 +209,15 @@ const ManySkips = 3
 
 // Silenced yields, in no order, the schedules that have skipped at least [ManySkips]
 // ticks in a row because an earlier run has not finished.
-func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
+func (t *scheduleTable) Silenced() iter.Seq[*Schedule] { return t.withIDs(t.stalled) }
+
+// ActiveSchedules yields, in no order, the schedules that have an unfinished run or
+// have failed since their last success. It does not scan the others.
+func (t *scheduleTable) ActiveSchedules() iter.Seq[*Schedule] { return t.withIDs(t.active) }
+
+func (t *scheduleTable) withIDs(ids map[string]struct{}) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for id := range t.stalled {
+		for id := range ids {
 			if !yield(t.Schedule(id)) {
 				return
 			}

@@ -140,7 +140,7 @@ func (s *scheduleSummary) read(n uint32, b []byte) error {
 			s.paused, b, err = msgp.ReadBoolBytes(rest)
 		case "t":
 			b, err = s.readTrigger(rest)
-		case "e", "l", "wt", "et", "cn":
+		case "e", "l", "wt", "et", "cn", "fl":
 			s.needsDecode = true
 			b, err = msgp.Skip(rest)
 		default:

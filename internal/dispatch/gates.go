@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -346,9 +347,12 @@ func (l *runStartCandidate) busy() string {
 			slots += w.reserved
 		}
 	}
+	holder, share := l.dominantTask()
 	switch sole := l.soleTenant(); {
 	case slots == 0: // all are draining or starting
 		return fmt.Sprintf(message.NoWorkerAccepting, l.at.task)
+	case holder != "" && sole == nil:
+		return fmt.Sprintf(message.TaskUsesSlots, holder, int(math.Ceil(share*float64(slots))), slots, l.at.task)
 	case sole != nil && slots == 1:
 		return fmt.Sprintf(message.TenantUsesOnlySlot, sole.name(), l.at.task)
 	case sole != nil:

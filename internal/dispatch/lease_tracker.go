@@ -111,7 +111,7 @@ func (r *leaseTracker) lostAfter(ses *store.Session) int64 {
 // adopt takes over a lease that an earlier leader granted.
 func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	l := r.take(run)
-	l.spec, l.since = run.Spec, elapsed
+	l.spec, l.since, l.adopted = run.Spec, elapsed, true
 	r.leases[run.ID] = l
 	r.trackPreemptible(run, elapsed)
 	if w := r.workers[run.Session]; w != nil {

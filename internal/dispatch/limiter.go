@@ -172,6 +172,7 @@ type leaseState struct {
 
 	keyProbe  bool   // like probe, for the key
 	activates bool   // see [queueState.activates]
+	adopted   bool   // granted before since, as by an earlier leader
 	cost      uint32 // [store.Spec].Cost
 
 	loadedBytes int32 // see maxLoadedBytes

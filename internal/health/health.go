@@ -91,6 +91,13 @@ func (p Problem) With(advice string) Problem {
 // Is reports whether p has the kind of d.
 func (p Problem) Is(d *Definition) bool { return p.Kind == d.Kind() }
 
+// Blames reports whether p names a schedule or task as the cause of trouble, or as its
+// victim. All nodes report it, and only an alert with the same error can replace it.
+func (p Problem) Blames() bool { return p.Urgent() || slices.ContainsFunc(blaming, p.Is) }
+
+// Urgent reports whether p's cause may kill the process, so that its alert cannot wait.
+func (p Problem) Urgent() bool { return slices.ContainsFunc(urgent, p.Is) }
+
 // About returns the resource that p concerns, and its name. A kind that only a later
 // release defines concerns [Self].
 func (p Problem) About() (resource Resource, name string) {
@@ -121,14 +128,16 @@ func Reasons(problems []Problem) (reasons []string) {
 	return reasons
 }
 
+// MaxListed is the number of problems of one kind that [Summarize] keeps.
+const MaxListed = 10
+
 // Summarize sorts problems and keeps the first ten. It counts the rest in a problem
 // of definition more, whose subject is that definition's variant.
 func Summarize(problems []Problem, more *Definition) []Problem {
-	const limit = 10
 	slices.SortFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Reason, b.Reason) })
-	if n := len(problems) - limit; n > 0 {
+	if n := len(problems) - MaxListed; n > 0 {
 		_, variant, _ := strings.Cut(more.id, "/")
-		problems = append(problems[:limit], more.New(variant, n))
+		problems = append(problems[:MaxListed], more.New(variant, n))
 	}
 	return problems
 }

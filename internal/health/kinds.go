@@ -82,6 +82,23 @@ var (
 	SuspendedKeysHoldPermits = define("permits_held", Warning, Queue, message.SuspendedKeysHoldPermits)
 )
 
+// Schedules and tasks that harm themselves or others.
+var (
+	ScheduleRetrying  = define("schedule_failing", Warning, Schedule, message.ScheduleRetrying)
+	ScheduleFailed    = define("schedule_failing/final", Warning, Schedule, message.ScheduleFailed)
+	ScheduleStarved   = define("schedule_starved", Warning, Schedule, message.ScheduleStarved)
+	TaskFailing       = define("task_failing", Warning, Task, message.TaskFailing)
+	SlotsHeld         = define("slots_held", Warning, Task, message.SlotsHeld)
+	WorkflowOversized = define("workflow_oversized", Warning, Task, message.WorkflowOversized)
+)
+
+// blaming lists the kinds, other than the urgent ones, for which [Problem.Blames] is true.
+var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, SlotsHeld}
+
+// urgent lists the kinds for which [Problem.Urgent] is true. Such a problem must derive
+// from the replicated state, so that it neither flickers nor ends with a restart.
+var urgent = []*Definition{WorkflowOversized}
+
 // The node's other components.
 var (
 	WorkerStalled     = define("worker_stalled", Warning, Self, message.WorkerStalled)
@@ -105,6 +122,11 @@ var (
 	MoreBlockedSchedules   = define("omitted/schedule_blocked", Warning, Self, message.MoreBlockedSchedules)
 	MoreBlockedTicks       = define("omitted/schedule_over_quota", Warning, Self, message.MoreBlockedTicks)
 	MoreSkippingSchedules  = define("omitted/schedule_skipping", Warning, Self, message.MoreSkippingSchedules)
+	MoreFailingSchedules   = define("omitted/schedule_failing", Warning, Self, message.MoreFailingSchedules)
+	MoreStarvedSchedules   = define("omitted/schedule_starved", Warning, Self, message.MoreStarvedSchedules)
+	MoreFailingTasks       = define("omitted/task_failing", Warning, Self, message.MoreFailingTasks)
+	MoreSlotHolders        = define("omitted/slots_held", Warning, Self, message.MoreSlotHolders)
+	MoreOversizedWorkflows = define("omitted/workflow_oversized", Warning, Self, message.MoreOversizedWorkflows)
 	MoreMissingUpstream    = define("omitted/schedule_missing_dependency", Warning, Self, message.MoreMissingUpstream)
 	MoreIncompatibleRuns   = define("omitted/workflow_incompatible", Warning, Self, message.MoreIncompatibleRuns)
 	MorePausedWorkflows    = define("omitted/workflow_paused", Warning, Self, message.MorePausedWorkflows)

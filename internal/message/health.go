@@ -94,6 +94,21 @@ const (
 	DeclarationPending      = "schedules declared in code or files are not applied yet: %s"
 )
 
+// Health messages that blame a schedule or task, and their notes in a run's explanation.
+const (
+	ScheduleRetrying  = "schedule %q keeps failing (run %v, failed attempts: %d): %s"
+	ScheduleFailed    = "schedule %q has failed (runs in a row: %d): %s"
+	ScheduleStarved   = "schedule %q has been unable to start run %v for over ten minutes: %s"
+	TaskFailing       = "task %q keeps failing (retrying runs: %d, such as %v): %s"
+	SlotsHeld         = "task %q has held %d of the %d slots of worker %q for over ten minutes (oldest run: %v); give it a Timeout or a queue with a Limit"
+	WorkflowOversized = "workflow %q keeps adding steps: run %v has %d, and the limit is %d; end its loop, or use ContinueAsNew or child workflows"
+
+	ScheduleKeepsFailing = "its schedule is reported as failing"
+	TaskKeepsFailing     = "its task is reported as failing"
+	TaskMayHang          = "its task has held a worker's slots for over ten minutes, and may be hung"
+	WorkflowKeepsGrowing = "it keeps adding steps, and is reported as oversized"
+)
+
 // Messages that count the problems omitted from a health report that lists too many.
 const (
 	MoreBreakers           = "additional queues with a tripped circuit breaker: %d"
@@ -102,6 +117,11 @@ const (
 	MoreBlockedSchedules   = "additional schedules whose trigger is not responding: %d"
 	MoreBlockedTicks       = "additional schedules blocked by MaxWaiting: %d"
 	MoreSkippingSchedules  = "additional schedules that are skipping ticks: %d"
+	MoreFailingSchedules   = "additional failing schedules: %d"
+	MoreStarvedSchedules   = "additional schedules that cannot start a run: %d"
+	MoreFailingTasks       = "additional failing tasks: %d"
+	MoreSlotHolders        = "additional tasks that hold a worker's slots: %d"
+	MoreOversizedWorkflows = "additional workflows that keep adding steps: %d"
 	MoreMissingUpstream    = "additional schedules with a missing dependency: %d"
 	MoreIncompatibleRuns   = "additional runs waiting for a worker with compatible workflow code: %d"
 	MorePausedWorkflows    = "additional tasks with workflows that are paused on failure: %d"

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -25,6 +26,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.Workflows.Applied(b, results, events)
 	n.permits.notify(events)
 	n.Storage.Applied(events)
+	chansync.Notify(n.trouble.applied)
 
 	// Only the leader records events, so that each is counted and alerted once per cluster.
 	if !n.Replica.Raft().Leading() {

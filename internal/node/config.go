@@ -95,6 +95,8 @@ const (
 	keyPeer     = "peer"
 	keyError    = "error"
 	keyReason   = "reason"
+	keyProblem  = "problem"
+	keySubject  = "subject"
 	keyRun      = "run_id"
 	keySchedule = "schedule_id"
 	keyQueue    = "queue"

@@ -85,7 +85,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	default:
 		err = r.explainPending(ctx, e)
 	}
-	e.Reason += r.pausedChildNote(run) + signalNotes(run) + optionNotes(run)
+	e.Reason += r.pausedChildNote(run) + signalNotes(run) + optionNotes(run) + r.trouble.notes(run)
 	return e, err
 }
 

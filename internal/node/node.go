@@ -52,6 +52,7 @@ type Node struct {
 	alerts       *alertQueue // nil if no callbacks are configured
 	events       *eventTelemetryReporter
 	diagnostics  *diagnosticsCollector
+	trouble      *troubleMonitor
 	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
@@ -88,7 +89,8 @@ func New(cfg Config) (*Node, error) {
 	})
 	n.worker = &localWorker{replica: r, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
 	n.Peers = &PeerClient{replica: r, worker: n.worker}
-	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers), tel: tel}
+	n.trouble = &troubleMonitor{replica: r, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}
+	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers), trouble: n.trouble, tel: tel}
 	n.Workflows = workflowops.New(r, n.Runs, n.Peers, cfg.Codec)
 	n.logs = &runLogService{replica: r, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
 	n.RemoteWorkers = &RemoteWorkerService{replica: r, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/runlog"
@@ -28,6 +29,7 @@ type peerRequest struct {
 	Workers        bool                 `json:"workers,omitempty"` // attached workers
 	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
+	Trouble        bool                 `json:"trouble,omitempty"` // schedules and tasks in trouble
 
 	Broadcast    *store.RunID               `json:"broadcast,omitempty"`     // workers that match this broadcast
 	Run          *store.RunID               `json:"run,omitempty"`           // the record of this run; any node
@@ -55,6 +57,7 @@ type peerResponse struct {
 	Workers        map[uint64]dispatch.WorkerStatus  `json:"workers,omitempty"` // by session
 	Log            runlog.Page                       `json:"log,omitzero"`
 	Health         MemberHealth                      `json:"health,omitzero"`
+	Trouble        []health.Problem                  `json:"trouble,omitempty"`
 
 	Broadcast    []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
 	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
@@ -72,6 +75,7 @@ type peerServer struct {
 	logs      *runLogService
 	deadlocks *deadlockDetector
 	storage   *storageops.Service
+	trouble   *troubleMonitor
 	health    func() MemberHealth
 }
 
@@ -122,6 +126,9 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Health {
 		res.Health = p.health()
+	}
+	if req.Trouble {
+		res.Trouble = p.trouble.problems()
 	}
 	if req.History != nil {
 		var err error

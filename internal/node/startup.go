@@ -89,7 +89,7 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.LocalHealth, deadlocks: n.Runs.deadlocks, storage: n.Storage,
+		health: n.LocalHealth, trouble: n.trouble, deadlocks: n.Runs.deadlocks, storage: n.Storage,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.ID(),
@@ -197,6 +197,9 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Go(n.logs.pruneHourly)
 	n.Storage.StartMaintenance(n.Go)
 	n.Go(n.diagnostics.logUnschedulable)
+	n.Go(func(ctx context.Context) {
+		n.trouble.run(ctx, &troubleDetector{replica: n.Replica, dispatch: n.dispatch})
+	})
 
 	n.observeStatus()
 	n.tel.ObserveQueues(n.diagnostics.queueGauges)

@@ -52,6 +52,7 @@ export function translateProblem({ text, id, parts = [] }: NeedMessage): string 
   if (!message) return text;
   return messagesZh[message].replace(/\{(\w)\}/g, (_, name: string) => {
     const part = parts[name.toLowerCase().charCodeAt(0) - 'a'.charCodeAt(0)];
+    if (part && !part.id && !part.parts && id === 'schedule_starved' && name !== name.toLowerCase()) return translate(part.text); // a message of Explain
     return part ? translateProblem(part) : '';
   });
 }

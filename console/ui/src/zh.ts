@@ -778,6 +778,7 @@ export const zh = {
   '{n} tick failed or did not run since the last success.': '自上次成功以来，{n} 次触发失败或未执行。',
   '{n} ticks failed or did not run since the last success.': '自上次成功以来，{n} 次触发失败或未执行。',
   'Check whether the task was renamed or removed in a release.': '请检查该任务是否在发布时被重命名或移除。',
+  'Runs were lost with their worker': '运行随 worker 一起丢失',
   'Reported by node {id}.': '由节点 {id} 报告。',
   'Single task': '单个任务',
   Steps: '步骤',

@@ -66,6 +66,8 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
           ? t('{m} failed permanently in the last 15 minutes, {k} retrying.', { m: v.failed ?? 0, k: v.retrying })
           : tn('{n} run failed permanently in the last 15 minutes.', '{n} runs failed permanently in the last 15 minutes.', v.failed ?? v.count ?? 0),
       ];
+    case 'cause crashed':
+      return [t('Runs were lost with their worker'), tn('{n} run failed permanently in the last 15 minutes.', '{n} runs failed permanently in the last 15 minutes.', v.failed ?? 0)];
     case 'ticks skipped':
       return [
         tx('{id} is skipping ticks', { id: id(v.schedule) }),

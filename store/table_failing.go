@@ -1,0 +1,128 @@
+package store
+
+import (
+	"cmp"
+	"iter"
+	"time"
+)
+
+// Failing summarizes the failed attempts of an unfinished run, or of a task's
+// unfinished runs. Attempts that were lost with their worker do not count.
+type Failing struct {
+	Task string
+
+	// These describe the failures since the last success. Failures is 0 without any.
+	First, Last int64  // ns wall
+	Failures    uint32 // the most of any one run
+
+	// These describe the latest failure.
+	Run     RunID // it may have finished since
+	Error   string
+	RetryAt int64 // ns elapsed at which its backoff ends, or 0 if it has none
+
+	Runs     int // unfinished runs with a failed attempt
+	LongRuns int // those with many failed attempts, which took at least [LongFailure]
+}
+
+// LongFailure is how long attempts must keep failing before that is reported.
+const LongFailure = 5 * time.Minute
+
+// manyFailures is about how many attempts the default backoff makes in a minute.
+const manyFailures = 8
+
+// isRetrying reports whether r's handler has failed and will be called again. A
+// programming error is left to [State.Misuses].
+func (r *Run) isRetrying() bool {
+	return r != nil && r.Failures > 0 && r.More != nil && !r.Becomes().Final() && r.FailurePause() == nil && r.Misuse() == ""
+}
+
+// Failing summarizes the run's failed attempts. It is zero unless the run is being
+// retried. If the first failure is no longer on record, the run's creation stands in.
+func (r *Run) Failing() (f Failing) {
+	if !r.isRetrying() {
+		return f
+	}
+	f = Failing{Task: r.Spec.Task, First: r.Created, Last: r.Started, Failures: r.Failures, Run: r.ID, Error: r.More.Error, Runs: 1}
+	if !r.Asked && r.Due != Never {
+		f.RetryAt = r.Due
+	}
+	if r.Failures >= manyFailures && r.Started-r.Created >= int64(LongFailure) {
+		f.LongRuns = 1
+	}
+
+	seen := uint32(0)
+	for i := len(r.More.Attempts) - 1; i >= 0 && seen < r.Failures; i-- {
+		a := &r.More.Attempts[i]
+		if a.Outcome != OutcomeFailed && a.Outcome != OutcomeRetryAfter {
+			continue
+		}
+		if seen++; seen == 1 {
+			f.Last, f.Error = a.Finished, cmp.Or(a.Error, f.Error) // eviction may have dropped it
+		}
+		if seen == r.Failures {
+			f.First = a.Finished
+		}
+	}
+	return f
+}
+
+// failingTaskIndex summarizes, by task, the retrying runs that no schedule created. It
+// is not stored, and [State.Apply] never reads it. Loading cannot recover a task's last
+// success, so all failures of its unfinished runs count until the next one.
+type failingTaskIndex map[string]*Failing
+
+func indexedFailures(r *Run) (f Failing) {
+	if r.isRetrying() && r.More.Schedule == "" {
+		f = r.Failing()
+	}
+	return f
+}
+
+// update replaces the record r of a run with n. r is nil for a run that is added.
+func (x failingTaskIndex) update(r, n *Run) {
+	was, is := indexedFailures(r), indexedFailures(n)
+	f := x[n.Spec.Task]
+	if f == nil && is.Runs > 0 {
+		x[is.Task] = new(is)
+		return
+	}
+	if f == nil {
+		return
+	}
+
+	f.Runs += is.Runs - was.Runs
+	f.LongRuns += is.LongRuns - was.LongRuns
+	switch {
+	case f.Runs <= 0:
+		delete(x, f.Task)
+	case is.Failures > was.Failures:
+		if r != nil { // its earlier failures were counted, or preceded a success
+			is.First = is.Last
+		}
+		f.add(&is)
+	case n.State == Succeeded:
+		f.First, f.Last, f.Failures = 0, 0, 0
+	}
+}
+
+func (f *Failing) add(run *Failing) {
+	if f.Failures == 0 || run.First < f.First {
+		f.First = run.First
+	}
+	if run.Last >= f.Last {
+		f.Last, f.Run, f.Error, f.RetryAt = run.Last, run.Run, run.Error, run.RetryAt
+	}
+	f.Failures = max(f.Failures, run.Failures)
+}
+
+// FailingTasks yields, in no order, a summary for each task that has retrying runs. It
+// omits the runs of schedules; see [State.ActiveSchedules]. It does not scan the runs.
+func (t *runTable) FailingTasks() iter.Seq[Failing] {
+	return func(yield func(Failing) bool) {
+		for _, f := range t.failing {
+			if !yield(*f) {
+				return
+			}
+		}
+	}
+}
