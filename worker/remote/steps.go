@@ -29,7 +29,7 @@ type handlerSchedulerClient struct {
 func (h handlerSchedulerClient) MaxPayload() int { return h.maxPayload }
 
 func (h handlerSchedulerClient) StepLog(x *worker.Execution) workflow.StepLog {
-	return workflowStepClient{h.w, x.ID(), x.Fence()}
+	return withStepCache(workflowStepClient{h.w, x.ID(), x.Fence()}, x.Run())
 }
 
 // ForBatchMember returns a client that makes its calls on behalf of x, a run in a batch.
@@ -225,6 +225,8 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 		}
 		res.Last = last
 		return res, err
+	case *pb.StepsRequest_Page:
+		return w.stepPage(ctx, run, ask.Page)
 	case *pb.StepsRequest_Inherited:
 		if step, err = log.Inherited(ctx, ask.Inherited); err == nil {
 			res.Record, err = step.MarshalMsg(nil)

@@ -137,7 +137,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
 			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
-			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse",
+			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},

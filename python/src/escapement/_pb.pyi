@@ -308,7 +308,8 @@ class StepsRequest(_Message):
     level: _b.bool
     broadcast_targets: _b.bool
     inherited: _b.str
-    def __init__(self, *, session: _b.int = ..., run: _b.bytes = ..., fence: _b.int = ..., add: _b.bytes = ..., get: _b.bytes = ..., cancel: _b.bytes = ..., live: _b.int = ..., level: _b.bool = ..., broadcast_targets: _b.bool = ..., inherited: _b.str = ...) -> None: ...
+    page: _b.bytes
+    def __init__(self, *, session: _b.int = ..., run: _b.bytes = ..., fence: _b.int = ..., add: _b.bytes = ..., get: _b.bytes = ..., cancel: _b.bytes = ..., live: _b.int = ..., level: _b.bool = ..., broadcast_targets: _b.bool = ..., inherited: _b.str = ..., page: _b.bytes = ...) -> None: ...
 
 class StepsResponse(_Message):
     record: _b.bytes
@@ -317,7 +318,10 @@ class StepsResponse(_Message):
     last: _b.int
     level: _b.int
     broadcast_targets: _b.bytes
-    def __init__(self, *, record: _b.bytes = ..., missed: _b.bool = ..., live: _abc.Iterable[_b.bytes] = ..., last: _b.int = ..., level: _b.int = ..., broadcast_targets: _b.bytes = ...) -> None: ...
+    settled: _abc.MutableSequence[_b.bytes]
+    unsettled: _abc.MutableSequence[_b.bytes]
+    next: _b.bytes
+    def __init__(self, *, record: _b.bytes = ..., missed: _b.bool = ..., live: _abc.Iterable[_b.bytes] = ..., last: _b.int = ..., level: _b.int = ..., broadcast_targets: _b.bytes = ..., settled: _abc.Iterable[_b.bytes] = ..., unsettled: _abc.Iterable[_b.bytes] = ..., next: _b.bytes = ...) -> None: ...
 
 class CloseRequest(_Message):
     session: _b.int

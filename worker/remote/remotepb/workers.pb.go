@@ -3080,6 +3080,7 @@ type StepsRequest struct {
 	//	*StepsRequest_Level
 	//	*StepsRequest_BroadcastTargets
 	//	*StepsRequest_Inherited
+	//	*StepsRequest_Page
 	Ask           isStepsRequest_Ask `protobuf_oneof:"ask"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3215,6 +3216,15 @@ func (x *StepsRequest) GetInherited() string {
 	return ""
 }
 
+func (x *StepsRequest) GetPage() []byte {
+	if x != nil {
+		if x, ok := x.Ask.(*StepsRequest_Page); ok {
+			return x.Page
+		}
+	}
+	return nil
+}
+
 type isStepsRequest_Ask interface {
 	isStepsRequest_Ask()
 }
@@ -3251,6 +3261,10 @@ type StepsRequest_Inherited struct {
 	Inherited string `protobuf:"bytes,22,opt,name=inherited,proto3,oneof"` // step name; returns its record from before the run restarted, if that outcome stands
 }
 
+type StepsRequest_Page struct {
+	Page []byte `protobuf:"bytes,23,opt,name=page,proto3,oneof"` // lists the run's steps; empty for the first page, then StepsResponse.next
+}
+
 func (*StepsRequest_Add) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Get) isStepsRequest_Ask() {}
@@ -3267,6 +3281,8 @@ func (*StepsRequest_BroadcastTargets) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Inherited) isStepsRequest_Ask() {}
 
+func (*StepsRequest_Page) isStepsRequest_Ask() {}
+
 type StepsResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Record           []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`                                              // get, await, inherited: the encoded step
@@ -3275,6 +3291,9 @@ type StepsResponse struct {
 	Last             uint32                 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`                                                 // last step number if more may follow, otherwise 0
 	Level            uint32                 `protobuf:"varint,20,opt,name=level,proto3" json:"level,omitempty"`                                              // the active format level
 	BroadcastTargets []byte                 `protobuf:"bytes,21,opt,name=broadcast_targets,json=broadcastTargets,proto3" json:"broadcast_targets,omitempty"` // JSON array of workers
+	Settled          [][]byte               `protobuf:"bytes,22,rep,name=settled,proto3" json:"settled,omitempty"`                                           // page: the encoded steps that can no longer change
+	Unsettled        [][]byte               `protobuf:"bytes,23,rep,name=unsettled,proto3" json:"unsettled,omitempty"`                                       // page: the IDs of the other steps
+	Next             []byte                 `protobuf:"bytes,24,opt,name=next,proto3" json:"next,omitempty"`                                                 // page: the cursor of the next page; empty after the last
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -3347,6 +3366,27 @@ func (x *StepsResponse) GetLevel() uint32 {
 func (x *StepsResponse) GetBroadcastTargets() []byte {
 	if x != nil {
 		return x.BroadcastTargets
+	}
+	return nil
+}
+
+func (x *StepsResponse) GetSettled() [][]byte {
+	if x != nil {
+		return x.Settled
+	}
+	return nil
+}
+
+func (x *StepsResponse) GetUnsettled() [][]byte {
+	if x != nil {
+		return x.Unsettled
+	}
+	return nil
+}
+
+func (x *StepsResponse) GetNext() []byte {
+	if x != nil {
+		return x.Next
 	}
 	return nil
 }
@@ -5036,7 +5076,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05queue\x18\x04 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04back\x18\x05 \x01(\bR\x04back\"$\n" +
 	"\fWaitResponse\x12\x14\n" +
-	"\x05again\x18\x01 \x01(\bR\x05again\"\xae\x02\n" +
+	"\x05again\x18\x01 \x01(\bR\x05again\"\xc4\x02\n" +
 	"\fStepsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\fR\x03run\x12\x14\n" +
@@ -5048,15 +5088,19 @@ const file_workers_proto_rawDesc = "" +
 	"\x04live\x18\b \x01(\rH\x00R\x04live\x12\x16\n" +
 	"\x05level\x18\x14 \x01(\bH\x00R\x05level\x12-\n" +
 	"\x11broadcast_targets\x18\x15 \x01(\bH\x00R\x10broadcastTargets\x12\x1e\n" +
-	"\tinherited\x18\x16 \x01(\tH\x00R\tinheritedB\x05\n" +
-	"\x03ask\"\xaa\x01\n" +
+	"\tinherited\x18\x16 \x01(\tH\x00R\tinherited\x12\x14\n" +
+	"\x04page\x18\x17 \x01(\fH\x00R\x04pageB\x05\n" +
+	"\x03ask\"\xf6\x01\n" +
 	"\rStepsResponse\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x16\n" +
 	"\x06missed\x18\x02 \x01(\bR\x06missed\x12\x12\n" +
 	"\x04live\x18\x03 \x03(\fR\x04live\x12\x12\n" +
 	"\x04last\x18\x04 \x01(\rR\x04last\x12\x14\n" +
 	"\x05level\x18\x14 \x01(\rR\x05level\x12+\n" +
-	"\x11broadcast_targets\x18\x15 \x01(\fR\x10broadcastTargets\"(\n" +
+	"\x11broadcast_targets\x18\x15 \x01(\fR\x10broadcastTargets\x12\x18\n" +
+	"\asettled\x18\x16 \x03(\fR\asettled\x12\x1c\n" +
+	"\tunsettled\x18\x17 \x03(\fR\tunsettled\x12\x12\n" +
+	"\x04next\x18\x18 \x01(\fR\x04next\"(\n" +
 	"\fCloseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x0f\n" +
 	"\rCloseResponse\"\x9a\x01\n" +
@@ -5400,6 +5444,7 @@ func file_workers_proto_init() {
 		(*StepsRequest_Level)(nil),
 		(*StepsRequest_BroadcastTargets)(nil),
 		(*StepsRequest_Inherited)(nil),
+		(*StepsRequest_Page)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
