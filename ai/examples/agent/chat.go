@@ -30,6 +30,14 @@ func failure(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", Failure.With(reason), reason)
 }
 
+// failureReason returns the reason for a step's error, if the conversation survives it.
+func failureReason(err error) (reason string, survives bool) {
+	if errors.Is(err, scheduler.ErrWorkerLost) {
+		return "The program stopped repeatedly during this call, so its outcome is unknown.", true
+	}
+	return Failure.Match(err)
+}
+
 // Each model call stores the conversation so far, so these bound a chat's size.
 const (
 	maxTurns        = 20
@@ -45,17 +53,21 @@ type View struct {
 	Approval *Approval `json:"approval,omitempty"` // waiting for this decision
 }
 
-// An Approval asks a person to allow a tool call.
+// An Approval asks a person to allow a tool call. Its ID includes the run's, because a
+// chat that is started again reuses the names of steps.
 type Approval struct {
-	Step string `json:"step"`
+	ID   string `json:"id"`
 	Text string `json:"text"`
 }
 
-// A Decision answers the [Approval] of the same step.
+// A Decision answers the [Approval] with the same ID.
 type Decision struct {
-	Step     string `json:"step"`
+	ID       string `json:"id"`
 	Approved bool   `json:"approved"`
 }
+
+// approvalPrefix returns how the ID of every approval of a run begins.
+func approvalPrefix(run scheduler.RunID) string { return run.String() + "/" }
 
 // A conversation is a chat's state. It is not stored: a replay rebuilds it from
 // the recorded outcomes of the steps.
@@ -107,7 +119,7 @@ func (c *conversation) answer(ctx context.Context, turn int) error {
 			return err
 		}
 		reply, err := Complete.Step(ctx, step, c.messages, scheduler.Cost(estimateTokens(c.messages))).Wait(ctx)
-		if reason, ok := Failure.Match(err); ok {
+		if reason, ok := failureReason(err); ok {
 			c.messages = append(c.messages, Message{Role: roleError, Text: reason})
 			return nil
 		}
@@ -143,7 +155,7 @@ func (c *conversation) callTools(ctx context.Context, modelStep string, calls []
 
 	for i, result := range results {
 		text, err := result.Wait(ctx)
-		if reason, ok := Failure.Match(err); ok {
+		if reason, ok := failureReason(err); ok {
 			text = "Error: " + reason
 		} else if err != nil {
 			return err
@@ -161,7 +173,7 @@ func (c *conversation) startTool(ctx context.Context, step string, call Call) (s
 		return scheduler.Value("Error: " + err.Error()), nil //nolint:nilerr // the model can correct its call
 	}
 	if tool.needsApproval {
-		approved, err := c.askApproval(ctx, Approval{Step: step, Text: fmt.Sprintf("%s order %d", tool.name, order)})
+		approved, err := c.askApproval(ctx, step, fmt.Sprintf("%s order %d", tool.name, order))
 		if err != nil || !approved {
 			return scheduler.Value("Error: the operator denied this call"), err
 		}
@@ -169,18 +181,19 @@ func (c *conversation) startTool(ctx context.Context, step string, call Call) (s
 	return tool.task.Step(ctx, step, order), nil
 }
 
-// askApproval waits for the decision on a. It rejects decisions on other calls, so
+// askApproval waits for the decision on a step. It rejects decisions on other calls, so
 // that a stale page cannot approve a different call.
-func (c *conversation) askApproval(ctx context.Context, a Approval) (approved bool, err error) {
+func (c *conversation) askApproval(ctx context.Context, step, text string) (approved bool, err error) {
+	a := Approval{ID: approvalPrefix(scheduler.Current(ctx).ID()) + step, Text: text}
 	if err := c.publish(ctx, View{Approval: &a}); err != nil {
 		return false, err
 	}
 	for try := 1; ; try++ {
-		request, err := Decide.Receive(ctx, fmt.Sprintf("%s decision %d", a.Step, try)).Wait(ctx)
+		request, err := Decide.Receive(ctx, fmt.Sprintf("%s decision %d", step, try)).Wait(ctx)
 		if err != nil {
 			return false, err
 		}
-		if d := request.Value; d.Step == a.Step {
+		if d := request.Value; d.ID == a.ID {
 			return d.Approved, request.Reply(ctx, d.Approved, nil)
 		}
 		if err := request.Reply(ctx, false, errors.New("that call is not waiting for approval")); err != nil {

@@ -42,7 +42,7 @@ func lastText(v View) string {
 }
 
 func TestChat_CallsToolsInParallelWithinRateLimit(t *testing.T) {
-	for _, tokensPerMinute := range []int{100_000, 2000} {
+	for _, tokensPerMinute := range []int{400_000, 8000} {
 		var mu sync.Mutex
 		var starts []time.Time
 		server := func(w http.ResponseWriter, r *http.Request) {
@@ -82,10 +82,10 @@ func TestChat_RejectsBadRequestsAndHonorsDenial(t *testing.T) {
 			case err != nil:
 				t.Fatal(err)
 			case view.Approval != nil:
-				if _, err := Decide.Call(ctx, s, id, Decision{Step: "other", Approved: true}); !errors.Is(err, scheduler.ErrRejected) {
+				if _, err := Decide.Call(ctx, s, id, Decision{ID: "other", Approved: true}); !errors.Is(err, scheduler.ErrRejected) {
 					t.Errorf("approve another call: got %v, want ErrRejected", err)
 				}
-				if _, err := Decide.Call(ctx, s, id, Decision{Step: view.Approval.Step}); err != nil {
+				if _, err := Decide.Call(ctx, s, id, Decision{ID: view.Approval.ID}); err != nil {
 					t.Fatal(err)
 				}
 			case view.Idle:

@@ -50,7 +50,7 @@ func TestLiveTools_AgentCallsToolAndAnswers(t *testing.T) {
 	p.post("messages", `{"text": "What is in order 1002?"}`, http.StatusNoContent)
 	view := p.awaitView(func(v View) bool {
 		if v.Approval != nil {
-			p.post("decisions", fmt.Sprintf(`{"step": %q, "approved": true}`, v.Approval.Step), http.StatusNoContent)
+			p.post("decisions", fmt.Sprintf(`{"id": %q, "approved": true}`, v.Approval.ID), http.StatusNoContent)
 		}
 		return v.Idle
 	})
@@ -65,7 +65,7 @@ func TestLiveTools_AgentStreamsAndCancels(t *testing.T) {
 	p.post("messages", `{"text": "Tell a story."}`, http.StatusNoContent)
 	t.Logf("%+v", p.awaitToken("model 1.1", "3"))
 	p.post("cancel", "", http.StatusNoContent)
-	p.post("decisions", `{"step": "any"}`, http.StatusConflict)
+	p.post("decisions", `{"id": "any"}`, http.StatusConflict)
 }
 
 func TestLiveTools_AgentReportsOverflow(t *testing.T) {

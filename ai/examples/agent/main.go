@@ -31,7 +31,7 @@ var (
 	baseURL   = flag.String("url", "", "base URL of a Chat Completions server")
 	modelName = flag.String("model", "", "model name")
 	effort    = flag.String("reasoning", "", "reasoning effort; some models accept tools only with none")
-	rate      = flag.Int("rate", 30_000, "model tokens per minute, over all chats")
+	rate      = flag.Int("rate", 120_000, "model tokens per minute, over all chats")
 	once      = flag.Bool("once", false, "hold one conversation and exit")
 )
 
@@ -135,8 +135,8 @@ func converse(ctx context.Context, c scheduler.Client, text string) (View, error
 		case err != nil || view.Idle:
 			return view, err
 		case view.Approval != nil:
-			step := view.Approval.Step
-			if _, err := Decide.WithKey(step).Call(ctx, c, id, Decision{Step: step, Approved: true}); err != nil {
+			approval := view.Approval.ID
+			if _, err := Decide.WithKey(approval).Call(ctx, c, id, Decision{ID: approval, Approved: true}); err != nil {
 				return view, err
 			}
 		}

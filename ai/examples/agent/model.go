@@ -1,22 +1,25 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/openai/openai-go/v3"
 	"github.com/openai/openai-go/v3/option"
+	"github.com/openai/openai-go/v3/packages/ssestream"
 
 	"github.com/escapement-go/scheduler"
 )
 
 const (
 	modelQueue     = "model" // its rate limit counts tokens
-	maxReplyTokens = 1024
+	maxReplyTokens = 4096    // including the model's reasoning
 	instructions   = "You help a shop's support team. Use the tools for facts, and refund only damaged goods. Be brief."
 )
 
@@ -69,6 +72,8 @@ func estimateTokens(messages []Message) int {
 type model struct {
 	service      openai.ChatCompletionService
 	name, effort string
+
+	rejectsMaxTokens atomic.Bool // the server needs max_completion_tokens instead
 }
 
 func newModel(client *http.Client, url, key, name, effort string) *model {
@@ -77,7 +82,7 @@ func newModel(client *http.Client, url, key, name, effort string) *model {
 	if key != "" {
 		opts = append(opts, option.WithAPIKey(key))
 	}
-	return &model{openai.NewChatCompletionService(opts...), name, effort}
+	return &model{service: openai.NewChatCompletionService(opts...), name: name, effort: effort}
 }
 
 func (m *model) complete(ctx context.Context, messages []Message) (Message, error) {
@@ -123,18 +128,31 @@ func (m *model) newRequest(system string, messages []Message) openai.ChatComplet
 			list = append(list, reply)
 		}
 	}
-	return openai.ChatCompletionNewParams{
-		Model: m.name, Messages: list, MaxCompletionTokens: openai.Int(maxReplyTokens), ReasoningEffort: openai.ReasoningEffort(m.effort),
+	return openai.ChatCompletionNewParams{Model: m.name, Messages: list, ReasoningEffort: openai.ReasoningEffort(m.effort)}
+}
+
+// open sends a request with a limit on its reply. Ollama obeys only max_tokens, which
+// OpenAI's reasoning models reject.
+func (m *model) open(ctx context.Context, request openai.ChatCompletionNewParams) *ssestream.Stream[openai.ChatCompletionChunk] {
+	if !m.rejectsMaxTokens.Load() {
+		stream := m.service.NewStreaming(ctx, request, option.WithJSONSet("max_tokens", maxReplyTokens))
+		if rejection, ok := errors.AsType[*openai.Error](stream.Err()); !ok || rejection.Param != "max_tokens" || rejection.Code != "unsupported_parameter" {
+			return stream
+		}
+		_ = stream.Close() // nothing was read
+		m.rejectsMaxTokens.Store(true)
 	}
+	request.MaxCompletionTokens = openai.Int(maxReplyTokens)
+	return m.service.NewStreaming(ctx, request)
 }
 
 // generate streams a reply, and passes each piece of its text to emit.
 func (m *model) generate(ctx context.Context, request openai.ChatCompletionNewParams, emit func(string) error) (Message, error) {
-	stream := m.service.NewStreaming(ctx, request)
+	stream := m.open(ctx, request)
 	defer func() { _ = stream.Close() }()
 
 	var whole openai.ChatCompletionAccumulator
-	finished := false
+	finishReason := ""
 	for stream.Next() {
 		chunk := stream.Current()
 		if len(chunk.Choices) == 0 {
@@ -143,7 +161,7 @@ func (m *model) generate(ctx context.Context, request openai.ChatCompletionNewPa
 		if !whole.AddChunk(chunk) {
 			return Message{}, failure("The model server sent an inconsistent stream.")
 		}
-		finished = finished || chunk.Choices[0].FinishReason != ""
+		finishReason = cmp.Or(chunk.Choices[0].FinishReason, finishReason)
 		if token := chunk.Choices[0].Delta.Content; token != "" {
 			if err := emit(token); err != nil {
 				return Message{}, err
@@ -153,8 +171,13 @@ func (m *model) generate(ctx context.Context, request openai.ChatCompletionNewPa
 	if err := stream.Err(); err != nil {
 		return Message{}, classify(err)
 	}
-	if !finished {
+	switch finishReason {
+	case "":
 		return Message{}, failure("The model's reply ended early.")
+	case "length":
+		return Message{}, scheduler.Permanent(failure("The model's reply was cut off at the token limit."))
+	case "content_filter":
+		return Message{}, scheduler.Permanent(failure("The model's reply was cut off by a content filter."))
 	}
 
 	generated := whole.Choices[0].Message

@@ -175,12 +175,12 @@ func TestProcess_ResumesAfterKillWithoutRepeatingModelCalls(t *testing.T) {
 	}
 
 	// The second kill interrupts the wait for approval.
-	step := p.awaitView(func(v View) bool { return v.Approval != nil }).Approval.Step
+	approval := p.awaitView(func(v View) bool { return v.Approval != nil }).Approval.ID
 	p.kill()
 
 	p = startProcess(t, dir, url)
-	p.post("decisions", fmt.Sprintf(`{"step": %q, "approved": true}`, step), http.StatusNoContent)
-	p.post("decisions", fmt.Sprintf(`{"step": %q, "approved": false}`, step), http.StatusConflict)
+	p.post("decisions", fmt.Sprintf(`{"id": %q, "approved": true}`, approval), http.StatusNoContent)
+	p.post("decisions", fmt.Sprintf(`{"id": %q, "approved": false}`, approval), http.StatusConflict)
 	view := p.awaitView(func(v View) bool { return v.Idle })
 	if len(view.Messages) != 8 || !strings.Contains(lastText(view), "Refunded $48") {
 		t.Errorf("got %+v, want 8 messages that end with the refund", view.Messages)
@@ -205,5 +205,5 @@ func TestProcess_CancelAbortsModelCall(t *testing.T) {
 
 	p.post("cancel", "", http.StatusNoContent)
 	<-model.dropped
-	p.post("decisions", `{"step": "any", "approved": true}`, http.StatusConflict)
+	p.post("decisions", `{"id": "any", "approved": true}`, http.StatusConflict)
 }

@@ -10,6 +10,7 @@ import (
 	"log"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -28,8 +29,8 @@ func newSite(s *scheduler.Scheduler) http.Handler {
 	mux.HandleFunc("POST /chats/{chat}/messages", api.say)
 	mux.HandleFunc("POST /chats/{chat}/decisions", api.withRun(api.decide))
 	mux.HandleFunc("POST /chats/{chat}/cancel", api.withRun(api.cancel))
-	mux.HandleFunc("GET /chats/{chat}/views", api.withRun(api.views))
-	mux.HandleFunc("GET /chats/{chat}/tokens", api.withRun(api.tokens))
+	mux.HandleFunc("GET /chats/{chat}/views", api.withEvents(api.views))
+	mux.HandleFunc("GET /chats/{chat}/tokens", api.withEvents(api.tokens))
 
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", "default-src 'self'; frame-ancestors 'none'")
@@ -46,6 +47,22 @@ func (a site) withRun(h func(http.ResponseWriter, *http.Request, scheduler.RunID
 			return
 		}
 		h(w, r, run.ID())
+	}
+}
+
+// withEvents is like withRun for a handler that sends server-sent events. A page cannot
+// read the status of such a response, so an unknown chat is reported as an event.
+func (a site) withEvents(h func(*eventWriter, *http.Request, scheduler.RunID)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		events, stop := startEvents(w)
+		defer stop()
+		run, err := Chat.Find(r.Context(), a.s, r.PathValue("chat"))
+		if err == nil {
+			h(events, r, run.ID())
+		} else if errors.Is(err, scheduler.ErrNotFound) {
+			err = events.send("event: end", "not available")
+		}
+		logUnlessDone(r.Context(), err)
 	}
 }
 
@@ -68,7 +85,11 @@ func (a site) decide(w http.ResponseWriter, r *http.Request, run scheduler.RunID
 		respond(w, err)
 		return
 	}
-	recorded, err := Decide.WithKey(d.Step).Call(r.Context(), a.s, run, d)
+	if !strings.HasPrefix(d.ID, approvalPrefix(run)) { // the run would reject it only at its next approval
+		respond(w, fmt.Errorf("the call belongs to a chat that has ended: %w", scheduler.ErrConflict))
+		return
+	}
+	recorded, err := Decide.WithKey(d.ID).Call(r.Context(), a.s, run, d)
 	if err == nil && recorded != d.Approved {
 		err = fmt.Errorf("the call was already decided: %w", scheduler.ErrConflict)
 	}
@@ -81,45 +102,31 @@ func (a site) cancel(w http.ResponseWriter, r *http.Request, run scheduler.RunID
 
 // views streams the chat's state, and finally how it ended. After an error, the
 // browser reconnects.
-func (a site) views(w http.ResponseWriter, r *http.Request, run scheduler.RunID) {
+func (a site) views(w *eventWriter, r *http.Request, run scheduler.RunID) {
 	for view, err := range scheduler.Watch[View](r.Context(), a.s, run) {
-		if err != nil || sendEvent(w, "event: view", view) != nil {
+		if err != nil || w.send("event: view", view) != nil {
 			logUnlessDone(r.Context(), err)
 			return
 		}
 	}
 	ended, err := a.s.Get(r.Context(), run)
 	if err == nil {
-		err = sendEvent(w, "event: end", ended.State.String())
+		err = w.send("event: end", ended.State.String())
 	}
 	logUnlessDone(r.Context(), err)
 }
 
 // tokens streams the model's text. A browser that reconnects sends the last ID that
 // it received, and continues from there.
-func (a site) tokens(w http.ResponseWriter, r *http.Request, run scheduler.RunID) {
+func (a site) tokens(w *eventWriter, r *http.Request, run scheduler.RunID) {
 	offset, _ := strconv.ParseUint(r.Header.Get("Last-Event-ID"), 10, 62) // zero at first
 	for item, err := range Tokens.Read(r.Context(), a.s, run, int64(offset)) {
-		if err != nil || sendEvent(w, fmt.Sprint("id: ", item.Offset+1), item) != nil {
+		if err != nil || w.send(fmt.Sprint("id: ", item.Offset+1), item) != nil {
 			logUnlessDone(r.Context(), err)
 			return
 		}
 	}
-	_ = sendEvent(w, "event: end", nil) // nothing follows
-}
-
-// sendEvent writes a server-sent event. JSON has no line breaks, so the model's text
-// cannot end the event.
-func sendEvent(w http.ResponseWriter, field string, v any) error {
-	data, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Content-Type", "text/event-stream")
-	if _, err := fmt.Fprintf(w, "%s\ndata: %s\n\n", field, data); err != nil {
-		return err
-	}
-	return http.NewResponseController(w).Flush()
+	_ = w.send("event: end", nil) // nothing follows
 }
 
 func logUnlessDone(ctx context.Context, err error) {

@@ -11,6 +11,8 @@ let connected = true;
 let sending = false;
 let messageKey = randomID();
 const drafts = new Map(); // the streamed text and its attempt, by step
+let sources = []; // the open event streams
+let reopenTimer;
 
 function paragraph(kind, text) {
   return Object.assign(document.createElement("p"), { className: kind, textContent: text });
@@ -33,7 +35,9 @@ function render() {
     ...(message.text ? [paragraph(message.role, message.text)] : []),
     ...(message.calls ?? []).map((call) => paragraph("call", `${call.tool} ${call.arguments}`)),
   ]);
-  element("messages").append(...paragraphs.slice(element("messages").childElementCount));
+  const shown = element("messages");
+  if ([...shown.children].some((p, i) => p.textContent !== paragraphs[i]?.textContent)) shown.replaceChildren(); // the chat started again
+  shown.append(...paragraphs.slice(shown.childElementCount));
   renderDraft();
 
   element("approval").hidden = !view.approval || Boolean(ended);
@@ -46,10 +50,30 @@ function render() {
 function subscribe(name) {
   const source = new EventSource(`chats/${encodeURIComponent(chat)}/${name}`);
   source.addEventListener("end", () => source.close());
+  source.onerror = () => {
+    connected = false;
+    render();
+    // The browser reconnects by itself, except after an error status, as from a proxy.
+    if (source.readyState === EventSource.CLOSED) reopenTimer ??= setTimeout(follow, 2000);
+  };
+  source.onopen = () => {
+    connected = !reopenTimer && sources.every((s) => s.readyState !== EventSource.CONNECTING);
+    render();
+  };
+  sources.push(source);
   return source;
 }
 
+// Opens the event streams from their start. A hidden page closes them instead, because a
+// browser allows only six connections per host.
 function follow() {
+  clearTimeout(reopenTimer);
+  reopenTimer = undefined;
+  for (const source of sources) source.close();
+  sources = [];
+  if (document.hidden || ended || !location.hash) return;
+
+  drafts.clear();
   subscribe("tokens").onmessage = (event) => {
     const { step, attempt, value } = JSON.parse(event.data);
     if (drafts.get(step)?.attempt !== attempt) drafts.set(step, { attempt, text: "" }); // a retry starts over
@@ -60,18 +84,12 @@ function follow() {
   const views = subscribe("views");
   views.addEventListener("view", (event) => {
     view = JSON.parse(event.data);
-    connected = true;
     render();
   });
   views.addEventListener("end", (event) => {
     ended = JSON.parse(event.data);
     render();
   });
-  views.onerror = () => {
-    connected = false;
-    if (views.readyState === EventSource.CLOSED) ended ||= "not available";
-    render();
-  };
 }
 
 // Returns true if the request succeeded. An unanswered one may have taken effect.
@@ -104,10 +122,11 @@ element("form").onsubmit = async (event) => {
   sending = false;
   render();
 };
-element("approve").onclick = () => post("decisions", { step: view.approval.step, approved: true });
-element("deny").onclick = () => post("decisions", { step: view.approval.step, approved: false });
+element("approve").onclick = () => post("decisions", { id: view.approval.id, approved: true });
+element("deny").onclick = () => post("decisions", { id: view.approval.id, approved: false });
 element("cancel").onclick = () => post("cancel", {});
 window.onhashchange = () => location.reload();
+document.onvisibilitychange = follow;
 
-if (chat) follow();
+follow();
 render();
