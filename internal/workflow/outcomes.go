@@ -32,6 +32,10 @@ type stepFailureTracker struct {
 	unsaved     lazySet[uint32] // numbers of handled steps, not stored yet
 	causes      []store.RunID   // steps that made the handler fail
 	dirty       bool            // must be written before the handler blocks or acts
+
+	// allCauses also lists the causes that a retry would run again anyway. It renews
+	// only their deadlines.
+	allCauses bool
 }
 
 // A lateFinally is a Finally step that the handler declared right after a failure, so
@@ -195,7 +199,7 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 			// A step not stored as handled is retried anyway. During a replay, an
 			// earlier attempt got further, so it recovered from the other failures.
 			stored := t.handled.Has(s.number) || inherited[s.id] || s.number == 0 && !dropped[s.id]
-			if stored && (isCause || !replaying) && len(t.causes) < maxCauses {
+			if (stored || t.allCauses && s.number != 0) && (isCause || !replaying) && len(t.causes) < maxCauses {
 				t.causes = append(t.causes, s.id)
 			}
 		}

@@ -3,6 +3,7 @@ package workflow
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
@@ -46,7 +47,7 @@ func (t *StepTracker) resumeLocked(ctx context.Context, n *store.NewStep, r *sto
 	}
 	strict := retryplan.IsStrict(t.run, r)
 	if strict {
-		keepDeadlines(n, r)
+		continueDeadlines(n, r, failedWorkflow(t.run, r))
 		n.Answer = r.Answer()
 	}
 	if len(r.More.Checkpoint) == 0 || r.PayloadLost() {
@@ -63,16 +64,41 @@ func (t *StepTracker) resumeLocked(ctx context.Context, n *store.NewStep, r *sto
 	return err
 }
 
-// keepDeadlines gives the new step n the due time and deadlines of its previous execution
-// r. If a deadline ended r, they start over instead, or n could never succeed.
-func keepDeadlines(n *store.NewStep, r *store.Run) {
+// failedWorkflow reports whether step r is a reason why run, which has been retried, failed.
+func failedWorkflow(run, r *store.Run) bool {
+	causes := run.Waits().Repeat
+	if slices.Contains(causes, r.ID) {
+		return true
+	}
+	if r.State != store.Failed && r.State != store.Expired {
+		return false
+	}
+
+	// A workflow that delegated its result fails after its handler has returned.
+	attempts := run.More.Attempts
+	if len(attempts) == 0 || attempts[len(attempts)-1].Number+1 != run.Attempt {
+		return true
+	}
+	// Only a strict workflow lists all its causes, and not in earlier releases.
+	listed := run.Spec.StrictRetry && len(causes) > 0
+	return !listed && r.Finished <= attempts[len(attempts)-1].Finished
+}
+
+// continueDeadlines gives the new step n the due time and deadlines of its previous
+// execution r. If renew is true, the deadlines start over instead.
+func continueDeadlines(n *store.NewStep, r *store.Run, renew bool) {
 	more := n.Step.More.Clone()
 	n.Step.More = more
 	if r.State == store.Expired || r.More.TimedOut {
 		more.ExpireAt = 0
+		if !renew && n.Step.When == store.StepNow { // a signal that came too late must not reach it
+			more.Inherited = &store.InheritedOutcome{State: r.State, Error: r.More.Error, TimedOut: r.More.TimedOut}
+		}
 		return
 	}
-	more.EndBy = r.More.EndBy
+	if !renew {
+		more.EndBy = r.More.EndBy
+	}
 	if r.Attempt == 0 {
 		more.ExpireAt = cmp.Or(r.More.ExpireAt, more.ExpireAt)
 		if r.Clock == store.Elapsed && r.Due != store.Never {

@@ -82,6 +82,7 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 	waits := run.Waits()
 	f.batch.written = f.history.total
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
+	f.outcomes.allCauses = run.Spec.StrictRetry
 	f.signals = newSignalWaiterSet(waits)
 	f.usesInline = waits.Inline
 	f.goroutines.concurrent.Store(waits.Concurrent)

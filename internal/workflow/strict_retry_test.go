@@ -290,15 +290,15 @@ func TestStrictRetry_RenewsDeadlineThatEndedStep(t *testing.T) {
 	})
 }
 
-// The deadline passes while the workflow is failed. It ends the step once, and then starts over.
+// The deadline passes while the workflow is canceled. It ends the step once, and then starts over.
 func TestStrictRetry_DoesNotStartStepAfterItsDeadline(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
-		f.failSteps("ship")
 		f.runStrictly(func(ctx context.Context, _ string) (string, error) {
-			return effect.Step(ctx, "ship", "ship", scheduler.TotalTimeout(time.Minute)).Wait(ctx)
+			return effect.Step(ctx, "ship", "ship", scheduler.In(10*time.Second), scheduler.TotalTimeout(time.Minute)).Wait(ctx)
 		})
+		f.must(f.s.Cancel(t.Context(), f.id))
 		time.Sleep(2 * time.Minute)
-		f.retry(scheduler.Failed)
+		f.retry(scheduler.Canceled)
 		f.wantState(scheduler.Failed)
 		f.wantEffects()
 		f.retry(scheduler.Failed)
