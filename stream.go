@@ -36,6 +36,9 @@ type StreamItem[T any] struct {
 	Step    string `json:"step,omitempty"` // name of the innermost step; empty outside of steps
 	Attempt int    `json:"attempt"`        // of Run, from 1
 	Value   T      `json:"value"`
+
+	// Owner is the run whose stream holds the item. It changes during [Stream.Follow].
+	Owner RunID `json:"owner,omitzero"`
 }
 
 // Name returns the stream's name.
@@ -111,8 +114,8 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 }
 
 // Read yields a run's items from offset on, and waits for new ones until the run has
-// finished, whatever its outcome. It does not follow [Task.ContinueAsNew]. A stream to
-// which nothing was appended is empty.
+// finished, whatever its outcome. To continue past [Task.ContinueAsNew], use
+// [Stream.Follow]. A stream to which nothing was appended is empty.
 //
 // An error ends the iteration. To resume, on any node, pass the last item's Offset plus
 // one. c must be, or embed, a [*Scheduler] or a remote client. A remote client fails over
@@ -139,7 +142,7 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 				return
 			}
 
-			*item = StreamItem[T]{Offset: raw.Offset, Run: RunID(raw.Run), Step: raw.Step, Attempt: int(raw.Attempt)}
+			*item = StreamItem[T]{Offset: raw.Offset, Run: RunID(raw.Run), Step: raw.Step, Attempt: int(raw.Attempt), Owner: run}
 			plain, err := worker.Open(ctx, c.Codec(), owner, raw.Value)
 			if err != nil {
 				fail(fmt.Errorf("item %d: %w", raw.Offset, err))
@@ -150,6 +153,29 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 				return
 			}
 			if !yield(*item, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Follow is like [Stream.Read], but if the run continues as new ([Task.ContinueAsNew]),
+// it goes on with the next run's stream, whose offsets start at 0. To resume, pass the
+// last item's Owner, and its Offset plus one.
+func (s Stream[T]) Follow(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
+	return func(yield func(StreamItem[T], error) bool) {
+		for run, offset := run, offset; ; offset = 0 {
+			for item, err := range s.Read(ctx, c, run, offset) {
+				if !yield(item, err) || err != nil {
+					return
+				}
+			}
+			ended, err := c.Get(Linearizable(ctx), run) // another node may have served the stream
+			if err != nil {
+				yield(StreamItem[T]{}, err)
+				return
+			}
+			if run = ended.ContinuedAs; run.IsZero() {
 				return
 			}
 		}

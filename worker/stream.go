@@ -49,6 +49,7 @@ type streamWriter struct {
 
 	sent, settled uint64 // Seq of the last [store.Append] sent, and of the last acknowledged
 	queued        bool
+	discarded     bool          // items of a cleanup step did not fit
 	err           error         // the first rejection; it also applies to all later items
 	changed       chan struct{} // closed when sent or settled changes; nil without waiters
 }
@@ -312,6 +313,12 @@ func (s *streamSender) settle(writers []*streamWriter, codes []store.Code, err e
 		case err != nil:
 			w.err = err
 		case i >= len(codes) || codes[i] == store.OK:
+		case codes[i] == store.CodeFull && w.x.run.Step != nil && w.x.run.Step.When != store.StepNow:
+			// Cleanup must not fail because other steps have filled the streams.
+			if !w.discarded {
+				w.discarded = true
+				w.x.PoolLogger().Warn("discarding stream items of a cleanup step, because the workflow's streams are full")
+			}
 		case codes[i] == store.CodeFull:
 			w.err = errStreamsAreFull
 		default:
