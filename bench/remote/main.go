@@ -1,7 +1,7 @@
 //go:build unix
 
 // Command remote measures remote workers over loopback gRPC: throughput relative to
-// a local worker, start lateness, crash recovery time and idle cost.
+// a local worker, start lateness, crash recovery time, replay time and idle cost.
 //
 //	go run ./remote [-only part] [-n runs] [-repeat n] [-idle workers] [-cpuprofile prefix]
 package main
@@ -29,7 +29,7 @@ import (
 )
 
 var (
-	only     = flag.String("only", "", "one part: throughput, lateness, kills or idle; default: all")
+	only     = flag.String("only", "", "one part: throughput, lateness, kills, replay or idle; default: all")
 	number   = flag.Int("n", 200_000, "runs per pass")
 	repeat   = flag.Int("repeat", 3, "pairs of passes; the median is reported")
 	idle     = flag.Int("idle", 1000, "idle workers, all in one process")
@@ -46,7 +46,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	for _, part := range []struct {
 		name    string
 		measure func(context.Context, *program.BenchmarkConfig) error
-	}{{"throughput", throughput}, {"lateness", lateness}, {"kills", kills}, {"idle", idlers}} {
+	}{{"throughput", throughput}, {"lateness", lateness}, {"kills", kills}, {"replay", replay}, {"idle", idlers}} {
 		if *only != "" && *only != part.name {
 			continue
 		}
@@ -78,7 +78,7 @@ func serve(ctx context.Context, p *program.BenchmarkConfig, do func(s *scheduler
 			err = errors.Join(err, serveErr)
 		}
 		return err
-	}, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(nothing.Name(), late.Name(), hold.Name()))
+	}, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(nothing.Name(), late.Name(), hold.Name(), replayed.Name()))
 }
 
 // throughput compares the runs per second of a local and a remote worker.

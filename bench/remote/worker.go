@@ -31,6 +31,7 @@ func handlers(held func()) []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithFunc(nothing, func(context.Context, string) error { return nil }),
 		scheduler.WithHandler(late, func(_ context.Context, due int64) (time.Duration, error) { return time.Since(time.Unix(0, due)), nil }),
+		scheduler.WithHandler(replayed, timeReplay()),
 		scheduler.WithFunc(hold, func(ctx context.Context, _ int) error {
 			held()
 			<-ctx.Done()
