@@ -145,9 +145,17 @@ func withKeyword[T comparable](base runOptionCodec, field func(*RunTemplate) *T,
 	return c
 }
 
+// timeoutCodec returns the codec for the "timeout" option. Released schedule files use 0
+// to select the default, so only "none" disables it.
 func timeoutCodec() runOptionCodec {
 	field := func(t *RunTemplate) *int64 { return &t.Timeout }
-	return withKeyword(durationCodec(field), field, "none", store.NoTimeout)
+	c := delayCodec(field)
+	c.apply = func(t, defaults *RunTemplate, value any) error {
+		own, _ := value.(int64)
+		t.Timeout = cmp.Or(own, defaults.Timeout)
+		return nil
+	}
+	return withKeyword(c, field, "none", store.NoTimeout)
 }
 
 func attemptsCodec() runOptionCodec {

@@ -9,11 +9,11 @@ import (
 
 func TestOptionValues_ZeroOverridesDefault(t *testing.T) {
 	defaults := runspec.RunTemplate{Spec: new(runspec.Default("task"))}
-	defaults.Timeout, defaults.HeartbeatTimeout, defaults.Cost = 1, 2, 3
+	defaults.Timeout, defaults.HeartbeatTimeout, defaults.Cost, defaults.Retain = 1, 2, 3, 4
 
-	got, _, err := runspec.OptionValues{"timeout": nil, "heartbeat_timeout": int64(0), "cost": uint32(0)}.Apply(nil, defaults)
-	if err != nil || got.Timeout != 1 || got.HeartbeatTimeout != 0 || got.Cost != 0 {
-		t.Errorf("got %+v, %v; want only the default timeout", got.Spec, err)
+	got, _, err := runspec.OptionValues{"timeout": int64(0), "retain": nil, "heartbeat_timeout": int64(0), "cost": uint32(0)}.Apply(nil, defaults)
+	if err != nil || got.Timeout != 1 || got.Retain != 4 || got.HeartbeatTimeout != 0 || got.Cost != 0 {
+		t.Errorf("got %+v, %v; want only the default timeout and retention", got.Spec, err)
 	}
 }
 
