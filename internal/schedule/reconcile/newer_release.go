@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// errMaybeRenamed defers the creation of a schedule that a newer release may have renamed.
-var errMaybeRenamed = errors.New("not created, because a newer release may have renamed it")
+// errNewerRelease defers the creation of a schedule that a newer release has dropped or
+// may have renamed.
+var errNewerRelease = errors.New("not created, because a newer release")
 
 // findNewer returns the schedules in stored that a newer release of their application
 // declared and that sets do not, sorted by ID.
@@ -45,14 +46,16 @@ func (r *Reconciler) warnOfNewer(newer []*store.Schedule) {
 	}
 }
 
-// findRenamed returns an [errMaybeRenamed], by ID, for each of defs that must not be created.
+// findWithheld returns an [errNewerRelease], by ID, for each of defs that must not be created.
+//
+// While a newer release is running, an older one creates nothing: the newer one has
+// already pruned, and would not do so again. Once it is gone, this is a rollback.
 //
 // An older release cannot delete a newer one's schedules, so recreating one that was renamed
 // would run it under both names. A rename is not recorded. Any schedule that only the newer
-// release declares may be the successor if it runs the same task, or while that release is
-// running, since the task may have been renamed too. A paused successor counts: pausing it
-// must not start its predecessor.
-func (r *Reconciler) findRenamed(ctx context.Context, defs []*ScheduleDefinition) (map[string]error, error) {
+// release declares may be the successor if it runs the same task. A paused successor counts:
+// pausing it must not start its predecessor.
+func (r *Reconciler) findWithheld(ctx context.Context, defs []*ScheduleDefinition) (map[string]error, error) {
 	if len(defs) == 0 || defs[0].Schedule.App == "" {
 		return nil, nil
 	}
@@ -67,6 +70,14 @@ func (r *Reconciler) findRenamed(ctx context.Context, defs []*ScheduleDefinition
 	}
 
 	declaring := &DeclaredSchedules{Owner: defs[0].Schedule.App, Generation: defs[0].Schedule.Gen, Definitions: defs}
+	withheld := make(map[string]error)
+	if declaring.Owner == r.cfg.App && r.newerNodeRunning() {
+		for _, d := range missing {
+			withheld[d.Schedule.ID] = fmt.Errorf("%w that is running has dropped or renamed it; to roll back, raise the generation", errNewerRelease)
+		}
+		return withheld, nil
+	}
+
 	newer := findNewer(slices.Collect(r.declaredSchedules()), declaring)
 	if len(newer) == 0 {
 		return nil, nil
@@ -78,18 +89,13 @@ func (r *Reconciler) findRenamed(ctx context.Context, defs []*ScheduleDefinition
 	files, _ := r.cfg.ReadFiles(r.cfg.File, sources...)
 	newer = findNewer(newer, declaring, r.cfg.InCode(), files)
 
-	running := declaring.Owner == r.cfg.App && r.newerNodeRunning()
-	renamed := make(map[string]error)
 	for _, d := range missing {
 		i := slices.IndexFunc(newer, func(sc *store.Schedule) bool { return sc.Spec.Task == d.Schedule.Spec.Task })
-		if i < 0 && running && len(newer) > 0 {
-			i = 0
-		}
 		if i >= 0 {
-			renamed[d.Schedule.ID] = fmt.Errorf("%w to %q; to roll back, raise the generation above %d, or delete that schedule", errMaybeRenamed, newer[i].ID, newer[i].Gen)
+			withheld[d.Schedule.ID] = fmt.Errorf("%w may have renamed it to %q; to roll back, raise the generation above %d, or delete that schedule", errNewerRelease, newer[i].ID, newer[i].Gen)
 		}
 	}
-	return renamed, nil
+	return withheld, nil
 }
 
 // newerNodeRunning reports whether any node or worker runs a newer release of this application.

@@ -138,16 +138,16 @@ func (r *Reconciler) declareCalendars(ctx context.Context) error {
 
 // isRetryable reports whether a rejected definition may succeed unchanged: its
 // custom trigger is unavailable, its tenant or the cluster is at capacity, or a newer
-// release's schedule is in its place.
+// release has dropped or renamed it.
 func isRetryable(err error) bool {
 	_, busy := errors.AsType[*nodeerr.OverloadedError](err)
-	return node.IsTriggerUnavailable(err) || busy || errors.Is(err, errMaybeRenamed)
+	return node.IsTriggerUnavailable(err) || busy || errors.Is(err, errNewerRelease)
 }
 
 // declareAll stores the declared schedules. It returns those that failed with a
 // retryable error, and records their errors in status.
 func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition, status *atomic.Pointer[error]) (deferred []*ScheduleDefinition, err error) {
-	renamed, err := r.findRenamed(ctx, defs)
+	withheld, err := r.findWithheld(ctx, defs)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 	for _, d := range defs {
 		attempt := *d
 		attempt.Timeout = timeout
-		if err = renamed[d.Schedule.ID]; err == nil {
+		if err = withheld[d.Schedule.ID]; err == nil {
 			err = r.declare(ctx, &attempt)
 		}
 		if err == nil {

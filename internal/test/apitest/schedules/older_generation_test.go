@@ -91,3 +91,28 @@ func TestWithApp_FilesWithHigherGeneration(t *testing.T) {
 		apitest.WantLines(t, "schedules", scheduleIDs(t, s), "code", "file")
 	})
 }
+
+func TestLongWithPrune_OlderNodeDoesNotRecreateSchedule(t *testing.T) {
+	release := func(generation uint64) []scheduler.Option {
+		opts := []scheduler.Option{scheduler.WithTasks("echo"), scheduler.WithApp("app", generation), scheduler.WithPrune()}
+		if generation == 1 {
+			opts = append(opts, scheduler.WithSchedule("dropped", scheduler.Cron("@daily"), apitest.Echo.With("")))
+		}
+		return opts
+	}
+	synctest.Test(t, func(t *testing.T) {
+		generation := uint64(1)
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return release(generation) })
+		restart := func(as uint64, ids ...string) {
+			generation = as
+			for _, id := range ids {
+				c.Stop(id)
+				c.Nodes[id] = c.Start(id)
+			}
+			time.Sleep(30 * time.Second)
+			apitest.WantEqual(t, "schedules", len(apitest.Collect(t, c.Nodes["a"].Schedules(t.Context()))), 0)
+		}
+		restart(2, "a", "b", "c")
+		restart(1, "c")
+	})
+}
