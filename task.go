@@ -223,6 +223,7 @@ type Client interface {
 type Future[Out any] struct {
 	client Client
 	id     RunID
+	copied RunID // the workflow step that holds a copy of the result, if any
 	value  *Out  // set by [Value]
 	err    error // why the run could not be created; see [workflow.ReadError]
 }
@@ -273,6 +274,7 @@ func (f Future[Out]) Cancel(ctx context.Context) error {
 
 type futureJSON struct {
 	Run   *RunID          `json:"$run,omitempty"`
+	Copy  RunID           `json:"$copy,omitzero"`
 	Value json.RawMessage `json:"$value,omitempty"`
 }
 
@@ -306,6 +308,9 @@ func (f Future[Out]) MarshalJSON() ([]byte, error) {
 		}
 		return json.Marshal(futureJSON{Value: value})
 	}
+	if !f.copied.IsZero() {
+		return json.Marshal(futureJSON{Run: &f.id, Copy: f.copied})
+	}
 	data := append(make([]byte, 0, len(futurePrefix)+38), futurePrefix...) // fast path for large joins
 	return append(append(data, f.id.String()...), `"}`...), nil
 }
@@ -326,7 +331,7 @@ func (f *Future[Out]) UnmarshalJSON(data []byte) error {
 
 	*f = Future[Out]{}
 	if form.Run != nil {
-		f.id = *form.Run
+		f.id, f.copied = *form.Run, form.Copy
 		return nil
 	}
 

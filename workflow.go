@@ -139,7 +139,7 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 	var zero In
 	call := t.With(zero, o.run...)
 	call.err = cmp.Or(in.err, call.err)
-	return declareStep[Out](ctx, "step", name, call.from(in.id, o), o)
+	return declareStep[Out](ctx, "step", name, call.from(in.source(ctx), o), o)
 }
 
 // resultRefPrefix prefixes an input that refers to the result of another run, whose

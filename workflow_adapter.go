@@ -228,6 +228,9 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 	if call.input, err = f.BindInput(ctx, call.input, n.Step.Needs); err != nil {
 		return n, nil, err
 	}
+	if call.input, err = f.copyDependencies(ctx, &n.Step, call.input); err != nil {
+		return n, nil, err
+	}
 	n.Run.Input, err = f.encodeInput(ctx, name, call)
 	// An input that only the codec takes over the limit stays accepted, or workflows that
 	// have recorded such a step would fail on replay.

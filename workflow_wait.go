@@ -48,7 +48,7 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 		return out, opError(errNoClient, "wait for run %v", f.id)
 	}
 
-	value, err := waitForRun(ctx, client, f.id, f.client == nil)
+	value, err := waitForRun(ctx, client, f.source(ctx), f.client == nil)
 	if err != nil {
 		return out, err
 	}

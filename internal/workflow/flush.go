@@ -220,6 +220,10 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 				continue
 			}
 
+			if t.hasCopyLocked(id) {
+				met = append(met, id)
+				continue
+			}
 			r, err := t.log.Dependency(ctx, id)
 			switch {
 			case err != nil:

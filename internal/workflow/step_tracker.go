@@ -55,6 +55,7 @@ type StepTracker struct {
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
 	publisher  queryableStatePublisher
 	versions   map[string]int
+	copies     map[Dependency]store.RunID // see [StepTracker.CopyDependency]
 
 	addedWork      bool  // the handler has added or resumed a step, so it is no longer repeating itself
 	usesInline     bool  // as stored in [store.Waits].Inline
