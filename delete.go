@@ -5,13 +5,16 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/escapement-go/scheduler/internal/auditfilter"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // DeleteRun permanently deletes a finished run with its steps, its logs and the values of
-// the signals that it received. Its ID can then be used again. The audit log records the
-// deletion. The data leaves every node's files within a day, or with [Scheduler.Purge].
+// the signals that it received. Its ID can then be used again, unless it belongs to an
+// unfinished [Task.ContinueAsNew] chain. The audit log records the deletion.
+// The data leaves every node's files within a day, or with [Scheduler.Purge].
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run or one of its steps is unfinished, or
 // if it is a step of a workflow that still exists; [ErrFormatLevel].
@@ -27,9 +30,11 @@ func (s *Scheduler) DeleteRun(ctx context.Context, id RunID) (err error) {
 // and returns the number deleted. It is safe to repeat after an error.
 //
 // A step is deleted only with its workflow, and is not counted. If the filter matches a
-// step but not its workflow, both remain. The audit log records the filter without f.Text.
+// step but not its workflow, both remain. The audit log records the filter without
+// the values of f.Text, Meta, Key and UniqueKey.
 //
-// Errors: [ErrInvalid] if f has no condition besides Limit; [ErrFormatLevel]; those of
+// Errors: [ErrInvalid] if f has no condition besides Limit; [ErrFormatLevel]; [ErrCorrupt],
+// after deleting the others, if a corrupt history file may hold matching runs; those of
 // [Scheduler.Runs].
 func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, err error) {
 	defer annotate(&err, "delete runs")
@@ -43,10 +48,12 @@ func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, e
 		return 0, err
 	}
 	n := componentsOf(s).node
-	ctx = n.Replica.BulkOperation(ctx, node.WithoutSearchText(f.auditParams()))
+	ctx = n.Replica.BulkOperation(ctx, auditfilter.RedactParams(f.auditParams()))
 
+	var corruption error
+	unreadable := func(err error) { corruption = cmp.Or(corruption, err) }
 	selected := func(yield func(node.BulkRun, error) bool) {
-		for run, err := range n.Runs.List(ctx, f.query(n.Replica.Now())) {
+		for run, err := range n.Runs.List(replica.SkipCorrupt(ctx, unreadable), f.query(n.Replica.Now())) {
 			if err != nil {
 				yield(node.BulkRun{}, err)
 				return
@@ -60,12 +67,12 @@ func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, e
 		if err != nil {
 			return deleted, err
 		}
-		done, err := n.Runs.DeleteBatch(ctx, batch)
+		done, err := n.Runs.DeleteBatch(ctx, batch, unreadable)
 		if deleted += done; err != nil {
 			return deleted, err
 		}
 	}
-	return deleted, nil
+	return deleted, node.IncompleteDeletion(corruption)
 }
 
 // Purge removes the data of deleted and expired runs from the files of every node, and

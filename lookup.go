@@ -19,7 +19,8 @@ import (
 
 // Find returns the task's run with the given [Unique] key: the unfinished one if there
 // is one, and otherwise the one that finished last and has not been deleted. Of a
-// [Task.ContinueAsNew] chain it returns the last run.
+// [Task.ContinueAsNew] chain it returns the last run. If the last run is gone, Find returns
+// [ErrNotFound] rather than an earlier one that did not succeed.
 //
 // The only valid option is [ForTenant], which defaults as in [Task.Enqueue]. With a
 // tenant, Find returns only that tenant's runs. Without one, it returns a run of any

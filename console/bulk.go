@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -137,7 +138,9 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 	}
 
 	skipped, debounced := make(map[string]int), internals.Node(h.sched).Runs.DebounceHistory()
-	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
+	var corruption error
+	listing := selectionContext(q.ctx(), in.Action, func(err error) { corruption = err })
+	for r, err := range h.sched.Runs(listing, f.RunFilter) {
 		if err != nil {
 			return out, err
 		}
@@ -166,6 +169,9 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 		}
 	}
 
+	if out.Will == 0 && corruption != nil { // no operation will report it
+		return out, node.IncompleteDeletion(corruption)
+	}
 	for reason, n := range skipped {
 		out.Left = append(out.Left, LeftAlone{N: n, Reason: reason})
 	}
@@ -257,8 +263,17 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 // idempotency key.
 func (h *bulkActionHTTPHandler) findExisting(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
 	op, err := h.runner.status(q, bulkOperationPathParams{ID: id})
-	if err == nil && (op.Action != action || op.Filter != recordedFilter(q, action)) {
+	if err == nil && (op.Action != action || op.Filter != recordedFilter(q, action) && op.Filter != redactQuery(q.http.URL.RawQuery)) {
 		return Operation{}, errKeyReused
 	}
 	return op, err
+}
+
+// selectionContext returns the context for listing the runs of a bulk action. A deletion
+// continues past unreadable runs, and passes their errors to unreadable.
+func selectionContext(ctx context.Context, action string, unreadable func(error)) context.Context {
+	if action != "delete" {
+		return ctx
+	}
+	return replica.SkipCorrupt(ctx, unreadable)
 }

@@ -33,7 +33,11 @@ type bulkOperation struct {
 	// Version and time of the last published record, owned by the operation's goroutine.
 	version   uint64
 	published time.Time
+
+	corruption error // why a deletion skipped runs; also owned by that goroutine
 }
+
+func (op *bulkOperation) noteUnreadable(err error) { op.corruption = cmp.Or(op.corruption, err) }
 
 var errStopped = errors.New(message.BulkStopped)
 
@@ -58,7 +62,7 @@ func (op *bulkOperation) snapshot() Operation {
 // run executes a bulk operation and publishes its outcome.
 func (b *bulkOperationRunner) run(op *bulkOperation, f runMatcher) {
 	err := b.applyAll(op, f)
-	op.finish(err)
+	op.finish(cmp.Or(err, node.IncompleteDeletion(op.corruption)))
 	b.publish(context.WithoutCancel(op.ctx), op)
 	op.cancel(nil)
 	b.trackOutcomes(context.WithoutCancel(op.ctx), op)
@@ -71,7 +75,9 @@ func (b *bulkOperationRunner) publish(ctx context.Context, op *bulkOperation) {
 	defer cancel()
 	op.published = time.Now()
 	for range 2 {
-		version, err := b.records.Put(ctx, op.state.ID.String(), op.snapshot(), op.version)
+		stored := op.snapshot()
+		stored.Filter = redactQuery(stored.Filter)
+		version, err := b.records.Put(ctx, op.state.ID.String(), stored, op.version)
 		if err == nil {
 			op.version = version
 		}
@@ -114,7 +120,7 @@ func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
 	}
 
 	selected := func(yield func(node.BulkRun, error) bool) {
-		for r, err := range b.sched.Runs(op.ctx, f.RunFilter) {
+		for r, err := range b.sched.Runs(selectionContext(op.ctx, op.state.Action, op.noteUnreadable), f.RunFilter) {
 			if err == nil && (!f.matches(&r) || skipReason(op.state.Action, b.sched, &r, &f, op.states) != "") {
 				continue
 			}
@@ -152,7 +158,7 @@ func (op *bulkOperation) batchSize() int {
 // change applies the operation's action to a batch of runs, and returns how many changed.
 func (b *bulkOperationRunner) change(op *bulkOperation, ids []store.RunID) (int, error) {
 	if op.state.Action == "delete" {
-		return internals.Node(b.sched).Runs.DeleteBatch(op.ctx, ids)
+		return internals.Node(b.sched).Runs.DeleteBatch(op.ctx, ids, op.noteUnreadable)
 	}
 	return node.ChangeBatch(op.ctx, ids, func(ctx context.Context, run store.RunID) error {
 		id := scheduler.RunID(run)

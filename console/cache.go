@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
 // A cachedValue holds one expensive value that all requests share. Concurrent requests
@@ -107,7 +108,7 @@ func (c *untypedCachedValue) refresh(ctx context.Context, budget *cacheRefreshBu
 		ctx = scheduler.Relaxed(ctx)
 	}
 	started := time.Now()
-	value, err := load(ctx)
+	value, err := load(replica.SkipCorrupt(ctx, nil)) // summaries omit the files that Health reports
 	if err != nil {
 		return err
 	}
@@ -137,7 +138,7 @@ func cachedIfUnrestricted[T any](q *apiRequest, c *cachedValue[T], ttl time.Dura
 	if q.scope.unrestricted() {
 		return c.get(q, ttl, load)
 	}
-	return load(q.ctx())
+	return load(replica.SkipCorrupt(q.ctx(), nil))
 }
 
 // maxCacheWait is the total time a request waits for cache refreshes.

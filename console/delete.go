@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/url"
 
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/auditfilter"
 )
 
 var errDeleteDisabled = fmt.Errorf("%w: deleting runs requires AllowDelete in console.Config", errForbidden)
@@ -24,10 +24,16 @@ func (h *bulkActionHTTPHandler) delete(q *apiRequest, in bulkActionInput) (Opera
 	return h.start(q, "delete", in)
 }
 
-// recordedFilter returns the query string of a bulk request as it may be stored.
+// recordedFilter returns the query string of a bulk request as its operation reports it.
 func recordedFilter(q *apiRequest, action string) string {
 	if action != "delete" {
 		return q.http.URL.RawQuery
 	}
-	return url.Values(node.WithoutSearchText(q.http.URL.Query())).Encode()
+	return redactQuery(q.http.URL.RawQuery)
+}
+
+// redactQuery returns a filter's query string without users' values, as it may be stored.
+func redactQuery(query string) string {
+	params, _ := url.ParseQuery(query) // like URL.Query, skips malformed pairs
+	return url.Values(auditfilter.RedactParams(params)).Encode()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/httpbind"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -71,7 +72,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		reports:   &statsHTTPHandler{sched: s, now: now, stats: stats},
 		runs:      &runHTTPHandler{sched: s, now: now, stats: stats},
 		enqueues:  &enqueueHTTPHandler{sched: s, keys: newIdempotencyTable(s)},
-		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations"), operations: make(map[scheduler.RunID]*bulkOperation)},
+		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, node.OperationRecords), operations: make(map[scheduler.RunID]*bulkOperation)},
 		ticks:     &tickHTTPHandler{sched: s, now: now},
 		workflows: &workflowHTTPHandler{sched: s, index: workflowTaskCache{sched: s, now: now, isWorkflow: make(map[string]bool)}},
 		queues:    &queueHTTPHandler{sched: s, now: now, stats: stats},

@@ -184,6 +184,10 @@ func (s *State) prune(p *Prune) Result {
 		}
 	}
 
+	if p.RedactThrough != 0 {
+		s.redactAudit(p)
+	}
+
 	s.uniqueKeyTable.deleteExpired()
 	if len(p.Segments) > 0 {
 		s.emit(Event{Kind: EventPruned})

@@ -66,6 +66,7 @@ func (h *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
 	if !behind.IsZero() && format.DebounceKeepsOrder.Open(h) {
 		r.placeAfter(h.runs.LiveRun(behind))
 	}
+	h.uniques.outcomes.forget(r)
 	h.runs.publish(nil, r, EventEnqueued)
 	if !behind.IsZero() {
 		h.finalizer.cancelIfSuperseded(behind)
@@ -112,6 +113,7 @@ func (h *enqueueCommandHandler) mergeDebounced(r *Run, call *NewRun, spec *Spec)
 		d.Due = due
 	}
 	d.Calls++
+	d.Superseded = false
 	n.setDebounce(d)
 
 	// A delayed copy of the call must not overwrite newer input. A client that

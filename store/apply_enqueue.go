@@ -202,7 +202,7 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 	}
 	if d := n.More.Debounce; d != nil {
 		h.uniques.debounced.add(n.Spec, d.Key, n.ID)
-		n.setDebounce(DebounceState{Key: d.Key, Calls: d.Calls, Since: n.Due, Due: n.Due})
+		n.setDebounce(DebounceState{Key: d.Key, Calls: d.Calls, Since: n.Due, Due: n.Due, Superseded: h.uniques.outcomes.superseded(c.Row)})
 	}
 
 	// The next flush deletes its history row.

@@ -1,8 +1,6 @@
 package store
 
 import (
-	"bytes"
-
 	"github.com/escapement-go/scheduler/internal/format"
 )
 
@@ -42,18 +40,18 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 		}
 	}
 
-	signaled := make(map[string]bool)
+	signaled := make(map[RunID]uint64)
 	for i := range c.Runs {
 		d := &c.Runs[i]
 		s.historySegmentTable.removeRow(s.historySegmentTable.segments[d.segment()], *d)
 		s.runTable.recent.add(d.ID) // invalidates the commands that carry its row
 		s.dirty.deleteRun(d, s.meta.Index)
 		if d.Signaled {
-			signaled[d.ID.String()] = true
+			signaled[d.ID] = s.meta.Index
 		}
 	}
 	if len(signaled) > 0 {
-		s.audit.redactSignals(signaled)
+		s.audit.redact(signaled)
 	}
 	if len(c.Runs) > 0 {
 		s.noteDeletion()
@@ -71,12 +69,9 @@ func (f *Flush) addDeletion(id RunID, from SegmentKey) {
 func (f *Flush) deleteRun(d *DeletedRun, index uint64) {
 	f.addDeletion(d.ID, d.segment())
 	if f.deleted == nil {
-		f.deleted, f.Redacted = make(map[RunID]uint64), make(map[RunID]uint64)
+		f.deleted = make(map[RunID]uint64)
 	}
 	f.deleted[d.ID] = index
-	if d.Signaled {
-		f.Redacted[d.ID] = index
-	}
 }
 
 // RunDeleted reports whether a run was deleted so recently that the backend may still
@@ -104,61 +99,4 @@ func (s *State) purge(p *Purge) Result {
 	s.meta.Purge, s.meta.PurgeDue, s.meta.Unpurged = s.meta.Index, s.after(p.Delay), 0
 	s.emit(Event{Kind: EventPruned})
 	return Result{N: s.meta.Index}
-}
-
-// changeValueTag is the encoded name of [Change].Value. Searching for it is much faster
-// than decoding.
-var changeValueTag = []byte("\xa1v")
-
-// redactSignals removes the values of the signals to the given runs.
-func (l *auditLog) redactSignals(runs map[string]bool) {
-	for _, rows := range l.rows {
-		for i, row := range rows {
-			if !bytes.Contains(row.Data, changeValueTag) {
-				continue
-			}
-			if c := row.decodeChange(); c.Value != "" && runs[c.Target] {
-				redacted := *row
-				redacted.Data = c.encodeWithoutValue()
-				rows[i], l.dirty.Records[row.ID()] = &redacted, &redacted
-			}
-		}
-	}
-}
-
-func (n *Change) encodeWithoutValue() []byte {
-	n.Value, n.ValueOmitted = "", true
-	return mustEncode(n.MarshalMsg(nil))
-}
-
-// RedactEvents returns a copy of row.Data without the values of the signals to the runs
-// in [Flush].Redacted. It returns nil if there are none, or if the row is unreadable.
-func (f *Flush) RedactEvents(row PackedEvents) []byte {
-	d := storedEventDecoder{b: row.Data}
-	if !bytes.Contains(row.Data, changeValueTag) || d.byte() != journalVersion {
-		return nil
-	}
-	d.varint()
-
-	var redacted []byte
-	copied := 0
-	for len(d.b) > 0 {
-		start := len(row.Data) - len(d.b)
-		var e EventRecord
-		if d.event(&e); d.malformed {
-			return nil
-		}
-		if e.Change.Value == "" {
-			continue
-		}
-		if id, err := ParseRunID(e.Change.Target); err == nil && row.Index <= f.Redacted[id] {
-			const header = 2 // kind and outcome
-			redacted = appendText(append(redacted, row.Data[copied:start+header]...), string(e.Change.encodeWithoutValue()))
-			copied = len(row.Data) - len(d.b)
-		}
-	}
-	if redacted == nil {
-		return nil
-	}
-	return append(redacted, row.Data[copied:]...)
 }

@@ -212,6 +212,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 		f.scheduleHandler.setFailureStreak(n)
 	}
 	f.runs.streams.finish(n)
+	f.recordKeyOutcome(n)
 	next := f.buildSuccessor(n)
 	seg := f.history.addRun(n, f.runs.retentionOf(n))
 	f.runs.archive(r, n, seg)

@@ -280,6 +280,12 @@ func (t *runTable) countSuccessor(r *Run, delta int) {
 // after one or more ContinueAsNew handovers. That may be run id itself, unless it is the
 // first of its chain. It returns nil if there is none.
 func (t *runTable) LiveSuccessor(id RunID) *Run {
+	if r := t.LiveRun(id); r != nil { // even if two chains began with one ID
+		if r.Waits().Origin.IsZero() {
+			return nil
+		}
+		return r
+	}
 	if r := t.LiveRun(t.successors[chainid.Of(id)]); r != nil && r.Waits().Origin == id {
 		return r
 	}

@@ -498,6 +498,12 @@ type EndSession struct {
 type Prune struct {
 	Segments  []SegmentKey `msg:"s,omitempty"`
 	Schedules []string     `msg:"d,omitempty"` // IDs
+
+	// RedactThrough, if set, removes users' values from the audit records and events up to
+	// that log index: those of all filters, and of the signals to the runs in Gone. It
+	// requires format level 4.
+	RedactThrough uint64  `msg:"at,omitempty"`
+	Gone          []RunID `msg:"ag,omitempty"`
 }
 
 // DeleteRuns atomically deletes finished runs. [State.Apply] never reads the history, so

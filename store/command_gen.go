@@ -4525,8 +4525,8 @@ func (z PauseSchedule) Msgsize() (s int) {
 func (z *Prune) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(2)
-	var zb0001Mask uint8 /* 2 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Segments == nil {
 		zb0001Len--
@@ -4535,6 +4535,14 @@ func (z *Prune) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Schedules == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2
+	}
+	if z.RedactThrough == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Gone == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -4559,6 +4567,23 @@ func (z *Prune) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Schedules)))
 			for za0002 := range z.Schedules {
 				o = msgp.AppendString(o, z.Schedules[za0002])
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "at"
+			o = append(o, 0xa2, 0x61, 0x74)
+			o = msgp.AppendUint64(o, z.RedactThrough)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "ag"
+			o = append(o, 0xa2, 0x61, 0x67)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Gone)))
+			for za0003 := range z.Gone {
+				o, err = z.Gone[za0003].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Gone", za0003)
+					return
+				}
 			}
 		}
 	}
@@ -4621,6 +4646,31 @@ func (z *Prune) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "at":
+			z.RedactThrough, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RedactThrough")
+				return
+			}
+		case "ag":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Gone")
+				return
+			}
+			if cap(z.Gone) >= int(zb0004) {
+				z.Gone = (z.Gone)[:zb0004]
+			} else {
+				z.Gone = make([]RunID, zb0004)
+			}
+			for za0003 := range z.Gone {
+				bts, err = z.Gone[za0003].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Gone", za0003)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4642,6 +4692,10 @@ func (z *Prune) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Schedules {
 		s += msgp.StringPrefixSize + len(z.Schedules[za0002])
+	}
+	s += 3 + msgp.Uint64Size + 3 + msgp.ArrayHeaderSize
+	for za0003 := range z.Gone {
+		s += z.Gone[za0003].Msgsize()
 	}
 	return
 }

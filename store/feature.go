@@ -92,6 +92,7 @@ var features = append([]versionGatedFeature{
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
+	{"redacting the audit log", format.AuditRedaction.Level(), func(c *Command) bool { return c.Prune != nil && c.Prune.RedactThrough != 0 }},
 	{"registering task defaults", format.TaskDefaults.Level(), func(c *Command) bool {
 		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil
 	}},

@@ -32,9 +32,10 @@ type Flush struct {
 
 	// Redacted maps deleted runs to the log index of their deletion. If it is not empty,
 	// the backend passes all stored events, including Events, to [Flush.RedactEvents].
+	// The zero ID maps to the log index up to which filters are redacted.
 	Redacted map[RunID]uint64
 
-	deleted  map[RunID]uint64          // like Redacted, for all runs that [DeleteRuns] deleted
+	deleted  map[RunID]uint64          // log index by run that [DeleteRuns] deleted
 	finished finishedRunIndex          // index of Runs
 	runsHint int                       // initial capacity of Runs
 	packed   map[string]*scheduleEntry // see Rest

@@ -17,6 +17,9 @@ func format4Records() map[string]record {
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level4
 
+	records["redacting-prune"] = &store.Prune{RedactThrough: 1, Gone: []store.RunID{id(2)}}
+	records["superseded-debounce"] = &store.DebounceState{Key: "k", Superseded: true}
+
 	return records
 }
 

@@ -205,6 +205,8 @@ type DebounceState struct {
 	Since  int64  `msg:"s"`          // time of the first call, ns elapsed
 	Due    int64  `msg:"d"`          // end of the delay, ns elapsed
 	Behind RunID  `msg:"b,omitzero"` // the key's started run; while it is set, Run.Due is [Never]
+
+	Superseded bool `msg:"x,omitempty"` // a newer run of the key has finished; level 4
 }
 
 // maxRetainedAttempts is the number of unsuccessful attempts that a run's record retains.

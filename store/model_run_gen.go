@@ -314,12 +314,16 @@ func (z Clock) Msgsize() (s int) {
 func (z *DebounceState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Behind.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Superseded == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -346,6 +350,11 @@ func (z *DebounceState) MarshalMsg(b []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Behind")
 				return
 			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendBool(o, z.Superseded)
 		}
 	}
 	return
@@ -399,6 +408,12 @@ func (z *DebounceState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Behind")
 				return
 			}
+		case "x":
+			z.Superseded, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Superseded")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -413,7 +428,7 @@ func (z *DebounceState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *DebounceState) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Behind.Msgsize()
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Behind.Msgsize() + 2 + msgp.BoolSize
 	return
 }
 

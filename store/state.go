@@ -103,6 +103,8 @@ func (s *State) Load(img *Image) error {
 			switch r.Space {
 			case KeyBreakerSpace:
 				return s.queueTable.loadKeyBreaker(r)
+			case keyOutcomeSpace:
+				return s.uniqueKeyTable.outcomes.load(r)
 			case StreamsSpace:
 				return s.streams.load(r)
 			case TaskDefaultsSpace:

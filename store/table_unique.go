@@ -12,10 +12,14 @@ type uniqueKeyTable struct {
 	expiries uniqueKeyExpiryHeap // keys of finished runs
 
 	debounced debounceIndex
+	outcomes  keyOutcomeTable
 }
 
 func newUniqueKeyTable(shared *stateMachineContext, r *runTable) *uniqueKeyTable {
-	return &uniqueKeyTable{stateMachineContext: shared, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
+	return &uniqueKeyTable{
+		stateMachineContext: shared, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex(),
+		outcomes: keyOutcomeTable{stateMachineContext: shared, byKey: make(map[keyDigest]keyOutcome)},
+	}
 }
 
 // load restores a unique key that a finished run still holds.

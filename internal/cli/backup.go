@@ -98,7 +98,7 @@ func (a *app) saveBackup(ctx context.Context, path string, keys []string) error 
 // truncated response look complete.
 func (a *app) verifyDownload(ctx context.Context, path string, keys []string) error {
 	stop := a.showProgress(func() string { return "Verifying the backup" })
-	_, err := recovery.Verify(ctx, path, recovery.Options{TempDir: filepath.Dir(path), Keys: keys})
+	report, err := recovery.Verify(ctx, path, recovery.Options{TempDir: filepath.Dir(path), Keys: keys})
 	stop()
 
 	switch {
@@ -107,6 +107,9 @@ func (a *app) verifyDownload(ctx context.Context, path string, keys []string) er
 		return nil
 	case errors.Is(err, recovery.ErrKey) && len(keys) == 0:
 		a.notef("The backup was not verified, because it is encrypted. Pass --key-file to verify it.")
+		return nil
+	case errors.Is(err, scheduler.ErrCorrupt) && report != nil && report.Index != 0: // it can be restored
+		a.notef("The backup lacks the finished runs that are unreadable on the node: %s", strings.Join(report.Problems, "; "))
 		return nil
 	case errors.Is(err, scheduler.ErrCorrupt):
 		return exitErrorf(exitCorrupt, "the download is incomplete or corrupt; if this recurs, stop the node and run: escapement verify DATA_DIR")

@@ -249,7 +249,7 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType s
 		path, _ := url.PathUnescape(r.path)
 		err = fmt.Errorf("%s: %w", path, err)
 	case exitCode(err) == exitCorrupt:
-		err = fmt.Errorf("%w; stop the node and run: escapement verify DATA_DIR", err)
+		err = fmt.Errorf("%w; a running node repairs the history files that `escapement status` lists; for other corruption, stop the node and run: escapement verify DATA_DIR", err)
 	}
 	return &exitError{err, cmp.Or(code, exitCode(err))}
 }

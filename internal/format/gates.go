@@ -59,6 +59,14 @@ const RetentionClasses Gate = 3
 // runs, and their data stayed in the Raft log until it was truncated by size.
 const Erasure Gate = 3
 
+// AuditRedaction lets a purge remove the values of filters, and of the signals to expired
+// runs, from the audit log and the journal. Before, only a deletion removed signal values.
+const AuditRedaction Gate = 4
+
+// KeyOutcomes records which unsuccessful runs are still the latest of their unique or
+// debounce key. Before, only the newer run's record showed that one was superseded.
+const KeyOutcomes Gate = 4
+
 // ConcurrentWorkflows lets a workflow record that its handler has goroutines. Its steps
 // then record their position when they finish, so that a replay can keep the goroutines
 // in order. Before, such a handler could not be suspended safely.

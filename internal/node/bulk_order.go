@@ -244,7 +244,8 @@ func (a enqueueOrder) compare(b enqueueOrder) int {
 	return cmp.Or(cmp.Compare(a.committed, b.committed), cmp.Compare(a.position, b.position), a.id.Compare(b.id))
 }
 
-// A DebounceHistory finds the newest run of each debounce key. Finished runs are not
+// A DebounceHistory finds the newest run of each debounce key, for the runs that
+// [store.State.Superseded] does not rule out. Finished runs are not
 // indexed by that key, so it reads all runs of a task, queue and tenant at the first
 // lookup of one of them. It is not safe for concurrent use.
 type DebounceHistory struct {
@@ -263,7 +264,7 @@ type newestDebounced struct {
 
 type checkedRun struct {
 	newest *newestDebounced
-	key    string
+	run    *store.Run // without payloads
 }
 
 // DebounceHistory returns an empty history, for use by one bulk operation.
@@ -289,6 +290,9 @@ func (h *DebounceHistory) check(ctx context.Context, run *store.Run) error {
 	if d == nil {
 		return nil
 	}
+	if h.runs.superseded(run) {
+		return errSuperseded
+	}
 	scope := debounceScope{run.Spec.Task, run.Spec.Queue, run.Spec.Tenant}
 	newest := h.scopes[scope]
 	if newest == nil {
@@ -301,7 +305,7 @@ func (h *DebounceHistory) check(ctx context.Context, run *store.Run) error {
 	if newest.byKey[d.Key].id != run.ID {
 		return errSuperseded
 	}
-	h.checked[run.ID] = checkedRun{newest, d.Key}
+	h.checked[run.ID] = checkedRun{newest, &store.Run{ID: run.ID, Spec: run.Spec, State: run.State, Index: run.Index, More: &store.RunMore{Debounce: d}}}
 	return nil
 }
 
@@ -349,7 +353,7 @@ func (h *DebounceHistory) dropSuperseded(ctx context.Context, batch []store.RunI
 			}
 			current[c.newest] = true
 		}
-		if !debounced || c.newest.byKey[c.key].id == id {
+		if !debounced || c.newest.byKey[c.run.DebounceState().Key].id == id && !h.runs.superseded(c.run) {
 			kept = append(kept, id)
 		}
 	}

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -34,9 +35,23 @@ func (r *RunService) Delete(ctx context.Context, id store.RunID) error {
 }
 
 // DeleteBatch is like [RunService.Delete] for distinct runs, and returns how many it
-// deleted. It skips runs that conflict or no longer exist.
-func (r *RunService) DeleteBatch(ctx context.Context, ids []store.RunID) (int, error) {
-	return r.deleteAll(ctx, ids, func(error) {})
+// deleted. It skips runs that conflict or no longer exist. It also skips those that are
+// partly unreadable, and passes their errors to unreadable unless that is nil.
+func (r *RunService) DeleteBatch(ctx context.Context, ids []store.RunID, unreadable func(error)) (int, error) {
+	return r.deleteAll(ctx, ids, func(reason error) {
+		if unreadable != nil && errors.Is(reason, store.ErrCorrupt) {
+			unreadable(reason)
+		}
+	})
+}
+
+// IncompleteDeletion returns the error of a bulk deletion that skipped unreadable runs
+// because of cause, or nil if cause is nil.
+func IncompleteDeletion(cause error) error {
+	if cause == nil {
+		return nil
+	}
+	return fmt.Errorf("the readable runs were deleted, but others may match; repeat the deletion after the repair: %w", cause)
 }
 
 func (r *RunService) deleteAll(ctx context.Context, ids []store.RunID, skip func(reason error)) (done int, err error) {
@@ -91,7 +106,7 @@ func (r *RunService) planDeletion(ctx context.Context, ids []store.RunID) (*dele
 		switch {
 		case errors.Is(err, nodeerr.ErrOutdated):
 			return nil, err
-		case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrConflict):
+		case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrConflict), errors.Is(err, store.ErrCorrupt):
 			p.skipped = append(p.skipped, err)
 			continue
 		case err != nil:
@@ -152,9 +167,8 @@ func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []s
 // outlast an unsuccessful run with a short retention, but no caller can list them.
 func (r *RunService) deleteOrphanedPages(ctx context.Context) error {
 	var orphans []store.RunID
-	for page, err := range r.List(ctx, &store.Query{States: store.Final, Tasks: []string{store.StreamPageTask}, StreamPages: true}) {
+	for page, err := range r.List(replica.SkipCorrupt(ctx, nil), &store.Query{States: store.Final, Tasks: []string{store.StreamPageTask}, StreamPages: true}) {
 		switch {
-		case errors.Is(err, store.ErrCorrupt): // must not prevent the purge
 		case err != nil:
 			return err
 		case !r.belongsToWorkflow(page):
@@ -164,7 +178,34 @@ func (r *RunService) deleteOrphanedPages(ctx context.Context) error {
 	if len(orphans) == 0 {
 		return nil
 	}
-	_, err := r.DeleteBatch(ctx, orphans)
+	_, err := r.DeleteBatch(ctx, orphans, nil)
+	return err
+}
+
+// deleteOrphanedSteps deletes the steps that have outlasted the expired run id. A new run
+// with that ID would replay them as its own.
+func (r *RunService) deleteOrphanedSteps(ctx context.Context, id store.RunID) error {
+	created, mayHaveExpired := id.Time(), false
+	r.replica.View(func(st *store.State) {
+		const shortestRetain = int64(time.Hour)
+		mayHaveExpired = format.Erasure.Open(st) && !st.RemembersRuns(&store.Spec{Retain: shortestRetain}, created.UnixNano())
+	})
+	if !mayHaveExpired {
+		return nil
+	}
+
+	var orphans []store.RunID
+	q := &store.Query{Parent: id, States: store.Final, From: created.UnixMilli(), To: created.UnixMilli() + 1, StreamPages: true}
+	for step, err := range r.replica.Storage().Runs(ctx, q) {
+		if err != nil {
+			return nodeerr.StorageError(err)
+		}
+		orphans = append(orphans, step.ID)
+	}
+	if len(orphans) == 0 {
+		return nil
+	}
+	_, err := r.DeleteBatch(ctx, orphans, nil)
 	return err
 }
 
@@ -205,17 +246,6 @@ func (r *RunService) DeleteBatches(_ context.Context, selected iter.Seq2[BulkRun
 		}
 		out.flush()
 	}
-}
-
-// WithoutSearchText returns the filter of a bulk deletion as it may be recorded. Search
-// text is omitted, because it is part of the data that is deleted.
-func WithoutSearchText(filter map[string][]string) map[string][]string {
-	if !slices.ContainsFunc(filter["text"], func(text string) bool { return text != "" }) {
-		return filter
-	}
-	filter = maps.Clone(filter)
-	filter["text"] = []string{"…"}
-	return filter
 }
 
 // Purge makes every node remove deleted data from its files, and waits for them. Errors:

@@ -82,7 +82,7 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res store.Result, err error) {
 	for checkIDs := e.Named; ; checkIDs = true {
 		if checkIDs {
-			if e, err = r.checkUnused(*e); err != nil {
+			if e, err = r.checkUnused(ctx, *e); err != nil {
 				return res, err
 			}
 		}
@@ -126,20 +126,27 @@ func (r *RunService) checkQuotas(e *store.Enqueue) error {
 // Errors: [store.ErrConflict] for an ID in use, unless e.SkipDuplicates is set;
 // [store.ErrNotFound] if the call is a retry and the run history no longer reaches
 // back to the first try, so that a duplicate cannot be ruled out.
-func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
+func (r *RunService) checkUnused(ctx context.Context, e store.Enqueue) (*store.Enqueue, error) {
 	if e.AsOf = r.replica.Raft().Applied(); e.SkipDuplicates {
 		e.Runs = slices.Clone(e.Runs)
 	}
 	var specs store.Specs
 	for i := range e.Runs {
 		n := &e.Runs[i]
-		switch _, err := r.Find(n.ID); {
+		_, err := r.Find(n.ID)
+		if errors.Is(err, store.ErrNotFound) && r.LiveSuccessor(n.ID) != nil { // the ID still addresses its chain
+			err = nil
+		}
+		switch {
 		case err == nil && e.SkipDuplicates:
 			n.Exists = true
 			continue
 		case err == nil:
 			return nil, fmt.Errorf("run %v already exists: %w", n.ID, store.ErrConflict)
 		case !errors.Is(err, store.ErrNotFound):
+			return nil, err
+		}
+		if err := r.deleteOrphanedSteps(ctx, n.ID); err != nil {
 			return nil, err
 		}
 		retained := true

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -58,7 +59,24 @@ func (r *RunService) FindByKey(ctx context.Context, q KeyQuery) (store.RunID, er
 	if run != nil {
 		return run.ID, nil
 	}
-	return search.lastFinished(ctx)
+
+	// A run that replaced the result has either finished during the search or is gone.
+	for previous := new(store.Run); ; previous = run {
+		var err error
+		switch run, err = search.lastFinished(ctx); {
+		case err != nil:
+			return store.RunID{}, err
+		case !run.State.Final() || !r.superseded(run):
+			return run.ID, nil
+		case run.ID == previous.ID && run.Index == previous.Index:
+			return store.RunID{}, fmt.Errorf("the last run with this unique key is no longer retained: %w", store.ErrNotFound)
+		}
+	}
+}
+
+func (r *RunService) superseded(run *store.Run) (is bool) {
+	r.replica.View(func(st *store.State) { is = st.Superseded(run) })
+	return is
 }
 
 // A keySearch evaluates a [KeyQuery] against the local state.
@@ -100,11 +118,11 @@ func (s *keySearch) holder() (run *store.Run) {
 // lastFinished searches the history. Listings are ordered by ID, but a run with an
 // older ID finishes later if it was retried, or if its ID came from another clock. So
 // the newest run only sets a lower bound on the finish time for a second listing.
-func (s *keySearch) lastFinished(ctx context.Context) (store.RunID, error) {
+func (s *keySearch) lastFinished(ctx context.Context) (*store.Run, error) {
 	var last *store.Run
 	for run, err := range s.runs.List(ctx, s.query()) {
 		if err != nil {
-			return store.RunID{}, err
+			return nil, err
 		}
 		if s.isCandidate(run) {
 			last = run
@@ -113,22 +131,22 @@ func (s *keySearch) lastFinished(ctx context.Context) (store.RunID, error) {
 	}
 	switch {
 	case last == nil:
-		return store.RunID{}, fmt.Errorf("no run of the task has this unique key: %w", store.ErrNotFound)
+		return nil, fmt.Errorf("no run of the task has this unique key: %w", store.ErrNotFound)
 	case !last.State.Final(): // enqueued or retried during the search
-		return last.ID, nil
+		return last, nil
 	}
 
 	later := s.query()
-	later.Before, later.FinishedSince = last.ID, last.Finished+1
+	later.Before, later.FinishedSince = last.ID, last.Finished
 	for run, err := range s.runs.List(ctx, later) {
 		if err != nil {
-			return store.RunID{}, err
+			return nil, err
 		}
-		if s.isCandidate(run) && run.Finished > last.Finished {
+		if s.isCandidate(run) && cmp.Or(cmp.Compare(run.Finished, last.Finished), cmp.Compare(run.Index, last.Index)) > 0 {
 			last = run
 		}
 	}
-	return last.ID, nil
+	return last, nil
 }
 
 // isCandidate excludes runs that continued as new, since their successor has the key.

@@ -61,6 +61,7 @@ func (n *Node) Health() Health {
 	h.Level = int(meta.Level)
 
 	h.Problems = append(h.Problems, blockingProblems(st)...)
+	h.Problems = append(h.Problems, n.Storage.MissingHistory()...)
 	h.OK = len(h.Problems) == 0
 
 	if meta.Leap != nil {

@@ -103,7 +103,7 @@ func New(cfg Config) (*Node, error) {
 
 	n.Storage = storageops.New(storageops.Config{
 		ID: cfg.ID, Dir: cfg.Dir, Storage: cfg.Storage, RunCache: cfg.RunCache, Clock: cfg.Clock, LockTimeout: cfg.longestShutdown(),
-		Backups: cfg.Backups, Offsite: cfg.Offsite, BackupKeys: cfg.BackupKeys, AutoRestore: cfg.AutoRestore, PurgeLogs: n.logs.purge,
+		Backups: cfg.Backups, Offsite: cfg.Offsite, BackupKeys: cfg.BackupKeys, AutoRestore: cfg.AutoRestore, PurgeLogs: n.logs.purge, RedactAudit: n.redactAudit,
 	}, r, n.Peers, n.lifecycle, n.log)
 	n.alerts = newAlertQueue(&n.cfg, n.Runs, n.log)
 	n.events = &eventTelemetryReporter{tel: tel, alerts: n.alerts, log: n.log}

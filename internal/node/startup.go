@@ -112,7 +112,7 @@ func (n *Node) setup() cluster.Setup {
 			n.waiters.recheck()
 			n.Workflows.WakeAll()
 			n.permits.wakeAll()
-			n.Storage.WakePurger()
+			n.Storage.SnapshotInstalled()
 		},
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,

@@ -105,7 +105,8 @@ func (d *sealedDir) send(w io.Writer, f *sealedFile) error {
 	return nil
 }
 
-// receive durably stores a sealed file from a backup. A corrupt copy replaces no existing file.
+// receive durably stores a sealed file from a backup. A corrupt copy replaces no existing
+// file. It is stored with an extra byte, so that [sealedDir.checkSize] finds it after any restart.
 func (d *sealedDir) receive(f *sealedFile, content io.Reader) error {
 	temp, err := createTempFile(d.dataDir)
 	if err != nil {
@@ -115,6 +116,9 @@ func (d *sealedDir) receive(f *sealedFile, content io.Reader) error {
 
 	hash := xxhash.New()
 	_, err = io.Copy(io.MultiWriter(temp, hash), content)
+	if err == nil && hash.Sum64() != f.hash {
+		_, err = temp.Write([]byte{0})
+	}
 	if err := errors.Join(err, syncFile(temp), temp.Close()); err != nil {
 		return err
 	}

@@ -11,26 +11,28 @@ import (
 // Count counts the committed runs that match q, grouped by the fields in by. It skips
 // the runs in exclude, which must be sorted by descending ID. It decodes a run in full
 // only if the query requires it, and caches the counts of whole hours.
-// Errors: [ErrCorrupt], [ErrClosed], ctx.Err().
+// Errors: [ErrCorrupt], with the counts of the readable runs; [ErrClosed], ctx.Err().
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	scanner := newRunScanner(q, s.files)
 	scanner.tallies = &s.tallies
 	scanner.counter = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[runCountGroupKey]*store.Counted)}
 
+	var unreadable error
 	for !scanner.done {
 		if err := cmp.Or(ctx.Err(), s.view(scanner.scanChunk)); err != nil {
 			return nil, err
 		}
 		for _, f := range scanner.found {
 			if f.err != nil {
-				return nil, f.err
+				unreadable = cmp.Or(unreadable, f.err)
+				continue
 			}
 			scanner.counter.tally.Of(by.GroupOf(f.run, q.Wall, q.Elapsed)).AddRun(1, f.run)
 		}
 	}
 
 	maps.DeleteFunc(scanner.counter.tally, func(_ store.Group, n *store.Counted) bool { return n.N == 0 })
-	return scanner.counter.tally, nil
+	return scanner.counter.tally, unreadable
 }
 
 // A runCounter counts scanned runs from their summaries, without decoding them.

@@ -112,18 +112,30 @@ func (r *corruptionRegistry) retainCorruption(keep map[uint64]bool) {
 	maps.DeleteFunc(r.files, func(serial uint64, _ corruption) bool { return !keep[serial] })
 }
 
-// checkSize detects a missing or truncated file without reading it.
+// checkSize detects a missing or truncated file without reading it. It verifies one that is too long.
 func (d *sealedDir) checkSize(f *sealedFile) error {
 	file, err := d.open(f)
 	if err != nil {
 		return err
 	}
 	defer file.Close() //nolint:errcheck // read-only
-	info, err := file.Stat()
-	if err == nil && uint64(info.Size()) < f.size {
+	switch info, err := file.Stat(); {
+	case err != nil:
+		return err
+	case uint64(info.Size()) < f.size:
 		return d.corrupt(f, "file is truncated")
+	case uint64(info.Size()) > f.size:
+		return d.verifyHash(f)
 	}
-	return err
+	return nil
+}
+
+// checkRestoredFiles records the files that a snapshot lacked or had corrupt copies of.
+func (s *Store) checkRestoredFiles() {
+	files, _ := s.listSealed() // Maintain reports an error
+	for _, f := range files {
+		_ = s.files.checkSize(f) // corruption is recorded
+	}
 }
 
 // verify compares the whole file, as it is on the disk, with its hash.
@@ -131,6 +143,10 @@ func (d *sealedDir) verify(f *sealedFile) error {
 	if err := d.checkSize(f); err != nil {
 		return err
 	}
+	return d.verifyHash(f)
+}
+
+func (d *sealedDir) verifyHash(f *sealedFile) error {
 	file, err := d.open(f)
 	if err != nil {
 		return err

@@ -31,6 +31,10 @@ func (s *runScanner) addSealedCursors(tx *bbolt.Tx, path string, bound []byte) {
 			continue
 		}
 
+		if s.files.isCorrupt(f.id) && s.countsRuleOut(tx, f) {
+			continue
+		}
+
 		p := &blockCursor{path: sealedBucket, key: f.first[:], bound: bound, sealed: &sealedCursor{file: f}}
 		if bytes.Compare(f.last[:], bound) < 0 {
 			p.bound = append(f.last[:], 0)
@@ -38,6 +42,18 @@ func (s *runScanner) addSealedCursors(tx *bbolt.Tx, path string, bound []byte) {
 		at, _ := slices.BinarySearchFunc(s.waiting, p, func(a, b *blockCursor) int { return bytes.Compare(a.bound, b.bound) })
 		s.waiting = slices.Insert(s.waiting, at, p)
 	}
+}
+
+// countsRuleOut reports whether the counts that state.db has for f show that none of its
+// runs match. They omit stream pages.
+func (s *runScanner) countsRuleOut(tx *bbolt.Tx, f *sealedFile) bool {
+	tally := readStoredTally(tx, f, s.q.Chosen())
+	for g := range tally {
+		if s.q.OfGroup(&g) {
+			return false
+		}
+	}
+	return tally != nil && !s.q.StreamPages
 }
 
 // reportOnce adds err to the results, unless the scan has already reported one for source.

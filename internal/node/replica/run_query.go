@@ -51,7 +51,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
 	unflushed := runsToMerge(ctx, n, maxMergedForCount.Get())
 	tally, err := s.Count(ctx, q, by, unflushed)
-	if err != nil {
+	if err != nil && (tally == nil || !skipsCorruption(ctx, err)) {
 		return nil, err
 	}
 	for _, c := range unflushed {

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"iter"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -73,6 +74,9 @@ func (r *RunReader) List(ctx context.Context, q *store.Query) iter.Seq2[*store.R
 				r.List(ctx, &remaining)(yield)
 				return
 			}
+			if skipsCorruption(ctx, err) {
+				continue
+			}
 			if err != nil {
 				yield(nil, nodeerr.StorageError(err))
 				return
@@ -82,6 +86,26 @@ func (r *RunReader) List(ctx context.Context, q *store.Query) iter.Seq2[*store.R
 			}
 		}
 	}
+}
+
+type skipCorruptKey struct{}
+
+// SkipCorrupt returns a context whose listings and counts omit unreadable runs instead of
+// failing. They pass the errors to report, which may be nil.
+func SkipCorrupt(ctx context.Context, report func(error)) context.Context {
+	return context.WithValue(ctx, skipCorruptKey{}, report)
+}
+
+// skipsCorruption reports whether a query continues after err; see [SkipCorrupt].
+func skipsCorruption(ctx context.Context, err error) bool {
+	if !errors.Is(err, store.ErrCorrupt) {
+		return false
+	}
+	report, skips := ctx.Value(skipCorruptKey{}).(func(error))
+	if report != nil {
+		report(nodeerr.StorageError(err))
+	}
+	return skips
 }
 
 // Count counts matching runs, grouped by a field.

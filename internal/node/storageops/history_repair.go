@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -24,6 +25,11 @@ const (
 	// The interval between repair attempts doubles while a file stays corrupt.
 	historyRepairInterval    = 30 * time.Second
 	maxHistoryRepairInterval = 15 * time.Minute
+
+	// After a snapshot, attempts follow each other closely for as long as a peer may have a
+	// copy. One that does not respond is given up on after catchUpPatience.
+	catchUpRepairInterval = 2 * time.Second
+	catchUpPatience       = 10 * time.Minute
 
 	// historyPageTimeout includes the time for either node to flush up to the other's index.
 	historyPageTimeout = 30 * time.Second
@@ -43,11 +49,64 @@ type historyRepairer struct {
 	offsite   backup.HistoryFileSource // may be nil
 	log       *slog.Logger
 
+	catchUp *historyCatchUp
+
 	searched map[[2]string]bool // backups that lack an intact copy, by path and file name
+	received time.Time          // when a peer last sent a whole range of runs
+}
+
+// A historyCatchUp tracks whether a node has taken from its peers all the history that
+// its snapshots lacked. Until then it is not ready, or an operator might replace the node
+// with the last copy.
+type historyCatchUp struct {
+	installed, completed atomic.Uint64 // counts of snapshots
+	wakeup               chan struct{}
+}
+
+func (c *historyCatchUp) pending() bool { return c.completed.Load() != c.installed.Load() }
+
+var errPeerCorrupt = errors.New("its copy is corrupt too")
+
+// wait waits for d, and meanwhile completes the history of any snapshot. It reports
+// whether ctx lasted that long.
+func (r *historyRepairer) wait(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-timer.C:
+			return true
+		case <-r.catchUp.wakeup:
+			r.completeSnapshot(ctx)
+		}
+	}
+}
+
+// completeSnapshot repairs files until no peer is left that may have a copy of one.
+func (r *historyRepairer) completeSnapshot(ctx context.Context) {
+	installed := r.catchUp.installed.Load()
+	for r.received = time.Now(); ; {
+		mayExist := false
+		for _, f := range r.db.CorruptFiles() {
+			unsettled, err := r.repairFromPeers(ctx, f.Name)
+			if mayExist = mayExist || unsettled; err == nil {
+				r.log.Warn("took a history file that the snapshot lacked from another node", keyFile, f.Name, keyError, f.Reason)
+			}
+		}
+		if !mayExist || time.Since(r.received) >= catchUpPatience {
+			r.catchUp.completed.Store(installed)
+			return
+		}
+		if !clock.Sleep(ctx, catchUpRepairInterval) {
+			return
+		}
+	}
 }
 
 func (r *historyRepairer) run(ctx context.Context) {
-	for interval := historyRepairInterval; clock.Sleep(ctx, interval); {
+	for interval := historyRepairInterval; r.wait(ctx, interval); {
 		corrupt := r.db.CorruptFiles()
 		if len(corrupt) == 0 {
 			interval, r.searched = historyRepairInterval, nil
@@ -56,7 +115,8 @@ func (r *historyRepairer) run(ctx context.Context) {
 
 		var failures error
 		for _, f := range corrupt {
-			failures = errors.Join(failures, r.repairFromPeers(ctx, f.Name))
+			_, err := r.repairFromPeers(ctx, f.Name)
+			failures = errors.Join(failures, err)
 		}
 		failures = errors.Join(failures, r.repairFromBackups(ctx), r.repairFromOffsite(ctx))
 		if ctx.Err() != nil {
@@ -76,20 +136,23 @@ func (r *historyRepairer) run(ctx context.Context) {
 	}
 }
 
-func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (failures error) {
+// repairFromPeers tries each peer in turn. If all fail, mayExist is false only if each
+// has answered that its copy is corrupt.
+func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (mayExist bool, failures error) {
 	for _, m := range r.replica.Meta().Nodes {
 		if m.ID == r.replica.ID() {
 			continue
 		}
 		err := r.db.RepairFile(ctx, name, func(f boltstore.CorruptFile, minIndex uint64) iter.Seq2[[]*store.Run, error] {
-			return r.fetch(ctx, m.ID, HistoryRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex})
+			return r.fetch(ctx, m.ID, HistoryRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex, ReportCorrupt: true})
 		})
 		if err == nil || errors.Is(err, store.ErrNotFound) {
-			return nil
+			return false, nil
 		}
+		mayExist = mayExist || !errors.Is(err, errPeerCorrupt)
 		failures = errors.Join(failures, fmt.Errorf("node %q: %w", m.ID, err))
 	}
-	return failures
+	return mayExist, failures
 }
 
 // fetch yields the runs that a peer has for req, as [boltstore.Store.RepairFile] requires.
@@ -97,6 +160,9 @@ func (r *historyRepairer) fetch(ctx context.Context, node string, req HistoryReq
 	return func(yield func([]*store.Run, error) bool) {
 		for {
 			runs, next, err := r.fetchPage(ctx, node, &req)
+			if err == nil && next.IsZero() {
+				r.received = time.Now()
+			}
 			if !yield(runs, err) || err != nil || next.IsZero() {
 				return
 			}
@@ -114,6 +180,9 @@ func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *Histo
 	}
 	if page == nil {
 		return nil, next, errors.New("its release cannot serve history")
+	}
+	if page.Corrupt {
+		return nil, next, errPeerCorrupt
 	}
 
 	for _, row := range page.Runs {
@@ -182,6 +251,10 @@ type HistoryRequest struct {
 	Last     store.RunID      `json:"last"`
 	Before   store.RunID      `json:"before,omitzero"` // Next of the previous page
 	MinIndex uint64           `json:"min_index"`       // that the peer's Storage must have reached
+
+	// ReportCorrupt asks for HistoryPage.Corrupt instead of an error. An earlier release
+	// would take such a page for an empty range.
+	ReportCorrupt bool `json:"report_corrupt,omitempty"`
 }
 
 // A HistoryPage answers a [HistoryRequest]. It may include runs just outside the range.
@@ -189,11 +262,21 @@ type HistoryPage struct {
 	Runs  [][]byte    `json:"runs,omitempty"` // each an encoded store.Run
 	Next  store.RunID `json:"next,omitzero"`  // zero on the last page
 	Index uint64      `json:"index"`          // no run was read at a later log index
+
+	Corrupt bool `json:"corrupt,omitempty"` // the range is unreadable; nothing else is set
 }
 
 // ReadHistory answers a peer's request. It fails if any run of the range is unreadable,
 // because the caller would take it for deleted.
 func (s *Service) ReadHistory(req *HistoryRequest) (*HistoryPage, error) {
+	page, err := s.readHistory(req)
+	if req.ReportCorrupt && errors.Is(err, store.ErrCorrupt) {
+		return &HistoryPage{Corrupt: true}, nil
+	}
+	return page, err
+}
+
+func (s *Service) readHistory(req *HistoryRequest) (*HistoryPage, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), historyPageTimeout/6) //nolint:forbidigo // peer queries have no context
 	defer cancel()
 	if err := s.replica.AwaitStored(ctx, req.MinIndex); err != nil {

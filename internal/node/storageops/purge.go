@@ -27,7 +27,8 @@ type purger struct {
 	peers   Peers
 	log     *slog.Logger
 
-	purgeLogs func(context.Context) error
+	purgeLogs   func(context.Context) error
+	redactAudit func(ctx context.Context, through uint64) error
 
 	// backedUp reports whether the backups no longer need the log up to an index.
 	backedUp func(index uint64) bool
@@ -61,13 +62,18 @@ const (
 func (s *Service) Applied(events []store.Event) {
 	for i := range events {
 		if events[i].Kind == store.EventPruned {
-			s.WakePurger()
+			chansync.Notify(s.purger.wakeup)
 		}
 	}
 }
 
-// WakePurger makes the purger check for a request, as after a snapshot install.
-func (s *Service) WakePurger() { chansync.Notify(s.purger.wakeup) }
+// SnapshotInstalled makes the node check for a purge request, and repair the history files
+// that the snapshot lacked.
+func (s *Service) SnapshotInstalled() {
+	chansync.Notify(s.purger.wakeup)
+	s.catchUp.installed.Add(1)
+	chansync.Notify(s.catchUp.wakeup)
+}
 
 func (p *purger) run(ctx context.Context) {
 	timer := time.NewTimer(purgeRetryDelay)
@@ -110,6 +116,12 @@ func (p *purger) run(ctx context.Context) {
 // purge removes the data that was deleted before a log index. The Raft log comes last,
 // because purging it records the completion.
 func (p *purger) purge(ctx context.Context, index uint64) error {
+	if err := p.replica.Raft().Flush(ctx); err != nil {
+		return err
+	}
+	if err := p.redactAudit(ctx, index); err != nil { // after a flush, which removes expired runs
+		return fmt.Errorf("audit log: %w", err)
+	}
 	if err := p.replica.Raft().Flush(ctx); err != nil {
 		return err
 	}

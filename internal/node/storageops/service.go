@@ -28,6 +28,9 @@ type Config struct {
 
 	LockTimeout time.Duration               // for a data directory that another process has locked
 	PurgeLogs   func(context.Context) error // removes the run logs of deleted runs
+
+	// RedactAudit removes users' values from the audit records up to a log index.
+	RedactAudit func(ctx context.Context, through uint64) error
 }
 
 // Peers queries other nodes.
@@ -57,14 +60,16 @@ type Service struct {
 
 	snapshots *backupSource
 	purger    *purger
+	catchUp   historyCatchUp
 	throttle  *throttle.CPUBudget // shared by all work on the archive
 }
 
 // New returns the service for r without starting it.
 func New(cfg Config, r *replica.Replica, peers Peers, lifecycle Lifecycle, log *slog.Logger) *Service {
 	s := &Service{cfg: cfg, replica: r, peers: peers, lifecycle: lifecycle, log: log, throttle: newThrottle()}
+	s.catchUp.wakeup = make(chan struct{}, 1)
 	s.snapshots = &backupSource{replica: r, lifecycle: lifecycle, onDisk: cfg.Dir != ""}
-	s.purger = &purger{replica: r, peers: peers, log: log, purgeLogs: cfg.PurgeLogs, backedUp: s.backedUp, wakeup: make(chan struct{}, 1)}
+	s.purger = &purger{replica: r, peers: peers, log: log, purgeLogs: cfg.PurgeLogs, redactAudit: cfg.RedactAudit, backedUp: s.backedUp, wakeup: make(chan struct{}, 1)}
 	s.Backups = backup.New(s.snapshots, backup.Config{Policy: cfg.Backups, Keys: cfg.BackupKeys, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: log, Throttle: s.throttle})
 	return s
 }

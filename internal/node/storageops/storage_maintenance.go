@@ -18,7 +18,7 @@ func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
 	spawn(func(ctx context.Context) {
 		db.Maintain(ctx, func(err error) { s.log.Warn("storage maintenance failed; retrying later", keyError, err) })
 	})
-	spawn((&historyRepairer{db: db, replica: s.replica, peers: s.peers, backupDir: s.cfg.Backups.Dir, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log}).run)
+	spawn((&historyRepairer{db: db, replica: s.replica, peers: s.peers, backupDir: s.cfg.Backups.Dir, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log, catchUp: &s.catchUp}).run)
 }
 
 // CorruptHistory reports the history files that are missing or corrupt, and corruption
@@ -36,6 +36,22 @@ func (s *Service) CorruptHistory() (problems []health.Problem) {
 		problems = append(problems, health.DatabaseCorrupt.New("", err.Error()))
 	}
 	return problems
+}
+
+// MissingHistory reports, as an error, a history file that a snapshot lacked and that
+// another node may still have.
+func (s *Service) MissingHistory() []health.Problem {
+	db, onDisk := s.replica.Storage().(*boltstore.Store)
+	if !onDisk || !s.catchUp.pending() {
+		return nil
+	}
+	files := db.CorruptFiles()
+	if len(files) == 0 {
+		return nil
+	}
+	p := health.HistoryCorrupt.New("", files[0].Name, files[0].Reason)
+	p.Severity = health.Error
+	return []health.Problem{p}
 }
 
 // FindPayloads looks for intact copies of corrupt run payloads on the other nodes,

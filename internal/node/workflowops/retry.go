@@ -1,6 +1,7 @@
 package workflowops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +55,11 @@ func (r *Service) proposeRetry(ctx context.Context, id store.RunID) error {
 			return err
 		}
 		if awaitsRetry(run) {
+			if origin := run.Waits().Origin; run.State.Final() && !origin.IsZero() {
+				if other := cmp.Or(r.runs.LiveSuccessor(origin), r.runs.InMemory(origin)); other != nil && other.ID != id && !other.State.Final() {
+					return fmt.Errorf("the first ID of its chain now addresses the unfinished run %v: %w", other.ID, store.ErrConflict)
+				}
+			}
 			if c, err = r.retryCommand(ctx, run); err != nil {
 				return err
 			}

@@ -194,6 +194,9 @@ func (r *Service) SignalOrStart(ctx context.Context, task string, e *store.Enque
 			finished = id
 			continue
 		}
+		if errors.Is(err, store.ErrNotFound) {
+			return id, fmt.Errorf("run %v has finished, but its unique key or ID is still in use: %w", id, store.ErrConflict)
+		}
 		if !errors.Is(err, store.ErrConflict) || id == finished {
 			return recipient, err
 		}
@@ -224,6 +227,6 @@ func (r *Service) findExisting(ctx context.Context, spec *store.Spec, n *store.N
 	if n.ID.IsZero() {
 		return id, store.ErrNotFound
 	}
-	_, err = r.runs.Latest(ctx, n.ID)
+	_, err = r.runs.Resolve(ctx, n.ID) // as in an enqueue, whether or not later runs of its chain are retained
 	return n.ID, err
 }

@@ -314,6 +314,9 @@ func (r *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Durat
 	n := 0
 
 	for run, err := range r.node.Replica.Storage().Runs(ctx, &store.Query{States: store.Final}) {
+		if errors.Is(err, store.ErrCorrupt) { // a sample is enough, and Health reports it
+			continue
+		}
 		if err != nil {
 			return nil, nodeerr.StorageError(err)
 		}

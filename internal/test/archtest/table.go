@@ -75,10 +75,11 @@ var Escapement = ImportPolicy{
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
 		{Path: "internal/chainid", Pure: true},
+		{Path: "internal/auditfilter", Pure: true},
 		{Path: "internal/health", Pure: true, May: []string{"internal/message"}},
 		{Path: "internal/format", Pure: true},
 		{Path: "internal/threshold", Pure: true},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/chainid", "internal/format", "internal/threshold"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/auditfilter", "internal/chainid", "internal/format", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
@@ -208,7 +209,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
