@@ -79,7 +79,7 @@ func (w *world) accepted(r *run, what string, err error, allowed ...error) bool 
 	case err == nil:
 		w.note(r, "%s", what)
 		return true
-	case slices.ContainsFunc(allowed, func(target error) bool { return errors.Is(err, target) }):
+	case slices.ContainsFunc(allowed, func(target error) bool { return errors.Is(err, target) }), r != nil && w.gone(r) && errors.Is(err, scheduler.ErrNotFound):
 		w.note(r, "%s: %v", what, err)
 	case r != nil && errors.Is(err, scheduler.ErrNotFound):
 		w.violate("found", "%s of %v: %v", what, r, err)
@@ -124,6 +124,13 @@ func (w *world) enqueue(calls []*call) {
 
 // anyRun returns a run that exists, often the one that was acknowledged last, or nil.
 func (w *world) anyRun() *run {
+	if r := w.anyKnownRun(); r != nil && !w.gone(r) {
+		return r
+	}
+	return nil
+}
+
+func (w *world) anyKnownRun() *run {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch n := len(w.enqueues); {
@@ -203,6 +210,9 @@ func (w *world) retryMany(f scheduler.RunFilter) {
 	w.locked(func() {
 		during := span{listed - slack, now()}
 		for _, r := range w.order {
+			if r.outermost().deleted {
+				continue
+			}
 			c.revived = r.last.State == scheduler.Failed
 			mayHaveFailed := !r.last.State.Final() && (r.last.Steps > 0 || r.last.Options["total_timeout"] != nil || w.disturbed(during) ||
 				slices.ContainsFunc(r.executions, func(x *execution) bool { return during.contains(x.to) }))

@@ -84,6 +84,9 @@ func (w *world) stopWatchers() {
 // some of its chain's values in order, and a new one sees only the last.
 func (w *world) checkLookups() {
 	for _, x := range slices.Clone(w.watchers) {
+		if w.gone(x.enqueue.run) {
+			continue
+		}
 		want := w.publishedBy(x.enqueue.run)
 		late := w.watch(x.enqueue)
 		if !w.ended(x) || !w.ended(late) {

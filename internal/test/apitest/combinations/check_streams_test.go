@@ -45,7 +45,7 @@ func (w *world) recorded(x *execution) (ok bool) {
 func (w *world) checkStreams() {
 	stored := make(map[*execution]int)
 	for _, r := range w.order {
-		if r.parent != nil || !r.last.State.Final() || !r.last.Parent.IsZero() {
+		if r.deleted || r.parent != nil || !r.last.State.Final() || !r.last.Parent.IsZero() {
 			continue
 		}
 		for item, err := range chunks.Read(scheduler.Linearizable(w.context()), w.client(), r.id, 0) {
@@ -64,7 +64,7 @@ func (w *world) checkStreams() {
 	}
 
 	for _, r := range w.order {
-		if r.last.State != scheduler.Succeeded || len(r.executions) == 0 {
+		if r.outermost().deleted || r.last.State != scheduler.Succeeded || len(r.executions) == 0 {
 			continue
 		}
 		x, root := r.executions[len(r.executions)-1], r.root()

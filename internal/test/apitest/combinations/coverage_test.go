@@ -114,7 +114,7 @@ var guarantees = map[string]guarantee{
 	"WithGraph":      notDrawn("its handler declares steps without waiting; package cleanup tests it"),
 	"WithBackground": notDrawn("it only starts a goroutine"),
 	"WithLog":        notDrawn("the log stores share a conformance suite"),
-	"WithRetention":  notDrawn("the checkers read the history that it deletes; make soak covers it"),
+	"WithRetention":  checkedBy("debounce"),
 	"WithBackups":    notDrawn(backups), "WithAutoRestore": notDrawn(backups),
 	"WithSchedule": notDrawn("schedules are created at run time instead"), "WithCron": notDrawn("it calls WithSchedule"),
 	"WithScheduleFile": notDrawn(onlyTicks), "WithScheduleSource": notDrawn(onlyTicks), "WithStrictScheduleFiles": notDrawn(onlyTicks),

@@ -154,6 +154,7 @@ func newPlan(seed uint64) *plan {
 	p.drawActions()
 	p.rivals = p.drawContest()
 	p.drawUpdates()
+	p.drawDeletions(seed)
 	return p
 }
 

@@ -63,6 +63,7 @@ type run struct {
 	executions []*execution
 	changes    []change
 	last       scheduler.Run // as of the latest listing
+	deleted    bool          // by the client; see [world.gone]
 }
 
 // An enqueue is an acknowledged call of the client.

@@ -122,7 +122,9 @@ func (w *world) inquire(ctx context.Context, id scheduler.RunID, key string) (in
 // checkReplies checks that the finished runs still return every reply that they stored.
 func (w *world) checkReplies() {
 	var replies []inquiryReply
-	w.locked(func() { replies = slices.Clone(w.replies) })
+	w.locked(func() {
+		replies = slices.DeleteFunc(slices.Clone(w.replies), func(r inquiryReply) bool { return w.runLocked(r.Run).outermost().deleted })
+	})
 	for _, want := range replies {
 		got, err := w.inquire(w.context(), want.Run, want.Key)
 		w.locked(func() {

@@ -146,6 +146,7 @@ func (w *world) play() {
 			traceCheckers[name](w)
 		}
 	})
+	w.expire()
 }
 
 // abort records a violation after which the seed cannot continue.
@@ -252,6 +253,9 @@ func (w *world) startNode(i int) (err error) {
 		opts = append(opts, scheduler.WithPrune())
 	}
 
+	if w.drawn["WithRetention"] {
+		opts = append(opts, scheduler.WithRetention(retentionByState))
+	}
 	if w.dataDir {
 		opts = append(opts, scheduler.WithDataDir(w.dir))
 	} else {
@@ -433,6 +437,9 @@ func (w *world) list() (live []*run) {
 
 // get reads a run that is known to exist.
 func (w *world) get(r *run) scheduler.Run {
+	if w.gone(r) {
+		return r.last
+	}
 	v, err := w.client().Get(scheduler.Linearizable(w.context()), r.id)
 	if errors.Is(err, scheduler.ErrNotFound) {
 		w.abort("found", "Get of %v: %v", r, err)
