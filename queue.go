@@ -314,7 +314,8 @@ func (s *Scheduler) PauseQueue(ctx context.Context, name string) (err error) {
 	return pauseQueue(ctx, s, name, true)
 }
 
-// ResumeQueue resumes a paused queue and resets its [Breaker] and those of its keys.
+// ResumeQueue resumes a paused queue and resets its [Breaker] and those of its keys. It
+// also releases its tasks that are held because their runs crashed their process.
 func (s *Scheduler) ResumeQueue(ctx context.Context, name string) (err error) {
 	defer annotate(&err, "resume queue %q", name)
 	return pauseQueue(ctx, s, name, false)

@@ -119,9 +119,11 @@ type Explanation struct {
 //	tenant_rate               the tenant is rate limited
 //	queue_rate, key_rate      the queue or key is rate limited
 //	clock                     a suspect clock jump made the run look expired or due
+//	crash_hold                the task is held because its runs crash their process
 //	handler                   no live worker handles the task
 //	labels, resources         no live worker meets the run's requirements
 //	due                       the run is not due yet
+//	isolation                 runs that may crash their process are being kept apart
 //	worker                    all eligible workers are busy
 //
 // With [WithRouter], a final gate named "router" may follow. It is always open, and

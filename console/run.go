@@ -53,6 +53,7 @@ func (h *runHTTPHandler) explain(q *apiRequest, in runPathParams) (Explanation, 
 var scopedGateReasons = map[string]string{
 	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
 	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive,
+	"crash_hold": message.RedactedIsolation, "isolation": message.RedactedIsolation,
 }
 
 // explainRun reports why a run has not started, how it is progressing or how it

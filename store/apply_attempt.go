@@ -85,6 +85,7 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	if format.TaskDefaults.Open(h) && !r.hasSteps() { // a workflow must be able to finish
 		n.Spec = h.sessions.defaults.specFor(&h.sessions.byID[session].Session, r.Spec)
 	}
+	h.beginTrial(&n)
 	h.runs.streams.lease(&n)
 	h.runs.replace(r, &n)
 	h.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
@@ -117,6 +118,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 
 	n := *r
 	n.Started = rep.Started
+	h.recordSurvival(&n, rep.Outcome)
 
 	switch rep.Outcome {
 	case OutcomeWaits:
@@ -277,8 +279,7 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 		return Result{}
 	}
 
-	n.Crashes++
-	final := n.Crashes >= r.Spec.CrashBudget()
+	final := h.chargeCrash(r, &n, e)
 	if final {
 		rep.Error += crashAdvice
 	}

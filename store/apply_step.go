@@ -231,7 +231,7 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 // suspend ends workflow r's lease until the steps in rep.Awaits have finished, or
 // any one of them if rep.AwaitsAny is set. It modifies and stores n, a copy of r.
 func (h *workflowStepCommandHandler) suspend(r, n *Run, rep *Report) {
-	n.More = r.cloneMore()
+	n.More = n.cloneMore()
 	st := n.editSteps()
 	// Only r's own unfinished, non-cleanup steps can wake it. Treat the rest as done.
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {

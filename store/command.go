@@ -283,7 +283,22 @@ type EndLease struct {
 	Fence   uint64 `msg:"g"`
 	Reason  string `msg:"e,omitempty"`
 	Backoff int64  `msg:"j,omitempty"` // ns before it may run again after a crash
+
+	// The leader's conclusions from all runs of the lost process; format level 4.
+	Suspicion *Suspicion `msg:"su,omitempty"` // the run's new record; if nil, the crash is charged
+	Blame     Blame      `msg:"bl,omitempty"` // set for at most one run of each task
 }
+
+// Blame specifies what the loss of a process shows about the task of one of its runs.
+type Blame uint8
+
+// The degrees of blame. The zero value is none.
+const (
+	_             Blame = iota
+	BlamePossible       // the run cannot be tried again, so only its task's next run can show more
+	BlameTask           // it was one of several runs of the task
+	BlameRun            // it was this run
+)
 
 // WorkerLost is the [EndLease] reason for a lost worker.
 const WorkerLost = "worker lost"

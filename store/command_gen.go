@@ -301,6 +301,34 @@ func (z *Batch) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Blame) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Blame) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = Blame(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Blame) Msgsize() (s int) {
+	s = msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z ByName) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint16(o, uint16(z))
@@ -3180,8 +3208,8 @@ func (z EndCanary) Msgsize() (s int) {
 func (z *EndLease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Reason == "" {
 		zb0001Len--
@@ -3190,6 +3218,14 @@ func (z *EndLease) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Backoff == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Suspicion == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.Blame == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -3215,6 +3251,24 @@ func (z *EndLease) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "j"
 			o = append(o, 0xa1, 0x6a)
 			o = msgp.AppendInt64(o, z.Backoff)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "su"
+			o = append(o, 0xa2, 0x73, 0x75)
+			if z.Suspicion == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Suspicion.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Suspicion")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "bl"
+			o = append(o, 0xa2, 0x62, 0x6c)
+			o = msgp.AppendUint8(o, uint8(z.Blame))
 		}
 	}
 	return
@@ -3262,6 +3316,33 @@ func (z *EndLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Backoff")
 				return
 			}
+		case "su":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Suspicion = nil
+			} else {
+				if z.Suspicion == nil {
+					z.Suspicion = new(Suspicion)
+				}
+				bts, err = z.Suspicion.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Suspicion")
+					return
+				}
+			}
+		case "bl":
+			{
+				var zb0002 uint8
+				zb0002, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Blame")
+					return
+				}
+				z.Blame = Blame(zb0002)
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3276,7 +3357,13 @@ func (z *EndLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *EndLease) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Reason) + 2 + msgp.Int64Size
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Reason) + 2 + msgp.Int64Size + 3
+	if z.Suspicion == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Suspicion.Msgsize()
+	}
+	s += 3 + msgp.Uint8Size
 	return
 }
 

@@ -88,6 +88,9 @@ var features = append([]versionGatedFeature{
 	}},
 	{"storing a typed error", format.TypedErrors.Level(), usesTypedErrors},
 	{"recording the sender of a signal", format.SignalSender.Level(), func(c *Command) bool { return c.Signal != nil && !c.Signal.Sender.IsZero() }},
+	{"isolating runs that crash their process", format.CrashIsolation.Level(), func(c *Command) bool {
+		return c.EndLease != nil && (c.EndLease.Suspicion != nil || c.EndLease.Blame != 0)
+	}},
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},

@@ -125,6 +125,8 @@ type Meta struct {
 
 	Omitted []OmittedStep `msg:"om,omitempty"` // oldest first; immutable; level 3
 
+	Crashing []TaskCrashes `msg:"cr,omitempty"` // sorted by task; immutable; level 4
+
 	Cluster string       `msg:"n,omitempty"` // cluster ID, assigned by the first leader
 	Nodes   []NodeRecord `msg:"m,omitempty"` // sorted by ID; immutable
 	Origin  *Origin      `msg:"o,omitempty"` // nil unless restored from a backup; immutable

@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(25)
-	var zb0001Mask uint32 /* 25 bits */
+	zb0001Len := uint32(26)
+	var zb0001Mask uint32 /* 26 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -314,21 +314,25 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Cluster == "" {
+	if z.Crashing == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -454,23 +458,35 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x200000) == 0 { // if not omitted
-			// string "n"
-			o = append(o, 0xa1, 0x6e)
-			o = msgp.AppendString(o, z.Cluster)
-		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
-			// string "m"
-			o = append(o, 0xa1, 0x6d)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
-			for za0002 := range z.Nodes {
-				o, err = z.Nodes[za0002].MarshalMsg(o)
+			// string "cr"
+			o = append(o, 0xa2, 0x63, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
+			for za0002 := range z.Crashing {
+				o, err = z.Crashing[za0002].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0002)
+					err = msgp.WrapError(err, "Crashing", za0002)
 					return
 				}
 			}
 		}
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendString(o, z.Cluster)
+		}
 		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
+			for za0003 := range z.Nodes {
+				o, err = z.Nodes[za0003].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Nodes", za0003)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -485,7 +501,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -692,6 +708,25 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cr":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Crashing")
+				return
+			}
+			if cap(z.Crashing) >= int(zb0003) {
+				z.Crashing = (z.Crashing)[:zb0003]
+			} else {
+				z.Crashing = make([]TaskCrashes, zb0003)
+			}
+			for za0002 := range z.Crashing {
+				bts, err = z.Crashing[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Crashing", za0002)
+					return
+				}
+			}
 		case "n":
 			z.Cluster, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
@@ -699,21 +734,21 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "m":
-			var zb0003 uint32
-			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Nodes")
 				return
 			}
-			if cap(z.Nodes) >= int(zb0003) {
-				z.Nodes = (z.Nodes)[:zb0003]
+			if cap(z.Nodes) >= int(zb0004) {
+				z.Nodes = (z.Nodes)[:zb0004]
 			} else {
-				z.Nodes = make([]NodeRecord, zb0003)
+				z.Nodes = make([]NodeRecord, zb0004)
 			}
-			for za0002 := range z.Nodes {
-				bts, err = z.Nodes[za0002].UnmarshalMsg(bts)
+			for za0003 := range z.Nodes {
+				bts, err = z.Nodes[za0003].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0002)
+					err = msgp.WrapError(err, "Nodes", za0003)
 					return
 				}
 			}
@@ -728,14 +763,14 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Origin == nil {
 					z.Origin = new(Origin)
 				}
-				var zb0004 uint32
-				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0005 uint32
+				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Origin")
 					return
 				}
-				for zb0004 > 0 {
-					zb0004--
+				for zb0005 > 0 {
+					zb0005--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Origin")
@@ -816,9 +851,13 @@ func (z *Meta) Msgsize() (s int) {
 	for za0001 := range z.Omitted {
 		s += z.Omitted[za0001].Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0002 := range z.Crashing {
+		s += z.Crashing[za0002].Msgsize()
+	}
 	s += 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
-	for za0002 := range z.Nodes {
-		s += z.Nodes[za0002].Msgsize()
+	for za0003 := range z.Nodes {
+		s += z.Nodes[za0003].Msgsize()
 	}
 	s += 2
 	if z.Origin == nil {

@@ -16,4 +16,5 @@ package store
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_update.go -io=false -tests=false -o model_update_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_task.go -io=false -tests=false -o model_task_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_stream.go -io=false -tests=false -o model_stream_gen.go
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_crash.go -io=false -tests=false -o model_crash_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file legacy.go -io=false -tests=false -o legacy_gen.go

@@ -163,6 +163,8 @@ type RunMore struct {
 
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
 
+	Suspicion *Suspicion `msg:"su,omitempty"` // level 4; see [Run.Suspicion]
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
 	Streams  *Streams  `msg:"sm,omitempty"` // level 3; see [Run.Streams]

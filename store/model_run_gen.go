@@ -955,8 +955,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(34)
-	var zb0001Mask uint64 /* 34 bits */
+	zb0001Len := uint32(35)
+	var zb0001Mask uint64 /* 35 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1082,17 +1082,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Attempts == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1306,6 +1310,19 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+			// string "su"
+			o = append(o, 0xa2, 0x73, 0x75)
+			if z.Suspicion == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Suspicion.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Suspicion")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1317,7 +1334,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1330,7 +1347,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -1643,6 +1660,23 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "su":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Suspicion = nil
+			} else {
+				if z.Suspicion == nil {
+					z.Suspicion = new(Suspicion)
+				}
+				bts, err = z.Suspicion.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Suspicion")
+					return
+				}
+			}
 		case "a":
 			var zb0006 uint32
 			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1735,6 +1769,12 @@ func (z *RunMore) Msgsize() (s int) {
 			s += msgp.StringPrefixSize + len(z.Typed.Names[za0002])
 		}
 		s += 2 + msgp.BytesPrefixSize + len(z.Typed.Payloads)
+	}
+	s += 3
+	if z.Suspicion == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Suspicion.Msgsize()
 	}
 	s += 2 + msgp.ArrayHeaderSize
 	for za0003 := range z.Attempts {

@@ -193,12 +193,13 @@ func (r Retry) Delay(failures uint32, rnd uint64) int64 {
 	return max(d, min(minRetryDelay, r.Max), 0)
 }
 
-// CrashBudget returns how many times a run may lose its worker before it fails.
+// CrashBudget returns how many times a run may lose its worker before it fails, not
+// counting the losses that another run may have caused ([Suspicion].Shared).
 // This stops runs that crash their workers. It is 1 for a single-attempt run.
 func (s *Spec) CrashBudget() uint32 { return min(3, max(s.Retry.Attempts, 1)) }
 
 // LastChance reports whether a run that has lost its worker the given number of
-// times would fail if that happened again; see [Spec.CrashBudget].
+// times might fail if that happened again; see [Spec.CrashBudget].
 func (s *Spec) LastChance(crashes uint32) bool { return crashes+1 >= s.CrashBudget() }
 
 // Copy returns a shallow copy that may be modified. Do not modify a decoded Spec

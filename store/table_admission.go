@@ -271,6 +271,9 @@ func (s *State) putQueue(q *Queue, part QueuePart) Result {
 	} else {
 		res = s.queueTable.put(q, part)
 	}
+	if part == QueuePause && !q.Paused && res.Code == OK {
+		s.releaseTasks(q.Name)
+	}
 	s.admission.rebuildIfStale(s.ScanRuns())
 	if now := s.queueTable.peek(q.Name); !controlled && now.ControlsAdmission() && now.waiting+now.leased > 0 && format.NewLimitExemptsSteps.Open(s) {
 		s.exemptPendingSteps()

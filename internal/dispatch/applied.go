@@ -24,6 +24,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 	now := appliedAt(st)
 	d.limits.advance(now.elapsed)
 	d.stalls.changed(now.elapsed)
+	d.trials.follow(st, now.elapsed)
 	for i := range min(len(b.Commands), len(results)) {
 		d.handleResult(st, &b.Commands[i], &results[i])
 	}

@@ -67,6 +67,10 @@ type Config struct {
 	// Mint, if set, returns the original run ID of a tick that is being replayed.
 	Mint func(schedule string, nominal int64) store.RunID
 
+	// Voters, if set, returns the cluster's voters. It is called without locks, and only
+	// while runs that may crash their process are waiting.
+	Voters func() []Voter
+
 	// Repaired, if set, is called under locks when a fault causes a rebuild.
 	Repaired func()
 

@@ -43,6 +43,7 @@ type Dispatcher struct {
 	index        workerIndex
 	canaries     canaryTracker
 	tracker      leaseTracker
+	trials       trialPlanner
 	pruner       historyPruner
 	shards       broadcastShardTracker
 	stalls       stallDetector
@@ -67,8 +68,10 @@ func New(cfg Config) *Dispatcher {
 	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
 	d.tracker = leaseTracker{
 		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
+		trials: &d.trials, judge: newCrashJudge(),
 		workers: make(map[uint64]*workerState), deliveries: deliveryQueue{wake: make(chan struct{}, 1)},
 	}
+	d.trials = trialPlanner{ready: &d.ready, tracker: &d.tracker, quorum: quorumGuard{enabled: cfg.Voters != nil}}
 	d.shards = broadcastShardTracker{tracker: &d.tracker, detachedAt: make(map[uint64]int64)}
 	d.pruner.keep = cfg.Retention
 	d.reset()
@@ -82,6 +85,7 @@ func (d *Dispatcher) reset() {
 	d.shards.bySession, d.shards.nextCheck = make(map[uint64]map[store.RunID]bool), 0
 	d.timers.reset()
 	d.tracker.reset()
+	d.trials.reset()
 	d.limits.reset()
 	d.fair.reset()
 	d.ready.reset(d.tracker.workers)
@@ -93,6 +97,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
+	d.tracker.judge = newCrashJudge()
 	d.rebuildLocked(st, leading)
 	if leading {
 		d.shards.electedAt = d.cfg.now().elapsed
@@ -112,6 +117,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	now := d.cfg.now()
 	d.limits.slots = st.Slots()
 	d.canaries.load(st)
+	d.trials.follow(st, now.elapsed)
 	d.timers.lead(st, now)
 	d.limits.lead(now)
 	d.ready.strays = true
@@ -215,6 +221,7 @@ func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	turned := w.draining() != stopped
 	if turned {
 		d.ready.drainChanged()
+		d.trials.stale = true
 	}
 	if grown || turned { // a draining worker's runs may now go to others
 		d.wakeUp()
@@ -278,6 +285,7 @@ const idle = time.Hour
 // jumps are noticed. That limit does not apply to a clock that cannot jump.
 func (d *Dispatcher) Next() time.Duration {
 	now := d.cfg.now()
+	d.refreshVoters(now.elapsed)
 	d.mu.Lock()
 	defer d.unlock()
 	sleep := d.nextLocked(now)
@@ -301,6 +309,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	}
 	sleep = d.timers.next(now, sleep)
 	sleep = d.tracker.next(now, sleep)
+	sleep = d.trials.sleep(now.elapsed, sleep)
 	sleep = d.shards.next(now, sleep)
 	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)

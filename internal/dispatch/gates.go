@@ -28,6 +28,7 @@ type runStartCandidate struct {
 	doubt        bool   // see [timerQueue.inDoubt]
 	awaitsSync   bool   // see [clockSyncGracePeriod]
 	debouncing   bool   // calls can replace its input until it is due, so it is never leased early
+	lastAttempt  bool   // losing the worker might fail it
 
 	prefetch prefetchPolicy
 
@@ -70,12 +71,12 @@ func (w *runHeap) prefetch() prefetchPolicy {
 // inputFor builds the [runStartCandidate] that is used to check whether a run may
 // start. It works from the run's options, so the run need not be queued yet. For a
 // queued run, see [readyQueue.headInput]. The caller must set the result's due time.
-func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) runStartCandidate {
-	needs := b.index.requirementsOf(spec, id)
+func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, class isolationClass, now clockReading) runStartCandidate {
+	needs := b.index.requirementsOf(spec, id, class)
 	l := runStartCandidate{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
 	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
-	l.cost = spec.Cost
-	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.LastChance(crashes)), &b.reservation
+	l.cost, l.lastAttempt = spec.Cost, spec.LastChance(crashes)
+	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, l.lastAttempt), &b.reservation
 	l.setKey(b.limits, key)
 	return l
 }
@@ -94,7 +95,7 @@ func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCandidate {
 	e := w.head()
 	return runStartCandidate{
 		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
-		prefetch: w.prefetch(), avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
+		prefetch: w.prefetch(), lastAttempt: e.lastAttempt, avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
@@ -129,6 +130,8 @@ type runStartCondition struct {
 	permit bool
 	// listed, if set, reports whether Explain includes the gate for a queue.
 	listed func(*queueState) bool
+	// rare makes Explain include the gate only while it is closed.
+	rare bool
 }
 
 func queueBlocker(w *runHeap) runStartBlocker  { return w.partition.queue }
@@ -281,6 +284,12 @@ var gates = [...]runStartCondition{
 			return message.ExpiryUnverified
 		},
 	},
+	{
+		name:   "crash_hold",
+		rare:   true,
+		blocks: func(l *runStartCandidate) bool { return l.group.hold != nil && l.group.hold.Until > l.elapsed },
+		reason: (*runStartCandidate).crashHoldReason,
+	},
 	{name: "handler", blocks: lacks("handler"), reason: lackingReason},
 	{name: "labels", blocks: lacks("labels"), reason: lackingReason},
 	{name: "resources", blocks: lacks("resources"), reason: lackingReason},
@@ -291,6 +300,7 @@ var gates = [...]runStartCondition{
 		reason:  func(l *runStartCandidate) string { return message.NotDue },
 		opens:   func(l *runStartCandidate) int64 { return l.elapsedAt(l.clock, l.due) },
 	},
+	{name: "isolation", rare: true, blocks: (*runStartCandidate).awaitsIsolation, reason: (*runStartCandidate).isolationReason},
 	{
 		name: "worker",
 		blocks: func(l *runStartCandidate) bool {
@@ -425,12 +435,12 @@ func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) 
 	if !d.leading {
 		return nil, false
 	}
-	l := d.ready.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, now)
+	l := d.ready.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, isolationOf(r), now)
 	l.clock, l.due, l.doubt, l.leases = r.Clock, r.Due, d.timers.inDoubt(r), d.tracker.leases
 	l.awaitsSync, l.debouncing = d.timers.hold.covers(r), r.Debouncing()
 	l.at.activates = l.queue.activates(r)
 	for i := range gates {
-		if g := &gates[i]; g.listed == nil || g.listed(l.queue) {
+		if g := &gates[i]; (g.listed == nil || g.listed(l.queue)) && (!g.rare || g.blocks(&l)) {
 			all = append(all, g.evaluate(&l))
 		}
 	}

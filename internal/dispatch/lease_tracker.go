@@ -21,6 +21,8 @@ type leaseTracker struct {
 	limits   *rateAndConcurrencyLimiter
 	fair     *fairShareScheduler
 	canaries *canaryTracker
+	trials   *trialPlanner
+	judge    crashJudge
 
 	workers   map[uint64]*workerState // by session
 	leases    map[store.RunID]leaseState
@@ -114,6 +116,7 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	l.spec, l.since, l.adopted = run.Spec, elapsed, true
 	r.leases[run.ID] = l
 	r.trackPreemptible(run, elapsed)
+	r.trials.track(run)
 	if w := r.workers[run.Session]; w != nil {
 		w.count(&l, +1)
 		return
@@ -180,12 +183,17 @@ func (r *leaseTracker) attach(w *workerState) {
 	}
 	r.workers[w.session] = w
 	delete(r.silent, w.session)
+	r.judge.forget(w.session)
 }
 
 func (r *leaseTracker) detach(session uint64) {
 	delete(r.workers, session)
 	ses := cmp.Or(r.sessions[session], new(store.Session))
 	due := r.cfg.now().elapsed + r.lostAfter(ses)
+	if ses.ID != 0 {
+		r.judge.detachedAt[session] = r.cfg.now().elapsed
+	}
+	r.trials.stale = true
 	r.orphanAll(session, func(store.RunID) int64 { return due })
 	if _, tracked := r.revoked[session]; tracked {
 		r.revoked[session] = due
@@ -300,6 +308,7 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	}
 	r.leases[e.Run.ID] = l
 	r.trackPreemptible(e.Run, st.Meta().Elapsed)
+	r.trials.track(e.Run)
 
 	if !st.Newest(e.Run) {
 		if run := st.LiveRun(e.Run.ID); run == nil || run.State != store.Running || run.Fence != e.Fence {
@@ -446,6 +455,7 @@ func (r *leaseTracker) recallLock(run *store.Run) {
 func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	delete(r.leases, run)
 	delete(r.victims, run)
+	delete(r.trials.leases, run)
 	r.limits.end(&l)
 	if w := r.workers[l.session]; w != nil {
 		w.count(&l, -1)
@@ -514,14 +524,17 @@ func (r *leaseTracker) endLease(e *logEntryBuilder, o orphanedLease) {
 	if ses, _ := e.st.Session(o.session); !ses.Stops && run.Place == store.PlaceHeld {
 		r.recordCanaryFailure(run, o.session, "its process was lost")
 	}
-	e.add(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{
-		Run: o.run, Fence: o.fence, Reason: store.WorkerLost,
-		Backoff: run.Spec.Retry.Delay(run.Crashes+1, r.cfg.Random()),
-	}})
+	v := r.verdictFor(e, run)
+	end := &store.EndLease{Run: o.run, Fence: o.fence, Reason: store.WorkerLost, Suspicion: v.suspicion, Blame: v.blame}
+	if v.suspicion == nil || !v.suspicion.Suspect { // a trial is best held before other runs fill the restarted process
+		end.Backoff = run.Spec.Retry.Delay(run.Crashes+1, r.cfg.Random())
+	}
+	e.add(store.Command{Kind: store.KindEndLease, EndLease: end})
 }
 
 func (r *leaseTracker) sessionForgotten(session uint64) {
 	delete(r.dead, session)
+	r.judge.forget(session)
 	delete(r.sessions, session)
 	delete(r.silent, session)
 }

@@ -28,6 +28,13 @@ func (k *runPartitionKey) uses() []store.Use {
 	return k.requires.uses
 }
 
+func (k *runPartitionKey) isolation() isolationClass {
+	if k.requires == nil {
+		return isolationClass{}
+	}
+	return k.requires.isolation
+}
+
 // matchesRequirements reports whether the partition's runs need the same labels and
 // worker resources as spec.
 func (k *runPartitionKey) matchesRequirements(spec *store.Spec) bool {
@@ -80,7 +87,7 @@ type queuedRun struct {
 func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 	return r != nil && r.State == store.Scheduled && r.Due == e.due && r.Clock == e.clock &&
 		r.Spec.Priority == w.class && r.Spec.Queue == w.partition.at.queue && r.Spec.Cost == e.cost &&
-		w.partition.at.matchesRequirements(r.Spec)
+		w.partition.at.matchesRequirements(r.Spec) && w.partition.at.isolation() == isolationOf(r)
 }
 
 func (l *pendingRunPartition) retain() {

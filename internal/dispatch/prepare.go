@@ -64,6 +64,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	}
 
 	d.canaries.propose(e)
+	d.trials.plan(e)
 	if complete := d.grant(e, calls); complete {
 		d.checkStalls(st, e.clockReading)
 	}

@@ -75,6 +75,7 @@ func (b *readyQueue) rankAll() {
 	}
 	for _, l := range b.partitions {
 		l.group = b.index.group(l.at.task, l.at.requires)
+		l.group.partitions++
 		for c := range l.heaps {
 			l.heaps[c].share, l.heaps[c].at = nil, -1
 			l.heaps[c].reposition()
@@ -129,6 +130,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 			b.fair.join(l.tenant)
 		}
 		l.retain()
+		l.group.partitions++
 		for c := range l.heaps {
 			l.heaps[c].partition, l.heaps[c].class, l.heaps[c].at = l, store.Priority(c), -1
 		}
@@ -138,7 +140,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 }
 
 func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *concurrencyKeyUsage) runPartitionKey {
-	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID), q.activates(r)}
+	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID, isolationOf(r)), q.activates(r)}
 }
 
 func (b *readyQueue) push(r *store.Run, now clockReading) {
@@ -198,6 +200,7 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	}
 	if w.partition.empty() {
 		w.partition.release()
+		w.partition.group.partitions--
 		delete(b.partitions, w.partition.at)
 	}
 	return e, key

@@ -178,6 +178,9 @@ func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
 	}
+	if l.group.hold != nil { // only a probe may start
+		n = min(n, 1)
+	}
 	if k := l.at.key; k != nil {
 		n = min(n, freePermits(l.queue.KeyLimit, k.busy()), l.runsFor(l.queue.KeyRate, l.queue.KeyRate.RoomUntil(k.next, elapsed, elapsed+demandAhead)))
 		if l.at.activates {

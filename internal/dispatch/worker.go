@@ -33,6 +33,7 @@ type workerState struct {
 
 	capabilities *store.Session // labels, resources and stable name
 	used         map[string]int // resources in use
+	isolation    workerIsolation
 
 	scores map[string]float64 // from the application's router, by task
 }
@@ -57,7 +58,7 @@ func (w *workerState) accepts(l *runStartCandidate) bool {
 		return !w.draining()
 	}
 	early := l.left() > 0
-	if w.retired || !w.hasFree(l.at.uses()) {
+	if w.retired || !w.hasFree(l.at.uses()) || l.isolated(w) {
 		return false
 	}
 	if early && (len(w.early) >= maxEarly || w.loadedBytes >= maxLoadedBytes) {

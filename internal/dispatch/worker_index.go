@@ -19,10 +19,12 @@ import (
 // A workerIndex maps tasks and requirements to the workers that can execute them.
 type workerIndex struct {
 	canaries *canaryTracker
+	crashing crashingTasks
 
 	workers      []*workerState // sorted by session
 	workerSlots  int            // total
 	groups       []*workerGroup
+	isolated     []*workerGroup          // those of groups whose runs the [trialPlanner] places
 	groupOf      map[string]*workerGroup // by task, for runs without requirements
 	interned     map[string]*workerRequirements
 	internedLeft int // size after the last pruneRequirements
@@ -37,7 +39,7 @@ func (x *workerIndex) setWorkers(workers map[uint64]*workerState) {
 }
 
 func (x *workerIndex) resetGroups() {
-	x.groups, x.groupOf = nil, make(map[string]*workerGroup)
+	x.groups, x.isolated, x.groupOf = nil, nil, make(map[string]*workerGroup)
 	for _, n := range x.interned {
 		n.groupOf = make(map[string]*workerGroup)
 	}
@@ -62,12 +64,16 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	}
 
 	locks := task == store.Locks
+	class, hold := x.crashing.classify(task, (&runPartitionKey{requires: n}).isolation())
 	i := slices.IndexFunc(x.groups, func(c *workerGroup) bool {
-		return c.locks == locks && slices.Equal(c.workers, workers) && slices.Equal(c.sizeClass, uses)
+		return c.locks == locks && c.class == class && slices.Equal(c.workers, workers) && slices.Equal(c.sizeClass, uses)
 	})
 	if i < 0 {
 		i = len(x.groups)
-		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks})
+		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, hold: hold})
+		if class.kind >= confinedRuns {
+			x.isolated = append(x.isolated, x.groups[i])
+		}
 	}
 	known[task] = x.groups[i]
 	return x.groups[i]
@@ -77,12 +83,22 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 	return func(yield func(*priorityTier) bool) {
 		for _, c := range x.groups {
-			for _, l := range c.aging {
-				for class := range l.tiers {
-					for i := range l.tiers[class] {
-						if t := &l.tiers[class][i]; len(t.groups)+len(t.held) > 0 && !yield(t) {
-							return
-						}
+			for t := range c.tiers() {
+				if !yield(t) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (c *workerGroup) tiers() iter.Seq[*priorityTier] {
+	return func(yield func(*priorityTier) bool) {
+		for _, l := range c.aging {
+			for class := range l.tiers {
+				for i := range l.tiers[class] {
+					if t := &l.tiers[class][i]; len(t.groups)+len(t.held) > 0 && !yield(t) {
+						return
 					}
 				}
 			}
@@ -114,6 +130,11 @@ type workerGroup struct {
 	sizeClass []store.Use    // nil if the runs need only a slot
 	locks     bool           // lock runs need no slot, so they must not queue behind runs that do
 	aging     []*priorityAgingGroup
+
+	class isolationClass
+	hold  *store.TaskCrashes // nil unless the runs are of a probing task
+
+	partitions int
 }
 
 // A priorityAgingGroup holds runs whose priority rises at the same rate as they wait.
@@ -142,17 +163,22 @@ type workerRequirements struct {
 	release canaryOrStable          // see [CanaryRollout]
 	groupOf map[string]*workerGroup // by task
 
+	isolation isolationClass // see isolationOf
+
 	index *workerIndex
 }
 
 // requirementsOf returns the interned requirements of a run.
-func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRequirements {
+func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID, class isolationClass) *workerRequirements {
 	of := x.canaries.releaseOf(spec, id)
-	if len(spec.Labels)+len(spec.Uses) == 0 && of == anyRelease {
+	if len(spec.Labels)+len(spec.Uses) == 0 && of == anyRelease && class.kind == ordinaryRuns {
 		return nil
 	}
 
 	name := []byte{byte(of)}
+	if class.kind != ordinaryRuns {
+		name = fmt.Appendf(name, "\x02%v", class)
+	}
 	for _, l := range spec.Labels {
 		name = append(append(append(append(name, l.Key...), 0), l.Value...), 0)
 	}
@@ -161,7 +187,7 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRe
 	}
 	n := x.interned[string(name)]
 	if n == nil {
-		n = &workerRequirements{labels: spec.Labels, uses: spec.Uses, release: of, groupOf: make(map[string]*workerGroup), index: x}
+		n = &workerRequirements{labels: spec.Labels, uses: spec.Uses, release: of, isolation: class, groupOf: make(map[string]*workerGroup), index: x}
 		x.interned[string(name)] = n
 	}
 	return n

@@ -17,6 +17,11 @@ const AtMostOnceEffects Gate = 3
 // checkpoint reset them.
 const CheckpointProgress Gate = 3
 
+// CrashIsolation stores which runs and tasks are suspected of crashing their process, and
+// charges a repeated crash only to a run that was apart from the other suspects. Before,
+// every run in a lost process was charged.
+const CrashIsolation Gate = 4
+
 // DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
 // an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3

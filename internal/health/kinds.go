@@ -74,6 +74,8 @@ var (
 	WorkflowMisuse           = define("workflow_misuse", Warning, Task, message.WorkflowMisuse)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)
+	TaskCrashing             = define("task_crashing", Warning, Task, message.TaskCrashing)
+	TaskCrashHold            = define("task_crashing/held", Warning, Task, message.TaskCrashHold)
 	CanaryStopped            = define("canary_stopped", Warning, Task, message.CanaryStopped)
 	HandlerStuck             = define("handler_stuck", Warning, Task, message.HandlerStuck)
 	QueueStalled             = define("queue_stalled", Warning, Queue, message.QueueStalled)
@@ -97,7 +99,7 @@ var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, Slot
 
 // urgent lists the kinds for which [Problem.Urgent] is true. Such a problem must derive
 // from the replicated state, so that it neither flickers nor ends with a restart.
-var urgent = []*Definition{WorkflowOversized}
+var urgent = []*Definition{TaskCrashing, WorkflowOversized}
 
 // The node's other components.
 var (
@@ -119,6 +121,7 @@ var (
 	MoreStarvedQueues      = define("omitted/permits_held", Warning, Self, message.MoreStarvedQueues)
 	MoreCorruptHistory     = define("omitted/history_corrupt", Warning, Self, message.MoreCorruptHistory)
 	MoreCanaries           = define("omitted/canary_stopped", Warning, Self, message.MoreCanaries)
+	MoreCrashingTasks      = define("omitted/task_crashing", Warning, Self, message.MoreCrashingTasks)
 	MoreBlockedSchedules   = define("omitted/schedule_blocked", Warning, Self, message.MoreBlockedSchedules)
 	MoreBlockedTicks       = define("omitted/schedule_over_quota", Warning, Self, message.MoreBlockedTicks)
 	MoreSkippingSchedules  = define("omitted/schedule_skipping", Warning, Self, message.MoreSkippingSchedules)

@@ -82,6 +82,8 @@ const (
 	BreakerProbing          = "circuit breaker of queue %q tripped after %d of %d attempts failed: one probe run starts every %v"
 	CanaryStopped           = "canary version %q of task %q was stopped (failed attempts: %d), last error: %s"
 	HandlerStuck            = "handler of task %q is ignoring context cancellation (run %v, since %s); see the log for its stack trace"
+	TaskCrashing            = "task %q is the likely cause of crashes of its process (crashes: %d); check what that process last printed"
+	TaskCrashHold           = "task %q keeps crashing its process (crashes: %d) and is held: the next probe run starts after %v; resume queue %q to release it"
 	OutboxRejected          = "outbox cannot enqueue task %q (attempts: %d): %s (run %v)"
 	OutboxStalled           = "outbox relay is stalled: %s"
 	OutboxNotPruned         = "cannot delete expired outbox.Once results: %s"
@@ -112,6 +114,7 @@ const (
 // Messages that count the problems omitted from a health report that lists too many.
 const (
 	MoreBreakers           = "additional queues with a tripped circuit breaker: %d"
+	MoreCrashingTasks      = "additional tasks that crash their process: %d"
 	MoreStalledQueues      = "additional stalled queues: %d"
 	MoreCanaries           = "additional failed canaries: %d"
 	MoreBlockedSchedules   = "additional schedules whose trigger is not responding: %d"

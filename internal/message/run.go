@@ -36,6 +36,16 @@ const (
 	TenantUsesAllSlots = "tenant %q is using all %d slots for task %q; limit its concurrency to leave capacity for other tenants"
 )
 
+// Reasons why a run waits while the cause of repeated crashes is sought.
+const (
+	TaskHeld            = "task %q is held because its runs keep crashing their process: next probe run in %v; resume queue %q to release it"
+	TaskProbing         = "runs of task %q were lost in repeated crashes, so they start one at a time until one finishes: next probe run in %v"
+	ProbeAwaitsWorker   = "runs of task %q were lost in repeated crashes, so the next one is waiting for a worker of its own"
+	SuspectAwaitsWorker = "run was lost in repeated crashes, and is waiting for a worker on which it can execute apart from others"
+	SuspectRisksQuorum  = "run may crash its process, and the cluster would lose its quorum with one more node; restore any unreachable node or add a remote worker"
+	WorkerTriesSuspects = "the worker is reserved for runs of task %q, to find out whether they crash their process"
+)
+
 // Reasons why a run cannot start, without details that would expose other tenants' runs.
 const (
 	RedactedBreaker     = "the queue's circuit breaker has tripped"
@@ -43,6 +53,7 @@ const (
 	RedactedMaxActive   = "the queue is at its limit of active runs"
 	RedactedTenantLimit = "the tenant is at its concurrency limit"
 	RedactedWorkersBusy = "all workers are busy"
+	RedactedIsolation   = "the run is waiting while the cause of repeated crashes is isolated"
 )
 
 // Status of a pending or running run.

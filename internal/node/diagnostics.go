@@ -67,7 +67,7 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 		}
 	}
 
-	return slices.Concat(d.describeRepairs(), d.describeStalledQueues(), d.describeStarvedQueues(), d.describePausedWorkflows(), health.Summarize(tripped, health.MoreBreakers), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
+	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describeStarvedQueues(), d.describePausedWorkflows(), health.Summarize(tripped, health.MoreBreakers), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
 		d.describeBlockedTicks(), d.describeUnschedulable(), health.Summarize(skipping, health.MoreSkippingSchedules), health.Summarize(noUpstream, health.MoreMissingUpstream),
 		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
 }

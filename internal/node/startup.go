@@ -54,7 +54,12 @@ func (n *Node) openDataDir(ctx context.Context) error {
 func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
 	n.Triggers.evaluator.Start(ctx)
+	var voters func() []dispatch.Voter
+	if n.cfg.Cluster != nil {
+		voters = n.voters
+	}
 	n.setDispatcher(dispatch.New(dispatch.Config{
+		Voters:    voters,
 		Kick:      func() { n.Replica.Raft().Kick() },
 		Now:       func() (wall, elapsed int64) { return n.Replica.Raft().Now() },
 		Compile:   n.Triggers.compile,

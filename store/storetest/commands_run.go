@@ -219,6 +219,10 @@ func (g *Generator) endLease(s *store.State) store.Command {
 	if r != nil {
 		e.Fence = r.Fence
 	}
+	if format.CrashIsolation.Open(s) && e.Backoff%2 == 0 {
+		e.Blame = store.Blame(e.Backoff / 2 % 4)
+		e.Suspicion = &store.Suspicion{Shared: uint32(e.Backoff / 8 % 3), Suspect: e.Backoff%5 > 0, Group: e.Fence}
+	}
 	return store.Command{Kind: store.KindEndLease, EndLease: e}
 }
 

@@ -26,6 +26,8 @@ const gateWords: Record<string, Key> = {
   key_rate: 'Key rate limit',
   router: 'Router',
   clock: 'Clock verification',
+  crash_hold: 'Crash hold',
+  isolation: 'Crash isolation',
   handler: 'Task handler',
   labels: 'Worker labels',
   resources: 'Worker resources',

@@ -21,6 +21,7 @@ func Checkers() []InvariantChecker {
 		{"results", checkResults},
 		{"leases", checkLeases},
 		{"crashes", checkCrashes},
+		{"neighbors", checkNeighbors},
 		{"sessions", checkSessions},
 		{"unique keys", checkUniques},
 		{"debounce", checkDebounce},
@@ -159,7 +160,7 @@ func checkAcknowledged(s *Trace) (b Violations) {
 
 const clockFormat = "15:04:05.000000"
 
-// crashBudget is the number of lost leases that fails a run.
+// crashBudget is the number of lost leases that fails a run, not counting shared ones.
 const crashBudget = 3
 
 // checkResults verifies that every run finished as its HandlerBehavior dictates, unless
@@ -183,8 +184,8 @@ func checkResults(s *Trace) (b Violations) {
 		case r.Spec != nil && r.Spec.Task == store.Locks: // checked separately
 		case err != nil:
 			b.add("run %v has invalid input: %v", id, err)
-		case r.State == store.Succeeded && w.Kind != AlwaysFails,
-			r.State == store.Failed && (w.Kind == AlwaysFails || r.Crashes >= crashBudget),
+		case r.State == store.Succeeded && w.Kind != AlwaysFails && w.Kind != Fatal,
+			r.State == store.Failed && (w.Kind == AlwaysFails || r.Crashes-r.Suspicion().Shared >= crashBudget),
 			r.State == store.Canceled && (canceled[id] || displaced[id]):
 		default:
 			b.add("run %v of kind %s has unexpected state %v after %d failures and %d crashes", id, w.Kind, r.State, r.Failures, r.Crashes)

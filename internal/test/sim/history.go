@@ -118,6 +118,9 @@ const (
 	Parent        HandlerBehavior = "parent"   // enqueues a child in its own queue and waits for it
 	IgnoresCancel HandlerBehavior = "stubborn" // like Slow, but ignores its context
 
+	Fatal HandlerBehavior = "fatal" // kills its process after HandlerInput.For
+	Hung  HandlerBehavior = "hung"  // succeeds when the fault phase ends
+
 	Flow  HandlerBehavior = "flow"  // waits for the steps of HandlerInput.StepPlans
 	Graph HandlerBehavior = "graph" // declares the same steps and returns
 )

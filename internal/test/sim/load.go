@@ -52,7 +52,12 @@ func (l *nodeProcess) record(f HandlerEvent) {
 }
 
 func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w HandlerInput) error {
+	if l.sim.bad.broken.Load() == l.node && w.Kind == Plain {
+		return errBrokenWorker
+	}
 	switch w.Kind {
+	case Fatal, Hung:
+		return l.misbehave(ctx, x, w)
 	case Parent:
 		return l.wait(ctx, x, HandlerInput{Kind: Slow, N: w.N, For: w.For})
 	case Slow:

@@ -92,6 +92,7 @@ func (l *nodeProcess) options() []scheduler.Option {
 
 	opts := []scheduler.Option{
 		scheduler.WithHandler(job, l.handle),
+		scheduler.WithHandler(badJob, l.handle),
 		scheduler.WithHandler(relay, l.relay),
 		scheduler.WithWorkflow(graph, l.graph),
 	}

@@ -48,6 +48,10 @@ type Options struct {
 	// requires NoSchedules.
 	Overload bool
 
+	// BadJobs replaces the faults with those of the application's own code: a broken
+	// worker, hung runs and fatal runs. The fault phase ignores Faulty.
+	BadJobs bool
+
 	// Keep, if set, limits retained runs and replaces the workload with workflows.
 	// Retention prunes whole hours, so the simulation starts just before one ends.
 	// It requires NoSchedules.
@@ -270,6 +274,7 @@ type simulation struct {
 	took     time.Duration
 	injected map[Fault]int
 	history  *History
+	bad      badJobState
 
 	installed chan struct{} // signals a snapshot installation
 
@@ -307,6 +312,7 @@ func (w *simulation) run(ctx context.Context) {
 	w.rng = rand.New(rand.NewPCG(w.o.Seed, 0x73696d))
 	w.rec.began = time.Now()
 	w.installed = make(chan struct{}, 1)
+	w.bad.killed, w.bad.over = make(chan fatalAttempt), make(chan struct{})
 	w.net = NewNetwork(w.o.Seed, LinkConfig{Latency: baseLatency, Jitter: baseLatency})
 	for i := range w.o.Nodes {
 		w.nodes = append(w.nodes, &node{
@@ -322,7 +328,11 @@ func (w *simulation) run(ctx context.Context) {
 	sampling, stop := context.WithCancel(ctx)
 	var sampler sync.WaitGroup
 	sampler.Go(func() { w.watch(sampling) })
-	w.injectFaults(ctx)
+	if w.o.BadJobs {
+		w.injectBadJobs(ctx)
+	} else {
+		w.injectFaults(ctx)
+	}
 	w.rec.logf("", "--- faults stop")
 	w.heal(ctx)
 	clock.Sleep(ctx, w.o.Recovery)

@@ -41,19 +41,22 @@ type processArgs struct {
 type command string
 
 const (
-	awaitReady command = "await ready"
-	fillTables command = "fill tables"
-	startLoad  command = "start load"
-	takeSample command = "take sample"
-	stopLoad   command = "stop load" // also waits for the process's acknowledged runs
-	awaitIdle  command = "await idle"
-	shutDown   command = "shut down" // the process exits instead of replying
+	awaitReady      command = "await ready"
+	fillTables      command = "fill tables"
+	startLoad       command = "start load"
+	takeSample      command = "take sample"
+	continueBadJobs command = "continue bad jobs"
+	finishBadJobs   command = "finish bad jobs"
+	stopLoad        command = "stop load" // also waits for the process's acknowledged runs
+	awaitIdle       command = "await idle"
+	shutDown        command = "shut down" // the process exits instead of replying
 )
 
 // A report is the reply to a command or, at any time, a problem that fails the test.
 type report struct {
 	Problem string
 	Sample  sample
+	Active  bool // an episode of bad jobs is in progress
 }
 
 // A process is a node or a remote worker, as seen from the inside.
@@ -67,6 +70,7 @@ type process struct {
 	health func() error
 
 	load      *load
+	episode   []scheduler.RunID // the unchecked runs of the current episode of bad jobs
 	samples   int
 	loadedCPU time.Duration // CPU time before the load started
 	healthy   time.Time     // when a sample last found the process healthy
@@ -97,7 +101,11 @@ func runProcess(parent *harness.ParentProcessConn) error {
 		setUp = p.setUpNode
 	}
 	logger := slog.New(logWatcher{slog.NewTextHandler(os.Stderr, nil), p})
-	run, err := setUp(append(handlers(p.rnd), append(drawWorker(p.rnd, p.ID), scheduler.WithLogger(logger))...))
+	opts := append(badJobHandlers(p.ID), scheduler.WithLogger(logger))
+	if p.ID != faultyWorker {
+		opts = slices.Concat(opts, handlers(p.rnd), drawWorker(p.rnd, p.ID))
+	}
+	run, err := setUp(opts)
 	if err != nil {
 		return err
 	}
@@ -126,6 +134,7 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 	}
 	s, err := scheduler.New(append(slices.Concat(opts, shortLog()),
 		scheduler.WithDataDir(p.Dir), scheduler.WithCluster(member),
+		scheduler.WithTasks(fatalJob.Name(), hungJob.Name(), neighborJob.Name()), scheduler.WithQueue(faultyQueue, scheduler.Queue{}),
 		scheduler.WithRetention(scheduler.Retention{MaxAge: retention}),
 		scheduler.WithRunCache(pick(p.rnd, 4<<10, 64<<10, 1<<20)),
 	)...)
@@ -176,6 +185,8 @@ func (p *process) execute(ctx context.Context, c command) (r report) {
 		p.load.start(ctx)
 	case takeSample:
 		r.Sample, err = p.sample(ctx)
+	case continueBadJobs, finishBadJobs:
+		r.Active, err = p.advanceEpisode(ctx, c == continueBadJobs)
 	case stopLoad:
 		p.load.stop(ctx)
 	case awaitIdle:

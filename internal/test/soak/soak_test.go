@@ -29,6 +29,9 @@ const (
 	// A shorter soak has too few samples to show a trend, or the effect of retention.
 	minTrendDuration = 3 * time.Minute
 
+	// An episode of bad jobs takes several restarts.
+	minBadJobsDuration = 30 * time.Second
+
 	samplesPerSoak = 120
 )
 
@@ -57,6 +60,9 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	}
 	d.do(startLoad, steadyIDs...)
 	history := d.observe(duration)
+	if duration >= minBadJobsDuration {
+		d.finishBadJobs()
+	}
 
 	d.do(stopLoad, steadyIDs...)
 	d.do(awaitIdle, nodeIDs[0])
@@ -159,26 +165,31 @@ func deploy(t *testing.T, seed uint64) *deployment {
 func (d *deployment) start(ids ...string) {
 	d.t.Helper()
 	for _, id := range ids {
-		args := d.args
-		args.ID, args.Dir, args.Seed = id, filepath.Join(args.Dir, id), d.rnd.Uint64()
-		replies := make(chan report, 1)
-		p, err := harness.Spawn("", "soak", args, func(line []byte) {
-			var r report
-			if err := json.Unmarshal(line, &r); err != nil {
-				r.Problem = err.Error()
-			}
-			if r.Problem != "" {
-				d.t.Errorf("%s %s: %s", time.Now().Format(time.TimeOnly), id, r.Problem)
-				return
-			}
-			replies <- r
-		})
-		if err != nil {
-			d.t.Fatal(err)
-		}
-		d.processes[id] = &child{p, replies}
+		d.spawn(id)
 	}
 	d.do(awaitReady, ids...)
+}
+
+func (d *deployment) spawn(id string) {
+	d.t.Helper()
+	args := d.args
+	args.ID, args.Dir, args.Seed = id, filepath.Join(args.Dir, id), d.rnd.Uint64()
+	replies := make(chan report, 1)
+	p, err := harness.Spawn("", "soak", args, func(line []byte) {
+		var r report
+		if err := json.Unmarshal(line, &r); err != nil {
+			r.Problem = err.Error()
+		}
+		if r.Problem != "" {
+			d.t.Errorf("%s %s: %s", time.Now().Format(time.TimeOnly), id, r.Problem)
+			return
+		}
+		replies <- r
+	})
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.processes[id] = &child{p, replies}
 }
 
 // do has each process execute a command, and returns their replies in order.
@@ -230,7 +241,11 @@ func (d *deployment) observe(duration time.Duration) map[string][]sample {
 	d.t.Log("each process: heap in MiB, goroutines, open files; * marks the leader")
 	d.t.Logf("%8s %9s %5s %5s | %-16s | %-16s | %-16s | %s", "elapsed", "finished", "live", "cpu%", "a", "b", "c", steadyWorker)
 	for time.Since(start) < duration {
-		time.Sleep(interval)
+		for next := time.Now().Add(interval); time.Now().Before(next); time.Sleep(time.Second) {
+			if duration >= minBadJobsDuration {
+				d.superviseBadJobs(continueBadJobs)
+			}
+		}
 
 		var total sample
 		var cells []string

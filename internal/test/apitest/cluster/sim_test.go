@@ -125,6 +125,24 @@ func TestLongSim_Admission(t *testing.T) {
 	}
 }
 
+// A worker fails every attempt, runs hang and runs kill their nodes. All others succeed.
+func TestLongSim_BadJobs(t *testing.T) {
+	for _, seed := range seeds(t) {
+		simulate(t, badJobs(seed, 3))
+	}
+}
+
+func TestLongSim_BadJobsOnOneNode(t *testing.T) {
+	skipOutsideMakeSim(t)
+	for _, seed := range seeds(t) {
+		simulate(t, badJobs(seed, 1))
+	}
+}
+
+func badJobs(seed uint64, nodes int) sim.Options {
+	return sim.Options{Seed: seed, Nodes: nodes, Pace: 4 * time.Second, Recovery: 90 * time.Second, Stable: 10 * time.Second, BadJobs: true, NoSchedules: true}
+}
+
 // Pending runs change their due time, priority and queue while they compete for limits.
 func TestLongSim_Reschedule(t *testing.T) {
 	for _, seed := range seeds(t) {
@@ -365,6 +383,7 @@ func TestLongSim_Explore(t *testing.T) {
 			tenantOverload(seed),
 			rollingReplacement(seed),
 			rescheduling(seed),
+			badJobs(seed, 1+2*int(seed%2)),
 		}
 		for _, o := range all {
 			if simulate(t, o); t.Failed() {

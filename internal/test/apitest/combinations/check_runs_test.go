@@ -140,12 +140,18 @@ func minBackoff(o options, failures int) time.Duration {
 	return time.Duration(min(delay, float64(cmp.Or(o.duration("max_backoff"), time.Hour))) * (1 - o.number("backoff_jitter", 1)))
 }
 
-// checkCrashes checks that a run which makes no progress cannot crash its host indefinitely.
+// checkCrashes checks that a run which makes no progress cannot crash its host indefinitely,
+// and that it fails no other run that has attempts left.
 func (w *world) checkCrashes() {
+	w.checkNeighbors()
 	for _, l := range w.lives() {
 		crashed := 0
 		for _, x := range l.executions {
-			if crashed >= min(3, x.call.opts.attempts()) {
+			budget := min(3, x.call.opts.attempts())
+			if budget > 1 && len(w.order) > 1 {
+				budget += 20 // the most that are not charged because another run may be the cause
+			}
+			if crashed >= budget {
 				w.violateLocked("crashes", "%v executed again after %d crashes without progress", x, crashed)
 				break
 			}
@@ -155,6 +161,24 @@ func (w *world) checkCrashes() {
 			if x.process.killedAt < min(x.to, x.stopAt)+1 && x.process.killedAt > x.from && x.call.task == workTask.Name() && !x.call.await {
 				crashed++
 			}
+		}
+	}
+}
+
+// checkNeighbors checks that no healthy run uses up a full crash budget, in a seed whose
+// only crashes come from a fatal run.
+func (w *world) checkNeighbors() {
+	if !w.drawn["poison"] || w.drawn["crash"] || w.drawn["partition"] {
+		return
+	}
+	for _, r := range w.order {
+		v, n := r.last, len(r.executions)
+		if n == 0 || v.State != scheduler.Failed || v.TimedOut || r.executions[n-1].call.opts.attempts() < 3 || !r.executions[n-1].killed() {
+			continue
+		}
+		fatal := slices.ContainsFunc(r.executions[n-1].call.script, func(a act) bool { return a.outcome == crashes })
+		if last := r.executions[n-1]; !fatal && last.view.Fence == v.Fence && v.Crashes > last.view.Crashes {
+			w.violateLocked("crashes", "%v failed after %d crashes that another run caused", r, v.Crashes)
 		}
 	}
 }

@@ -1,0 +1,85 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+)
+
+// A Voter is a cluster member that counts toward the quorum.
+type Voter struct {
+	ID        string
+	Leader    bool
+	Reachable bool
+}
+
+// votersValidFor is how long (ns) a list of voters is relied on.
+const votersValidFor = int64(3 * time.Second)
+
+// A quorumGuard keeps runs that may crash their process from so many voters at once that
+// the cluster would stop. One voter is always allowed while all are reachable, because the
+// runs could otherwise never execute in a cluster of one or two.
+type quorumGuard struct {
+	enabled bool // see Config.Voters
+	wanted  bool // runs are waiting, so voters must be kept current
+
+	voters []Voter
+	asOf   int64 // elapsed ns
+
+	endangered []string // the nodes that execute such runs
+}
+
+// endanger records that a node executes such a run. node is "" for a remote worker.
+func (g *quorumGuard) endanger(node string) {
+	if node != "" && !slices.Contains(g.endangered, node) {
+		g.endangered = append(g.endangered, node)
+	}
+}
+
+// mayLose reports whether node may execute such a run. Unless strict is set, it
+// disregards the voters that are already unreachable.
+func (g *quorumGuard) mayLose(node string, elapsed int64, strict bool) bool {
+	if node == "" || !g.enabled {
+		return true
+	}
+	if g.voters == nil || elapsed-g.asOf > votersValidFor {
+		return false
+	}
+	lost := 0
+	for _, v := range g.voters {
+		if v.ID == node || slices.Contains(g.endangered, v.ID) || strict && !v.Reachable {
+			lost++
+		}
+	}
+	return g.importance(node) == 0 || lost <= max((len(g.voters)-1)/2, 1)
+}
+
+// importance ranks the harm of losing a node: 0 unless it votes, and 2 for the leader.
+func (g *quorumGuard) importance(node string) int {
+	switch i := slices.IndexFunc(g.voters, func(v Voter) bool { return v.ID == node }); {
+	case i < 0:
+		return 0
+	case g.voters[i].Leader:
+		return 2
+	}
+	return 1
+}
+
+// refreshVoters reads the cluster's voters if a plan needs them. The caller holds no lock.
+func (d *Dispatcher) refreshVoters(elapsed int64) {
+	g := &d.trials.quorum
+	d.mu.Lock()
+	due := g.enabled && g.wanted && (g.voters == nil || elapsed-g.asOf >= votersValidFor/4)
+	d.mu.Unlock()
+	if !due {
+		return
+	}
+
+	voters := d.cfg.Voters()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	g.voters, g.asOf, d.trials.stale = append([]Voter{}, voters...), elapsed, true
+	if len(voters) == 0 { // Raft is reopening
+		g.voters, g.wanted = nil, false
+		d.trials.stale = false
+	}
+}
