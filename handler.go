@@ -365,6 +365,9 @@ func (x *Execution) Resume(v any) bool { return x.attempt.Resume(v) }
 
 // Logger returns the [WithLogger] logger with the attributes run_id, task, attempt
 // and fence. Records at Info and above also go to [Scheduler.Logs].
+//
+// The WithLogger logger receives about 1 MiB of an attempt's records at once, and 16 KiB
+// per second after that. A warning counts the records left out.
 func (x *Execution) Logger() *slog.Logger { return x.attempt.Logger() }
 
 // Output returns a writer that appends lines to the run's log ([Scheduler.Logs])

@@ -13,20 +13,20 @@ import (
 )
 
 type attemptLog struct {
-	writer *runlog.Voice
+	writer *runlog.Voice // nil if run logs are disabled
 	output *runlog.LineWriter
+	host   hostLogLimiter
 }
 
-// openLog returns the attempt's log, or nil if run logs are disabled.
 func (x *Execution) openLog() *attemptLog {
-	s := x.log.Load()
-	if s != nil || x.pool.cfg.Log == nil {
+	if s := x.log.Load(); s != nil {
 		return s
 	}
-	x.log.CompareAndSwap(nil, &attemptLog{
-		writer: x.pool.cfg.Log.Voice(x.run.ID, x.fence, x.Attempt()),
-		output: runlog.NewLineWriter(func(line string) { x.Say(runlog.FromOutput, line) }),
-	})
+	s := &attemptLog{output: runlog.NewLineWriter(func(line string) { x.Say(runlog.FromOutput, line) })}
+	if x.pool.cfg.Log != nil {
+		s.writer = x.pool.cfg.Log.Voice(x.run.ID, x.fence, x.Attempt())
+	}
+	x.log.CompareAndSwap(nil, s)
 	return x.log.Load()
 }
 
@@ -34,24 +34,25 @@ func (x *Execution) openLog() *attemptLog {
 func (x *Execution) closeLog() {
 	if s := x.log.Load(); s != nil {
 		s.output.Close()
+		x.logDropped(s.host.takeDropped())
 	}
 }
 
 // Output returns a writer that appends lines to the run log. It never blocks or fails.
 func (x *Execution) Output() io.Writer {
-	if s := x.openLog(); s != nil {
-		return s.output
+	if x.pool.cfg.Log == nil {
+		return io.Discard
 	}
-	return io.Discard
+	return x.openLog().output
 }
 
-// Say appends a line to the run log and logs it to Config.HandlerLogger at Debug level.
-// source names the line's origin, such as "stdout".
+// Say appends a line to the run log and logs it to Config.HandlerLogger at Debug level,
+// within the limit of [Execution.Logger]. source names the line's origin, such as "stdout".
 func (x *Execution) Say(source, line string) {
-	if s := x.openLog(); s != nil {
-		s.writer.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
+	if w := x.openLog().writer; w != nil {
+		w.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
 	}
-	if to := x.pool.cfg.HandlerLogger; to.Enabled(x.pool.base, slog.LevelDebug) {
+	if to := x.pool.cfg.HandlerLogger; to.Enabled(x.pool.base, slog.LevelDebug) && x.admitRecord(len(line)) {
 		x.named(to).LogAttrs(x.pool.base, slog.LevelDebug, "output", slog.String(keySource, source), slog.String(keyText, line))
 	}
 }
@@ -59,12 +60,11 @@ func (x *Execution) Say(source, line string) {
 // Logger returns the handler logger with the attributes run_id, task, attempt and
 // fence (the lease's fencing token). Records at Info or above also go to the run
 // log.
+//
+// Config.HandlerLogger receives about 1 MiB of an attempt's records at once, and 16 KiB
+// per second after that. Config.Logger reports how many were left out.
 func (x *Execution) Logger() *slog.Logger {
-	to := x.named(x.pool.cfg.HandlerLogger)
-	if x.pool.cfg.Log == nil {
-		return to
-	}
-	return slog.New(&logHandler{x: x, to: to.Handler()})
+	return slog.New(&logHandler{x: x, to: x.named(x.pool.cfg.HandlerLogger).Handler()})
 }
 
 type logHandler struct {
@@ -74,22 +74,27 @@ type logHandler struct {
 	group string // key prefix, ending in a dot
 }
 
+func (h *logHandler) inRunLog(level slog.Level) bool {
+	return level >= slog.LevelInfo && h.x.pool.cfg.Log != nil
+}
+
 func (h *logHandler) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo || h.to.Enabled(ctx, level)
+	return h.inRunLog(level) || h.to.Enabled(ctx, level)
 }
 
 func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
-	if r.Level >= slog.LevelInfo {
-		text := new(strings.Builder)
-		text.WriteString(r.Message)
-		text.WriteString(h.attrs)
-		r.Attrs(func(a slog.Attr) bool {
-			writeAttr(text, h.group, a)
-			return true
-		})
+	text := new(strings.Builder)
+	text.WriteString(r.Message)
+	text.WriteString(h.attrs)
+	r.Attrs(func(a slog.Attr) bool {
+		writeAttr(text, h.group, a)
+		return true
+	})
+
+	if h.inRunLog(r.Level) {
 		h.x.openLog().writer.Say(runlog.Line{Time: h.x.pool.now().wall, Source: runlog.FromLogger, Level: r.Level, Text: text.String()})
 	}
-	if !h.to.Enabled(ctx, r.Level) {
+	if !h.to.Enabled(ctx, r.Level) || !h.x.admitRecord(text.Len()) {
 		return nil
 	}
 	return h.to.Handle(ctx, r)

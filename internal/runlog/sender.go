@@ -2,6 +2,7 @@ package runlog
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,8 +12,9 @@ import (
 )
 
 // A Sender buffers the log lines of a process's attempts and flushes them a few
-// times per second. It drops lines when the buffer is full, so handlers never block
-// and memory is bounded.
+// times per second. When the buffer is full, it drops the newest lines of the attempts
+// that hold most of it. Handlers thus never block, memory is bounded, and an attempt
+// that floods its log loses only its own lines.
 type Sender struct {
 	put  func(ctx context.Context, chunks []Chunk) error
 	wake chan struct{} // capacity 1; signals buffered lines
@@ -22,13 +24,14 @@ type Sender struct {
 
 	mu       sync.Mutex
 	writers  []*Voice // writers with buffered lines
-	buffered int64    // bytes buffered, including taken
+	buffered int64    // bytes in writers
+	unstored bool     // taken is not empty
 }
 
 const (
 	flushInterval = 250 * time.Millisecond // minimum delay between batches
 	maxFlushRate  = 4 << 20                // bytes per second
-	maxBuffered   = 8 << 20                // bytes
+	maxBuffered   = 8 << 20                // bytes, besides the batch being stored
 	maxChunk      = 64 << 10               // bytes, or a single line
 )
 
@@ -53,13 +56,33 @@ func (s *Sender) add(v *Voice, l Line) {
 
 	// After one line is dropped, drop the rest until a gap line records the loss.
 	v.number++
-	if v.droppedAt != 0 || s.buffered+l.size() > maxBuffered {
+	if v.droppedAt != 0 {
 		v.droppedAt = l.Time
 		return
 	}
 	l.Number = v.number
 	v.lines = append(v.lines, l)
-	s.buffered += l.size()
+	v.buffered += l.size()
+	if s.buffered += l.size(); s.buffered > maxBuffered {
+		s.shedLocked()
+	}
+}
+
+// shedLocked frees an eighth of the buffer by cutting the longest logs to a common
+// length. Freeing that much at once amortizes the passes over the writers.
+func (s *Sender) shedLocked() {
+	const target = maxBuffered - maxBuffered/8
+	for limit := int64(target); s.buffered > target; limit = limit * 3 / 4 {
+		for _, v := range slices.Backward(s.writers) {
+			for v.buffered > limit && s.buffered > target {
+				last := &v.lines[len(v.lines)-1]
+				v.droppedAt = max(v.droppedAt, last.Time, 1)
+				v.buffered -= last.size()
+				s.buffered -= last.size()
+				*last, v.lines = Line{}, v.lines[:len(v.lines)-1]
+			}
+		}
+	}
 }
 
 // Run flushes periodically until ctx is done. Then call [Sender.Flush] for the rest.
@@ -104,13 +127,9 @@ func (s *Sender) Flush(ctx context.Context) error {
 		if err := s.put(ctx, s.taken); err != nil {
 			return err
 		}
-		stored := int64(0)
-		for i := range s.taken {
-			stored += s.taken[i].size()
-		}
 		s.taken = nil
 		s.mu.Lock()
-		s.buffered -= stored
+		s.unstored = false
 		s.mu.Unlock()
 	}
 	return nil
@@ -119,7 +138,7 @@ func (s *Sender) Flush(ctx context.Context) error {
 func (s *Sender) idle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.buffered == 0 && len(s.writers) == 0
+	return !s.unstored && len(s.writers) == 0
 }
 
 func (s *Sender) take() (chunks []Chunk) {
@@ -129,12 +148,11 @@ func (s *Sender) take() (chunks []Chunk) {
 		if v.droppedAt != 0 {
 			l := Line{Number: v.number, Time: v.droppedAt, Source: Gap, Text: "the log buffer overflowed"}
 			v.lines, v.droppedAt = append(v.lines, l), 0
-			s.buffered += l.size()
 		}
 		chunks = v.appendChunks(chunks)
-		v.lines = nil
+		v.lines, v.buffered = nil, 0
 	}
-	s.writers = nil
+	s.writers, s.buffered, s.unstored = nil, 0, len(chunks) > 0
 	return chunks
 }
 

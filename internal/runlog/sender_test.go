@@ -74,6 +74,52 @@ func TestLongSender_RecordsDroppedLines(t *testing.T) {
 	}
 }
 
+func TestLongSender_FloodLosesOnlyItsOwnLines(t *testing.T) {
+	const floods, quietRuns = 40, 100
+	kept, gaps := make(map[uint64]int), make(map[uint64]int) // by fence
+	s := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
+		for _, c := range chunks {
+			for _, l := range c.Lines {
+				if l.Source == runlog.Gap {
+					gaps[c.Fence]++
+				} else if kept[c.Fence]++; l.Number != int64(kept[c.Fence]) {
+					t.Fatalf("fence %d: got line %d, want %d", c.Fence, l.Number, kept[c.Fence])
+				}
+			}
+		}
+		return nil
+	})
+
+	// Each flood alone would fill the buffer before the next quiet run logs.
+	line := runlog.Line{Time: 1, Text: strings.Repeat("x", 1000)}
+	for fence := range uint64(quietRuns) {
+		if flood := s.Voice(run(1), quietRuns+fence, 1); fence < floods {
+			for range runlog.MaxBuffered >> 14 {
+				flood.Say(runlog.Line{Time: 1, Text: floodText})
+			}
+		}
+		w := s.Voice(run(2), fence, 1)
+		w.Say(line)
+		w.Say(line)
+	}
+	if err := s.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	total := 0
+	for fence := range uint64(quietRuns) {
+		if kept[fence] != 2 || gaps[fence] != 0 || fence < floods && (kept[quietRuns+fence] == 0 || gaps[quietRuns+fence] != 1) {
+			t.Errorf("quiet run %d kept %d of 2 lines; the flood before it kept %d, with %d gaps", fence, kept[fence], kept[quietRuns+fence], gaps[quietRuns+fence])
+		}
+		total += kept[quietRuns+fence] * len(floodText)
+	}
+	if total > runlog.MaxBuffered {
+		t.Errorf("buffered %d bytes, want at most %d", total, runlog.MaxBuffered)
+	}
+}
+
+var floodText = strings.Repeat("x", 16<<10)
+
 func TestVoice_SplitsLongLines(t *testing.T) {
 	s := runlog.NewStore("", quiet)
 	writer(t, s, run(1), 1, 1)("a" + strings.Repeat("é", 10_000))

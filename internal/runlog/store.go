@@ -32,7 +32,8 @@ type Store struct {
 }
 
 // Size limits. Of an attempt's log, only the first headBytes and last tailBytes are
-// retained. When the store is full, it deletes the logs of the oldest runs.
+// retained. When the store is full, it shortens the earlier attempts of runs that are
+// writing long logs, and then deletes the logs of the oldest runs.
 const (
 	headBytes  = 1 << 20 // bytes per attempt
 	tailBytes  = 3 << 20 // bytes per attempt
@@ -57,6 +58,7 @@ func (s *Store) Put(chunks []Chunk) error {
 		return nil
 	}
 	err := s.update(func(r kvTable, used int64) error {
+		long := make(map[store.RunID]uint64) // the fence of each run's long log
 		for i := range chunks {
 			c := &chunks[i]
 			key := keyOf(c.Run, c.position())
@@ -71,13 +73,16 @@ func (s *Store) Put(chunks []Chunk) error {
 				return err
 			}
 
+			if c.Offset >= headBytes {
+				long[c.Run] = c.Fence
+			}
 			if end := c.Offset + c.size(); end > headBytes+tailBytes {
 				if err := remove(r, keyOf(c.Run, ChunkPosition{c.Fence, headBytes}), keyOf(c.Run, ChunkPosition{c.Fence, end - tailBytes})); err != nil {
 					return err
 				}
 			}
 		}
-		return s.evict(r, used)
+		return s.evict(r, used, long)
 	})
 	s.logWriteError(err)
 	if err != nil {
@@ -109,13 +114,36 @@ func removeAll(r kvTable, keys [][]byte) error {
 	return nil
 }
 
-// evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of
-// that limit.
-func (s *Store) evict(r kvTable, used int64) error {
+// shorten deletes all but the first and last chunks of a run's attempts before the one
+// with the given fence, and returns the bytes freed. Readers see gaps.
+func shorten(r kvTable, run store.RunID, fence uint64) (freed int64, err error) {
+	var keys [][]byte
+	c, end := r.cursor(), keyOf(run, ChunkPosition{Fence: fence})
+	for key, value := c.Seek(keyOf(run, ChunkPosition{})); key != nil && bytes.Compare(key, end) < 0; {
+		chunk, size, at := bytes.Clone(key), len(key)+len(value), positionOf(key)
+		if key, value = c.Next(); at.Offset > 0 && bytes.HasPrefix(key, run[:]) && positionOf(key).Fence == at.Fence {
+			keys, freed = append(keys, chunk), freed+int64(size)
+		}
+	}
+	return freed, removeAll(r, keys)
+}
+
+// evict deletes logs once the store exceeds maxBytes, down to 15/16 of that limit. The
+// runs in long go first, or one that floods its log in every attempt would displace
+// all older runs.
+func (s *Store) evict(r kvTable, used int64, long map[store.RunID]uint64) error {
 	if used <= s.maxBytes {
 		return nil
 	}
 	left := used - s.maxBytes + s.maxBytes/16
+	for run, fence := range long {
+		freed, err := shorten(r, run, fence)
+		if err != nil {
+			return err
+		}
+		left -= freed
+	}
+
 	var keys [][]byte
 	c := r.cursor()
 	for key, value := c.First(); key != nil && left > 0; key, value = c.Next() {

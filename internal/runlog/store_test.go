@@ -163,6 +163,22 @@ func TestLongStore_EvictsOldestRuns(t *testing.T) {
 	})
 }
 
+func TestLongStore_RepeatedFloodKeepsOlderRuns(t *testing.T) {
+	forEachStore(t, func(t *testing.T, s *runlog.Store) {
+		s.SetMaxBytes(6 << 20)
+		writer(t, s, run(1), 1, 1)("quiet")
+		for attempt := 1; attempt <= 8; attempt++ {
+			writer(t, s, run(2), uint64(1+attempt), attempt)(slices.Repeat([]string{floodText}, 80)...)
+		}
+		want(t, readLog(t, s, runlog.Query{Run: run(1)}), "1.1 quiet")
+
+		first, last := readLog(t, s, runlog.Query{Run: run(2), Attempt: 1}), readLog(t, s, runlog.Query{Run: run(2), Attempt: 8})
+		if !slices.ContainsFunc(first, func(l string) bool { return strings.Contains(l, "missing") }) || len(last) != 80 {
+			t.Errorf("the first attempt has %d lines and the last %d, want a gap and 80", len(first), len(last))
+		}
+	})
+}
+
 func TestStore_PrunesDeletedRuns(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *runlog.Store) {
 		for n := 1; n <= 4; n++ {

@@ -22,6 +22,7 @@ type Voice struct {
 
 	// Guarded by the sender's mu.
 	lines     []Line // not yet collected by the sender
+	buffered  int64  // size of lines
 	number    int64  // last line number
 	offset    int64  // bytes already collected
 	droppedAt int64  // time of the last dropped line; 0 if none

@@ -116,6 +116,21 @@ def test_full_log_buffer_leaves_a_gap(monkeypatch):
     ] == [(0, [(1, "log"), (2, "log")]), (98, [(4, "gap")])]
 
 
+def test_log_flood_loses_only_its_own_lines(caplog):
+    sender = _logs.LogSender(None)
+    flood, quiet = (
+        _logs.RunLogger(_logs.RunLog(sender, pb.Assignment(fence=fence)), {}) for fence in (1, 2)
+    )
+    for _ in range(1000):
+        flood.error("x" * 10_000)
+    quiet.error("y" * 10_000)
+    assert sender.chunks[-1].speech.fence == 2
+    messages = [record.getMessage() for record in caplog.records]
+    assert len(messages) < 200
+    assert messages[-1] == "y" * 10_000
+    assert sum("logs too fast" in message for message in messages) == 1
+
+
 def test_run_logger(caplog):
     sender = _logs.LogSender(None)
     logger = _logs.RunLogger(_logs.RunLog(sender, pb.Assignment()), {"run_id": "id"})

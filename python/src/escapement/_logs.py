@@ -20,14 +20,20 @@ _MAX_BATCH = 512 << 10
 _MAX_BUFFERED = 8 << 20
 _LINE_OVERHEAD = 48
 
+# Limits on what one attempt passes to the process's log, as in the Go worker.
+_HOST_BURST = 1 << 20
+_HOST_RATE = 16 << 10  # per second
+_RECORD_OVERHEAD = 256
+_WARNING_INTERVAL = 60  # seconds
+
 _INTERVAL = 0.25
 
 
 class _Chunk:
     """Consecutive lines of one attempt. It must not change once it has been sent."""
 
-    def __init__(self, speech: pb.Speech) -> None:
-        self.speech = speech
+    def __init__(self, log: RunLog, speech: pb.Speech) -> None:
+        self.log, self.speech = log, speech
         self.size = 0
         self.sent = False
         self.stored = threading.Event()
@@ -81,6 +87,7 @@ class LogSender:
             for chunk in batch:
                 self.chunks.popleft()
                 self.buffered -= chunk.size
+                chunk.log.buffered -= chunk.size
                 chunk.stored.set()
 
     def flush(self, timeout: float) -> None:
@@ -93,12 +100,15 @@ class LogSender:
 
 
 class RunLog:
-    """The log of one attempt. Lines are dropped while the sender's buffer is full."""
+    """The log of one attempt. Lines are dropped while the sender's buffer is full.
+
+    A quarter of that buffer is reserved for short logs, so a flood loses only its own lines.
+    """
 
     def __init__(self, sender: LogSender, assignment: pb.Assignment) -> None:
         self._sender, self._assignment = sender, assignment
         self._chunk: _Chunk | None = None
-        self._number = self._offset = 0
+        self._number = self._offset = self.buffered = 0
         self._dropping = False
 
     def write(self, level: int, text: str) -> None:
@@ -107,7 +117,8 @@ class RunLog:
         with self._sender.lock:
             for part in _split(text):
                 self._number += 1
-                if self._sender.buffered + len(part) + _LINE_OVERHEAD > _MAX_BUFFERED:
+                limit = _MAX_BUFFERED if self.buffered < _MAX_CHUNK else _MAX_BUFFERED * 3 // 4
+                if self._sender.buffered + len(part) + _LINE_OVERHEAD > limit:
                     self._dropping, self._chunk = True, None  # the skipped numbers become a gap
                 else:
                     self._append("log", level, part)
@@ -124,7 +135,7 @@ class RunLog:
         size, chunk, a = len(text) + _LINE_OVERHEAD, self._chunk, self._assignment
         if chunk is None or chunk.sent or chunk.size + size > _MAX_CHUNK:
             speech = pb.Speech(run=a.run, fence=a.fence, attempt=a.attempt, offset=self._offset)
-            chunk = self._chunk = _Chunk(speech)
+            chunk = self._chunk = _Chunk(self, speech)
             self._sender.chunks.append(chunk)
         chunk.speech.lines.append(
             pb.Line(
@@ -137,6 +148,7 @@ class RunLog:
         )
         chunk.size += size
         self._offset += size
+        self.buffered += size
         self._sender.buffered += size
         self._dropping = False
 
@@ -154,7 +166,10 @@ def _split(text: str) -> Iterator[bytes]:
 
 
 class RunLogger(logging.Logger):
-    """Writes INFO and above to a run's log, and passes records on to "escapement.run"."""
+    """Writes INFO and above to a run's log, and passes records on to "escapement.run".
+
+    That logger gets a limited rate of them, so that one attempt cannot flood it.
+    """
 
     _process = logging.getLogger("escapement.run")
     _formatter = logging.Formatter()
@@ -162,17 +177,32 @@ class RunLogger(logging.Logger):
     def __init__(self, log: RunLog, attributes: dict[str, object]) -> None:
         super().__init__(self._process.name)
         self._run_log, self._attributes = log, attributes
+        self._lock = threading.Lock()  # guards the token bucket
+        self._full_at = self._warn_at = time.monotonic()
 
     def isEnabledFor(self, level: int) -> bool:
         return level >= logging.INFO or self._process.isEnabledFor(level)
 
     def handle(self, record: logging.LogRecord) -> None:
         vars(record).update(self._attributes)
+        try:
+            text = self._formatter.format(record)
+        except Exception:  # a faulty logging call must not fail the run
+            text = f"cannot format log message {record.msg!r}"
         if record.levelno >= logging.INFO:
-            try:
-                text = self._formatter.format(record)
-            except Exception:  # a faulty logging call must not fail the run
-                text = f"cannot format log message {record.msg!r}"
             self._run_log.write(record.levelno, text)
-        if self._process.isEnabledFor(record.levelno):
+        if self._process.isEnabledFor(record.levelno) and self._admit(len(text)):
             self._process.handle(record)
+
+    def _admit(self, size: int) -> bool:
+        """Take size bytes from the token bucket, or warn once a minute that it is empty."""
+        now = time.monotonic()
+        with self._lock:
+            if self._full_at - now < _HOST_BURST / _HOST_RATE:
+                self._full_at = max(self._full_at, now) + (size + _RECORD_OVERHEAD) / _HOST_RATE
+                return True
+            if now < self._warn_at:
+                return False
+            self._warn_at = now + _WARNING_INTERVAL
+        logger.warning("handler logs too fast; records dropped: %s", self._attributes)
+        return False
