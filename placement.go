@@ -170,6 +170,11 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 // console show holders and waiters. [Scheduler.Cancel] aborts a wait, or cancels a
 // holder's context with [ErrCanceled]; the holder must still call Unlock.
 //
+// If ctx is a handler's, the lock does not outlast an attempt that hangs. Its context is
+// canceled at the [HeartbeatTimeout], or once the handler has ignored another cancellation
+// for 10 seconds. It is released when the worker abandons the handler, or when the handler
+// still has not returned 10 minutes after its run was canceled or timed out for good.
+//
 // Errors: [ErrInvalid] for an invalid name or on a node with [NoWorkers];
 // [ErrCanceled]; the context's cause; the common write errors.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -56,7 +57,8 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 
 	// A handler yields its slot and permit while it waits.
 	resume := func(context.Context) error { return nil }
-	if x := worker.Current(ctx); x != nil {
+	x := worker.Current(ctx)
+	if x != nil {
 		resume = x.Yield() //nolint:contextcheck // uses the attempt's context
 	}
 	err := l.runs.Enqueue(waiting, store.Locks, l.newLockRun(id, name))
@@ -77,6 +79,14 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 	if err := resume(ctx); err != nil {
 		lock.Unlock()
 		return nil, err
+	}
+	if x != nil {
+		// A handler that hangs would otherwise block its own retry, and every other caller.
+		l.tryGo(func(ctx context.Context) {
+			if workerbridge.AwaitAbandoned(ctx, x, lock.released, lock.cancel) {
+				lock.Unlock()
+			}
+		})
 	}
 	return lock, nil
 }

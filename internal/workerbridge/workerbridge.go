@@ -15,6 +15,7 @@ import (
 // Operations implements the functions of the same names.
 type Operations[E any] struct {
 	PauseHeartbeat func(E) (resume func())
+	AwaitAbandoned func(E, context.Context, <-chan struct{}, func(error)) bool
 	Now            func(E) time.Time
 
 	AppendItem      func(E, context.Context, store.StreamItem) error
@@ -36,6 +37,13 @@ func operations[E any]() *Operations[E] { return registered.(*Operations[E]) }
 // PauseHeartbeat suspends the heartbeat timeout of attempt x, if any, while its handler
 // waits for the scheduler. Call resume once; it counts as progress. x may be nil.
 func PauseHeartbeat[E any](x E) (resume func()) { return operations[E]().PauseHeartbeat(x) }
+
+// AwaitAbandoned supervises something that the handler of attempt x holds, until released
+// is closed, ctx is done or the handler returns. It calls interrupt if the handler appears
+// to hang, and returns true once the attempt is over without it.
+func AwaitAbandoned[E any](ctx context.Context, x E, released <-chan struct{}, interrupt func(cause error)) bool {
+	return operations[E]().AwaitAbandoned(x, ctx, released, interrupt)
+}
 
 // Now returns the time on the wall clock of the pool that executes attempt x.
 func Now[E any](x E) time.Time { return operations[E]().Now(x) }

@@ -45,7 +45,7 @@ var Escapement = ImportPolicy{
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
 			"internal/node/...", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
-			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/stall",
+			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/stall", "internal/workerbridge",
 			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/backup/replay",
 		}},
 
