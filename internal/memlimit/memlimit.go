@@ -4,9 +4,11 @@ package memlimit
 import (
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"time"
 )
 
 // unlimited is the value of an unset limit, as in [debug.SetMemoryLimit].
@@ -60,4 +62,34 @@ func (m memoryUsage) fractionOfLimit(soft, hard uint64) float64 {
 		return float64(m.live) / float64(max(soft, 1))
 	}
 	return float64(m.peak) / float64(max(hard, 1))
+}
+
+// A Collector keeps [Usage] current. Usage changes only with a garbage collection, and a
+// process that allocates little may go two minutes without one. The zero value is ready;
+// calls must not overlap.
+type Collector struct {
+	cycles uint64    // collections completed at the previous call
+	next   time.Time // earliest time to force another
+}
+
+// Forced collections take at most a tenth of the time.
+const (
+	collectorShare   = 10
+	minCollectionGap = 2 * time.Second
+)
+
+// Refresh collects garbage and waits for that, unless the runtime has done so since the
+// previous call or the last forced collection was too recent.
+func (c *Collector) Refresh() {
+	if started := time.Now(); completedCycles() == c.cycles && !started.Before(c.next) {
+		runtime.GC()
+		c.next = started.Add(max(collectorShare*time.Since(started), minCollectionGap))
+	}
+	c.cycles = completedCycles()
+}
+
+func completedCycles() uint64 {
+	s := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}}
+	metrics.Read(s)
+	return s[0].Value.Uint64()
 }

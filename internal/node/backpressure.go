@@ -34,6 +34,7 @@ type backpressureController struct {
 
 	current         atomic.Pointer[overloadSample] // nil when green
 	sampleScheduled atomic.Bool                    // a sample is scheduled
+	collector       memlimit.Collector             // used by the scheduled sample
 
 	mu              sync.Mutex
 	level           overloadLevel
@@ -86,6 +87,8 @@ const (
 	sampleInterval = time.Second // while calls arrive or the level is above green
 	recoveryDelay  = 5 * time.Second
 	recoveryRatio  = 0.9 // fraction of a threshold
+
+	yellowMemory, redMemory = 0.7, 0.85 // fractions of the limit
 )
 
 // metrics returns the measurements that determine overload: Raft log latency,
@@ -99,7 +102,7 @@ func (c *backpressureController) metrics() []overloadMetric {
 		latency.Seconds(), 1, 10, health.LogLatency, health.Detail(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
-		all = append(all, overloadMetric{used, 0.7, 0.85, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
+		all = append(all, overloadMetric{used, yellowMemory, redMemory, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	if disk := c.diskMetric(); disk != nil {
 		all = append(all, *disk)
@@ -194,12 +197,25 @@ func (c *backpressureController) scheduleSample() {
 		return
 	}
 	time.AfterFunc(sampleInterval, func() {
+		c.refreshMemory()
 		c.sampleScheduled.Store(false)
 		if c.replica.Check() == nil && c.sample() != nil {
 			c.scheduleSample()
 			c.disk.Measure(c.replica) // there may be no flush while calls are rejected
 		}
 	})
+}
+
+// refreshMemory makes sure that garbage does not count as memory pressure. A node that
+// rejects work allocates too little to cause a collection by itself.
+func (c *backpressureController) refreshMemory() {
+	threshold := yellowMemory
+	if c.current.Load() != nil {
+		threshold *= recoveryRatio
+	}
+	if memlimit.Usage() >= threshold {
+		c.collector.Refresh()
+	}
 }
 
 func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
