@@ -71,7 +71,8 @@ type Config struct {
 
 	// Heartbeat, Election and Lease are the Raft timeouts (default 500, 500 and 400
 	// ms), with Lease <= Heartbeat <= Election. Failover takes about 1.5 times
-	// Heartbeat. Raise them if disk writes can take longer than Lease.
+	// Heartbeat. Raise them if disk writes can take longer than Lease. While
+	// computing goroutines starve a node, up to 2 s are added to each.
 	Heartbeat, Election, Lease time.Duration
 
 	// Network provides the connections. The default is TCP.

@@ -8,29 +8,45 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// expediteElection makes Raft notice a dead leader sooner. It runs until ctx is done.
+// timeElections keeps Raft's timeouts current (see starvation.go), and makes it notice a
+// dead leader sooner. It runs until ctx is done.
 //
 // Raft checks for missed heartbeats at random intervals of one to two timeouts. A voter
 // supports an election only after noticing the loss itself, so failover takes two or
-// three timeouts. expediteElection forces the check as soon as the leader is overdue.
+// three timeouts. timeElections forces the check as soon as the leader is overdue.
 //
 // To avoid split votes, voters check in ID order, a quarter timeout apart. That gap is
 // large enough even though their last heartbeats arrived at slightly different times.
-func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time.Duration) {
+func (n *Node) timeElections(ctx context.Context, r *raft.Raft) {
+	timeout := n.cfg.Heartbeat
+	configured := raftTimeouts{timeout, n.cfg.Election, n.cfg.Lease}
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	for due := time.Now().Add(timeout); ; {
+
+	changed := n.starvation.changes.Next()
+	for due, applied := time.Now().Add(timeout), configured; ; {
 		select {
 		case <-timer.C:
+		case <-changed:
+			changed = n.starvation.changes.Next()
 		case <-ctx.Done():
 			return
+		}
+
+		_, leader := r.LeaderWithID()
+		if t := n.currentTimeouts(string(leader)); t != applied {
+			applied = t
+			t.apply(r)
 		}
 
 		// A late timer means this process was starved and heartbeats may be unread,
 		// so wait a little longer.
 		delay := timeout / 10
 		if time.Since(due) < delay {
-			delay = checkLeader(r, id, timeout)
+			delay = checkLeader(r, n.cfg.ID, timeout, applied.heartbeat-timeout)
+		}
+		if applied != configured { // follow changes of role, and lapsing slack
+			delay = min(delay, probeInterval)
 		}
 		due = time.Now().Add(delay)
 		timer.Reset(delay)
@@ -38,16 +54,16 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 }
 
 // checkLeader makes Raft check whether to start an election once the leader has been
-// silent for timeout, plus a delay that differs per voter to avoid split votes. It
-// returns the time to wait before the next call.
-func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
+// silent for timeout and slack, plus a delay that differs per voter to avoid split
+// votes. It returns the time to wait before the next call.
+func checkLeader(r *raft.Raft, id string, timeout, slack time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
 	rank := electionRank(r.GetConfiguration().Configuration(), id, string(leader))
 	if leader == "" || rank < 0 || r.State() != raft.Follower {
 		return timeout
 	}
 
-	due := timeout + time.Duration(rank+1)*timeout/4
+	due := timeout + slack + time.Duration(rank+1)*timeout/4
 	if silent := time.Since(r.LastContact()); silent < due {
 		return due - silent
 	}

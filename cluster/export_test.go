@@ -104,3 +104,22 @@ func (i Intruder) RequestRemoval(ctx context.Context, address, id string) error 
 
 // Transport returns a Raft transport that uses the intruder's identity.
 func (i Intruder) Transport() raft.Transport { return i.conns.raftTransport() }
+
+// RecordStarvation makes the node act as if it had measured a long scheduling delay.
+func (n *Node) RecordStarvation() { n.starvation.record(thisNode, maxSlackSteps) }
+
+// AwaitStarvation measures the scheduling delay until it adds slack or ctx is done.
+func AwaitStarvation(ctx context.Context) bool {
+	var t starvationTracker
+	ctx, stop := context.WithCancel(ctx)
+	changed, done := t.changes.Next(), make(chan struct{})
+	go func() { defer close(done); t.measure(ctx) }()
+	defer func() { stop(); <-done }()
+
+	select {
+	case <-changed:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -26,6 +26,8 @@ const maxConcurrentRequests = 8
 
 func (n *Node) serveCalls(conn net.Conn, from string) {
 	s := &forwardingServer{node: n, from: from, out: newFrameWriter(conn), semaphore: make(chan struct{}, maxConcurrentRequests)}
+	done := make(chan struct{})
+	s.handlers.Go(func() { s.announceRises(done) })
 	for {
 		kind, body, err := receiveFrame(conn)
 		if err != nil {
@@ -37,7 +39,29 @@ func (n *Node) serveCalls(conn net.Conn, from string) {
 		}
 	}
 	_ = conn.Close() // unblocks pending writes
+	close(done)
 	s.handlers.Wait()
+}
+
+// announceRises announces the slack whenever it rises, until done is closed. A starved
+// leader would read the follower's next status report too late.
+func (s *forwardingServer) announceRises(done <-chan struct{}) {
+	for {
+		changed := s.node.starvation.changes.Next()
+		s.announceSlack()
+		select {
+		case <-changed:
+		case <-done:
+			return
+		}
+	}
+}
+
+func (s *forwardingServer) announceSlack() {
+	t := &s.node.starvation
+	if own, followers := t.steps(thisNode), t.steps(theFollowers); own+followers > 0 && s.node.Leading() {
+		s.reply(frameForwardResponse, &forwardResponse{LeaderSlack: own, FollowerSlack: followers})
+	}
 }
 
 // handleFrame handles a status report or request from the follower. Requests are
@@ -51,6 +75,10 @@ func (s *forwardingServer) handleFrame(kind frameKind, body []byte) error {
 		}
 		s.node.peerStatuses.record(s.from, &status, s.node.Applied())
 		s.node.conns.recordAddress(s.from, status.Address)
+		if !status.Observer {
+			s.node.starvation.record(theFollowers, status.Slack)
+		}
+		s.announceSlack()
 		s.reply(frameStatusReply, &statusReply{
 			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.elapsedForPeers(), Leads: s.node.Leading(),
 		})

@@ -84,7 +84,7 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 	}
 
 	transport := &raftTransport{
-		guard: g, lease: n.cfg.Lease, done: make(chan struct{}),
+		guard: g, lease: n.cfg.Lease, starvation: &n.starvation, done: make(chan struct{}),
 		applied: n.Applied, members: n.latestMembers, paused: n.flusher.applyPaused,
 	}
 	defer func() { // Raft panics on I/O errors

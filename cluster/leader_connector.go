@@ -56,6 +56,7 @@ func (c *leaderConnector) run() {
 			continue
 		}
 		c.leaderHint.Store(&leader) // only the leader accepts this stream
+		n.starvation.setDisconnected("")
 		n.availability.clear()
 		c.forwardTo(newPeerConn(n, conn, leader))
 	}
@@ -110,6 +111,7 @@ func (c *leaderConnector) forwardTo(leaderConn *peerConn) {
 		select {
 		case <-changed:
 		case <-leaderConn.closed:
+			n.starvation.setDisconnected(leaderConn.peer)
 			done = true
 		case <-timer.C: // a removed node sees no further changes
 			leader, _ := n.leader()

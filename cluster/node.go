@@ -74,6 +74,7 @@ type Node struct {
 	connector    *leaderConnector
 	commits      *followerCommitNotifier
 	peerStatuses *peerStatusTracker
+	starvation   starvationTracker
 	membership   *membershipManager
 
 	replacedClusters []string // see FenceCluster

@@ -121,6 +121,9 @@ func (p *peerConn) handleFrame(kind frameKind, body []byte) error {
 		if err := parseFrame(body, reply); err != nil {
 			return err
 		}
+		p.node.starvation.record(theLeader, reply.LeaderSlack)
+		p.node.starvation.record(theFollowers, reply.FollowerSlack)
+
 		p.mu.Lock()
 		response := p.pending[reply.ID]
 		delete(p.pending, reply.ID)
@@ -156,12 +159,13 @@ func (p *peerConn) reportStatus() {
 	defer ticker.Stop()
 
 	for {
+		starved := n.starvation.changes.Next()
 		offset, margin := p.clock.best()
 		self := n.localRecord()
 		s := peerStatus{
 			Incarnation: self.Incarnation, Applied: n.Applied(), Level: self.Level, Address: self.Address, Observer: self.Observer,
 			Sent: n.cfg.Clock.Now().UnixNano(), Offset: offset, Error: margin, Drift: p.clock.drift(time.Now()),
-			DiskFails: n.health.fault() != nil,
+			DiskFails: n.health.fault() != nil, Slack: n.starvation.steps(thisNode),
 		}
 		if p.send(frameStatus, &s) != nil {
 			return
@@ -169,6 +173,7 @@ func (p *peerConn) reportStatus() {
 
 		select {
 		case <-ticker.C:
+		case <-starved:
 		case <-p.closed:
 			return
 		}

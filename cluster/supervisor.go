@@ -162,7 +162,10 @@ func (s *raftSupervisor) serve(inst *raftInstance) {
 	if n.conns != nil {
 		ctx, stop := context.WithCancel(n.conns.ctx)
 		var watching sync.WaitGroup
-		watching.Go(func() { expediteElection(ctx, inst.raft, n.cfg.ID, n.cfg.Heartbeat) })
+		watching.Go(func() { n.timeElections(ctx, inst.raft) })
+		if !clock.Virtual() { // goroutines never wait in virtual time
+			watching.Go(func() { n.starvation.measure(ctx) })
+		}
 		defer watching.Wait()
 		defer stop()
 	}
@@ -182,6 +185,7 @@ func (s *raftSupervisor) serve(inst *raftInstance) {
 			}
 		case <-inst.leaderChanges:
 			_, id := inst.raft.LeaderWithID()
+			n.starvation.setDisconnected("")
 			if observe := n.cfg.Observe.Leader; observe != nil {
 				observe(string(id), inst.raft.CurrentTerm())
 			}

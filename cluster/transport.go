@@ -35,6 +35,8 @@ type raftTransport struct {
 	done    chan struct{}             // closed by Close
 	backlog applyBacklogLimiter       // owned by relay
 
+	starvation *starvationTracker // may be nil
+
 	mu          sync.Mutex
 	closed      bool
 	unreachable map[raft.ServerID]chan struct{} // closed when the peer is reachable again
@@ -50,7 +52,11 @@ type leadershipAck struct {
 var errRPCNotSent = errors.New("Raft RPC not sent: this node's disk writes have failed or stalled, or the peer is unreachable")
 
 func (t *raftTransport) logUnavailable() bool {
-	return t.guard.disabled.Load() || t.guard.stalled(t.lease)
+	if t.guard.disabled.Load() {
+		return true
+	}
+	// A starved goroutine is slow to return from a write, even if the disk is not.
+	return t.guard.stalled(t.lease) && (t.starvation == nil || t.guard.stalled(t.lease+t.starvation.slack(thisNode)))
 }
 
 // mayCampaign reports whether this node may request votes. It may not while its log

@@ -106,6 +106,11 @@ type forwardResponse struct {
 	Outcomes []forwardedCommandResult `msg:"o"`
 	Failure  uint8                    `msg:"f,omitempty"` // for Read and Query
 	Response []byte                   `msg:"w,omitempty"` // for Query
+
+	// A response with ID 0 answers no request, so earlier releases ignore it. It announces
+	// the steps of slack that the leader and its followers need; see [starvationTracker].
+	LeaderSlack   uint8 `msg:"ls,omitempty"`
+	FollowerSlack uint8 `msg:"fs,omitempty"`
 }
 
 type forwardedCommandResult struct {
@@ -127,6 +132,7 @@ type peerStatus struct {
 	Error       int64   `msg:"e"`           // error margin of Offset in ns; 0 if Offset is unknown
 	Drift       float64 `msg:"f,omitempty"` // rate of change of Offset, s/s
 	DiskFails   bool    `msg:"h,omitempty"`
+	Slack       uint8   `msg:"sl,omitempty"` // steps; see [starvationTracker]
 }
 
 // statusReply answers a follower's status report with the leader's clocks.

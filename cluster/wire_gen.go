@@ -131,8 +131,8 @@ func (z *forwardRequest) Msgsize() (s int) {
 func (z *forwardResponse) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Failure == 0 {
 		zb0001Len--
@@ -141,6 +141,14 @@ func (z *forwardResponse) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Response == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.LeaderSlack == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.FollowerSlack == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -172,6 +180,16 @@ func (z *forwardResponse) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBytes(o, z.Response)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "ls"
+			o = append(o, 0xa2, 0x6c, 0x73)
+			o = msgp.AppendUint8(o, z.LeaderSlack)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "fs"
+			o = append(o, 0xa2, 0x66, 0x73)
+			o = msgp.AppendUint8(o, z.FollowerSlack)
 		}
 	}
 	return
@@ -238,6 +256,18 @@ func (z *forwardResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Response")
 				return
 			}
+		case "ls":
+			z.LeaderSlack, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LeaderSlack")
+				return
+			}
+		case "fs":
+			z.FollowerSlack, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "FollowerSlack")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -256,7 +286,7 @@ func (z *forwardResponse) Msgsize() (s int) {
 	for za0001 := range z.Outcomes {
 		s += z.Outcomes[za0001].Msgsize()
 	}
-	s += 2 + msgp.Uint8Size + 2 + msgp.BytesPrefixSize + len(z.Response)
+	s += 2 + msgp.Uint8Size + 2 + msgp.BytesPrefixSize + len(z.Response) + 3 + msgp.Uint8Size + 3 + msgp.Uint8Size
 	return
 }
 
@@ -927,8 +957,8 @@ func (z *joinRequest) Msgsize() (s int) {
 func (z *peerStatus) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
 	_ = zb0001Mask
 	if z.Observer == false {
 		zb0001Len--
@@ -941,6 +971,10 @@ func (z *peerStatus) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.DiskFails == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Slack == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -982,6 +1016,11 @@ func (z *peerStatus) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			o = msgp.AppendBool(o, z.DiskFails)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "sl"
+			o = append(o, 0xa2, 0x73, 0x6c)
+			o = msgp.AppendUint8(o, z.Slack)
 		}
 	}
 	return
@@ -1065,6 +1104,12 @@ func (z *peerStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "DiskFails")
 				return
 			}
+		case "sl":
+			z.Slack, bts, err = msgp.ReadUint8Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Slack")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1079,7 +1124,7 @@ func (z *peerStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *peerStatus) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.Uint64Size + 2 + msgp.Uint16Size + 2 + msgp.StringPrefixSize + len(z.Address) + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Float64Size + 2 + msgp.BoolSize
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.Uint64Size + 2 + msgp.Uint16Size + 2 + msgp.StringPrefixSize + len(z.Address) + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Float64Size + 2 + msgp.BoolSize + 3 + msgp.Uint8Size
 	return
 }
 
