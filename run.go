@@ -136,7 +136,7 @@ type Run struct {
 	Due      time.Time `json:"due,omitzero"` // estimated for delays and retries; zero while waiting for steps or an earlier scheduled run
 	Created  time.Time `json:"created,omitzero"`
 	Started  time.Time `json:"started,omitzero"`  // of the current attempt if its worker responds, otherwise of the last reported one
-	Finished time.Time `json:"finished,omitzero"` // zero until the state is final
+	Finished time.Time `json:"finished,omitzero"` // zero until the state is final; by the worker's clock if its result arrived late
 
 	// Worker names the node or remote worker of the current or last attempt. For
 	// attempts before format level 2, it is empty once that process has exited.

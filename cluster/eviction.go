@@ -17,8 +17,8 @@ const (
 	blockApplyAt  = 6 // stop applying entries; see awaitCapacity
 )
 
-// LoadPayloads replaces each element of runs with a complete record, reloading any
-// input or checkpoint evicted from memory (see [Setup].Eviction). If that data has
+// LoadPayloads replaces each element of runs with a complete record, reloading the
+// parts that were evicted from memory (see [Setup].Eviction). If that data has
 // since changed, the element is set to the run's current record, or to nil if the run
 // was pruned. LoadPayloads reads Storage, so do not call it under the state's lock.
 //

@@ -112,7 +112,9 @@ func (b *corruptRunRebuilder) rebuild(after, before store.RunID, data []byte) (r
 			if len(n.replica.voters()) > 1 {
 				return nil, fmt.Errorf("no reachable node has an intact copy of run %v", r.ID)
 			}
-			b.lost = append(b.lost, r.ID)
+			if current[i].MarkPayloadsLost().PayloadLost() { // a run can do without its history
+				b.lost = append(b.lost, r.ID)
+			}
 		}
 		runs[i] = r.MarkPayloadsLost()
 	}

@@ -137,7 +137,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 			n.More.Checkpoint, n.More.Progress, n.More.Error, n.More.Panicked = nil, nil, "", false
 			n.More.Typed = nil
 		}
-		h.finalizer.finish(r, &n, rep.Outcome)
+		h.finalizer.finishAt(r, &n, rep.Outcome, h.finishTime(r, rep))
 		h.finalizer.cancelIfOrphaned(n.ID) // still live if it has pending steps
 	case OutcomeSnoozed:
 		n.Snoozes++
@@ -191,15 +191,16 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 		n.More.FailedAttempts++
 	}
 
-	n.More.Attempts = appendLatest(n.More.Attempts, Attempt{
+	finished := h.finishTime(r, rep)
+	n.More.addAttempt(Attempt{
 		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Worker: r.Worker, Started: rep.Started,
-		Finished: h.meta.Wall, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
-	}, maxRetainedAttempts)
+		Finished: finished, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
+	})
 
 	if final {
 		if !h.finalizer.pauseOnFailure(r, n, rep.Outcome) {
 			n.State = Failed
-			h.finalizer.finish(r, n, rep.Outcome)
+			h.finalizer.finishAt(r, n, rep.Outcome, finished)
 		}
 		return
 	}
@@ -211,12 +212,12 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 			delay = r.Spec.Retry.Delay(n.Failures+n.More.Unread, 0)
 		}
 		if rep.Outcome == OutcomeUnreadable { // a deploy outlasts most backoffs
-			delay = max(delay, incompatibleDelay(n.More.Attempts))
+			delay = max(delay, incompatibleDelay(n.More.outcomes()))
 		}
 	case OutcomeCrashed:
 		delay = max(rep.Backoff, 0)
 	case OutcomeMisfit:
-		delay = incompatibleDelay(n.More.Attempts)
+		delay = incompatibleDelay(n.More.outcomes())
 	default: // immediately, or after the handler's delay
 	}
 

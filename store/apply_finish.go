@@ -192,20 +192,23 @@ func (f *runFinalizer) setPaused(r *Run, paused bool) *Run {
 
 // finish ends a run. r is its current record, and n is a copy with the final state
 // set. A workflow with unfinished steps ends only after those steps do.
-func (f *runFinalizer) finish(r, n *Run, outcome Outcome) {
+func (f *runFinalizer) finish(r, n *Run, outcome Outcome) { f.finishAt(r, n, outcome, f.meta.Wall) }
+
+// finishAt is [runFinalizer.finish] with the finish time, in ns wall, of a run that need not wait.
+func (f *runFinalizer) finishAt(r, n *Run, outcome Outcome, at int64) {
 	if len(f.revokedBy(r, outcome)) > 0 { // its handler may be executing
 		f.recordEffects(n, EffectsUnknown)
 	}
 	if !f.deferFinish(r, n, outcome) {
-		f.finalize(r, n, outcome)
+		f.finalize(r, n, outcome, at)
 	}
 }
 
 // finalize moves run r to the history, storing n, a copy of r in its final state. It
 // releases the run's unique and debounce keys and reports the outcome to its schedule.
 // If the handler asked to continue in a new run, finalize starts that run.
-func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
-	n.Finished, n.Index, n.Place = f.meta.Wall, f.meta.Index, PlaceHeld
+func (f *runFinalizer) finalize(r, n *Run, outcome Outcome, at int64) {
+	n.Finished, n.Index, n.Place = at, f.meta.Index, PlaceHeld
 	f.recordFinishOrder(n)
 	f.transferRevoked(r, n, outcome)
 	if n.More != nil && n.More.Schedule != "" {

@@ -142,7 +142,7 @@ func (f *runFinalizer) notifyParent(n *Run) {
 	suppliesResult := st.Follow == n.ID && n.State == Succeeded
 	requiredFailed := n.State != Succeeded && st.Failed == "" && !st.hasOwnResult() &&
 		(st.Follow == n.ID || n.State != Skipped && !n.Step.Optional && n.Step.When == StepNow && st.Ending <= Succeeded)
-	cleanupFailed := n.State != Succeeded && n.State != Skipped && n.Step.When != StepNow && len(parent.More.Error) < maxCleanupErrorBytes
+	cleanupFailed := n.State != Succeeded && n.State != Skipped && n.Step.When != StepNow && parent.More.errorBytes() < maxCleanupErrorBytes
 	if suppliesResult || requiredFailed || cleanupFailed {
 		next := parent.mutableCopy()
 		switch {
@@ -156,10 +156,10 @@ func (f *runFinalizer) notifyParent(n *Run) {
 			next.editSteps().Failed = n.describeFailure()
 		default: // cleanup continues, and errors accumulate up to maxCleanupErrorBytes
 			if next.More.Error != "" {
-				next.More.Error += "; "
+				next.More.extendError("; ")
 			}
-			if next.More.Error += n.describeFailure(); len(next.More.Error) >= maxCleanupErrorBytes {
-				next.More.Error += "; there may be more"
+			if next.More.extendError(n.describeFailure()); next.More.errorBytes() >= maxCleanupErrorBytes {
+				next.More.extendError("; there may be more")
 			}
 		}
 		if requiredFailed {
@@ -228,7 +228,7 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 	n := r.mutableCopy()
 	st := n.editSteps()
 	n.State, st.Ending = st.Ending, 0
-	f.finalize(r, &n, 0)
+	f.finalize(r, &n, 0, f.meta.Wall)
 }
 
 // recordCleanup notes in workflow r that a cleanup step is about to revert some of its

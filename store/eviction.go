@@ -15,8 +15,8 @@ type RunSource interface {
 }
 
 // Eviction limits the memory that pending runs take in a [State]. Beyond the limit,
-// flushed runs are stored compactly, and their inputs and checkpoints are kept only
-// on disk; see [Run.Evicted].
+// flushed runs are stored compactly, and their inputs, checkpoints and attempt
+// histories are kept only on disk; see [Run.Evicted].
 //
 // Eviction is local to a node. It changes neither the results of [State.Apply], nor
 // the digest, nor what is stored.
@@ -37,9 +37,14 @@ type Eviction struct {
 const DefaultCacheBytes = 8 << 20
 
 const (
-	decodedRunBytes = 256 // approximate size of a Run and its map entry
-	maxInlineBytes  = 64  // see inlineBytes
+	decodedRunBytes     = 256 // approximate size of a Run and its map entry
+	decodedFailureBytes = 512 // approximate size of a RunMore with its last attempt
+	maxInlineBytes      = 64  // see inlineBytes
 )
+
+// historyFlushDiscount lets a flush hold more bytes of attempts than of inputs. Each retry
+// rewrites its run's history, so a storm of them would otherwise keep pausing other runs.
+const historyFlushDiscount = 4
 
 // evictStepBytes limits the work of one call to Evict to about a millisecond.
 var evictStepBytes = threshold.New(1<<20, 256)
@@ -69,32 +74,45 @@ func (e *Eviction) evictableBytes(payload []byte) int {
 	return len(payload)
 }
 
+// droppableBytes returns the size of the parts of r that eviction leaves only on disk.
+func (e *Eviction) droppableBytes(r *Run) int {
+	history, errorTail := e.evictableFailures(r)
+	return e.evictableBytes(r.Input) + e.evictableBytes(r.checkpoint()) + history + errorTail
+}
+
 // savings returns the approximate bytes of memory that evicting r would free, or 0
 // if r cannot be evicted.
 func (e *Eviction) savings(r *Run) int {
 	if e == nil || r.State != Scheduled || r.Spec.Task == Locks {
 		return 0
 	}
-	n := e.evictableBytes(r.Input) + e.evictableBytes(r.checkpoint())
+	n := e.droppableBytes(r)
 	if r.packable() {
 		n += decodedRunBytes
+		if r.lastAttempt() != nil {
+			n += decodedFailureBytes
+		}
 	}
 	return n
 }
 
-// flushBytes returns the payload size that a changed run adds to [State.DirtyBytes].
+// flushBytes returns the size of payloads and attempts that a changed run adds to [State.DirtyBytes].
 // Small payloads count as 0: the limit on unflushed runs already bounds their total.
 func (e *Eviction) flushBytes(r *Run) int {
-	if e == nil || r == nil || r.PayloadBytes() <= e.inlineBytes() {
+	if e == nil || r == nil {
 		return 0
 	}
-	return r.PayloadBytes()
+	evicted, resident := r.More.historyBytes()
+	if n := r.PayloadBytes() + (evicted+resident)/historyFlushDiscount; n > e.inlineBytes() {
+		return n
+	}
+	return 0
 }
 
-// spill saves r through the optional e.Spill callback, if r has an input or checkpoint
+// spill saves r through the optional e.Spill callback, if r has parts that are
 // large enough to drop from memory. They can then be read back.
 func (e *Eviction) spill(r *Run) error {
-	if e.Spill == nil || e.evictableBytes(r.Input)+e.evictableBytes(r.checkpoint()) == 0 {
+	if e.Spill == nil || e.droppableBytes(r) == 0 {
 		return nil
 	}
 	loaded := []*Run{r}
@@ -170,15 +188,15 @@ func (t *runTable) evict(r *Run) {
 	}
 }
 
-// putEvicted stores r without its large payloads, in compact form if possible.
+// putEvicted stores r without its large payloads and failures, in compact form if possible.
 func (t *runTable) putEvicted(r *Run) {
 	n := *r
-	n.lastFlush = 0
+	n.lastFlush, n.More = 0, t.eviction.withoutFailures(r)
 	if t.eviction.evictableBytes(r.Input) > 0 {
 		n.Input, n.inputRef = placeholder, newPayloadRef(r.Input)
 	}
 	if t.eviction.evictableBytes(r.checkpoint()) > 0 {
-		n.More = r.cloneMore()
+		n.More = n.cloneMore()
 		n.More.Checkpoint, n.checkpointRef = placeholder, newPayloadRef(r.checkpoint())
 	}
 

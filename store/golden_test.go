@@ -222,7 +222,7 @@ func chunks(b []byte, n int) func(func([]byte) bool) {
 
 // ignoreCaches compares only stored fields.
 var ignoreCaches = cmp.Options{
-	cmpopts.IgnoreUnexported(store.Spec{}, store.Run{}, store.Step{}),
+	cmpopts.IgnoreUnexported(store.Spec{}, store.Run{}, store.RunMore{}, store.Step{}),
 }
 
 func TestFormat1_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level1, goldenRecords()) }

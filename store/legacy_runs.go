@@ -102,8 +102,7 @@ func (h legacyCommandHandler) applyReport(session uint64, rep *Report) Code {
 func (h legacyCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = r.cloneMore()
 	n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
-	recent := n.More.Attempts[max(len(n.More.Attempts)-maxRetainedAttempts+1, 0):]
-	n.More.Attempts = append(slices.Clip(recent), Attempt{
+	n.More.addAttempt(Attempt{
 		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Started: rep.Started,
 		Finished: h.meta.Wall, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
 	})

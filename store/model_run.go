@@ -168,6 +168,8 @@ type RunMore struct {
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
 	Streams  *Streams  `msg:"sm,omitempty"` // level 3; see [Run.Streams]
+
+	evicted *evictedFailures // nil unless Attempts or Error is incomplete; see [Run.Evicted]
 }
 
 // TypedErrors holds the errors, declared by the application, that a failure wraps. It is
@@ -312,7 +314,8 @@ func (r *Run) FailedAttempts() int64 {
 	return int64(r.More.FailedAttempts)
 }
 
-// lastAttempt returns the last attempt that did not succeed, or nil.
+// lastAttempt returns the last attempt that did not succeed, or nil. If the run is
+// evicted, the attempt may lack its Error.
 func (r *Run) lastAttempt() *Attempt {
 	if r.More == nil || len(r.More.Attempts) == 0 {
 		return nil
@@ -325,13 +328,12 @@ func (r *Run) lastAttempt() *Attempt {
 func (r *Run) storedSize() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
-		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule) + m.Typed.Size()
+		n += len(m.Result) + m.errorBytes() + len(m.Unique) + len(m.Schedule) + m.Typed.Size()
 		if m.Trace != "" && r.Spec.SharedTrace { // it includes baggage
 			n += len(m.Trace)
 		}
-		for i := range m.Attempts {
-			n += 48 + len(m.Attempts[i].Error) + len(m.Attempts[i].Worker)
-		}
+		evicted, resident := m.historyBytes()
+		n += evicted + resident
 		for i := range m.Meta {
 			n += len(m.Meta[i].Key) + len(m.Meta[i].Value)
 		}

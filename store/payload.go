@@ -44,10 +44,11 @@ func (r *Run) checkpoint() []byte {
 	return r.More.Checkpoint
 }
 
-// Evicted reports whether the run's input or checkpoint was dropped from memory. If
-// so, call [Eviction.Load] before executing, showing or encoding the run. r may be nil.
+// Evicted reports whether the run's input, checkpoint, attempt history or the end of its
+// last error was dropped from memory. If so, call [Eviction.Load] before executing,
+// showing or encoding the run. r may be nil.
 func (r *Run) Evicted() bool {
-	return r != nil && (isPlaceholder(r.Input) || isPlaceholder(r.checkpoint()))
+	return r != nil && (isPlaceholder(r.Input) || isPlaceholder(r.checkpoint()) || r.More.failuresEvicted())
 }
 
 // PayloadBytes returns the size of the run's input and checkpoint, even if they
@@ -56,7 +57,7 @@ func (r *Run) PayloadBytes() int {
 	return r.inputRef.sizeOf(r.Input) + r.checkpointRef.sizeOf(r.checkpoint())
 }
 
-// withPayloadsOf returns a copy of r whose input and checkpoint, if dropped from memory,
+// withPayloadsOf returns a copy of r in which the parts that were dropped from memory
 // are restored from stored. stored may be a different version of the same run.
 func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 	if stored == nil {
@@ -75,10 +76,15 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 			return nil, &CorruptError{Reason: "checkpoint does not match its checksum"}
 		}
 	}
+	if n.More.failuresEvicted() {
+		if n.More = n.More.withFailuresOf(stored.More); n.More.failuresEvicted() {
+			return nil, &CorruptError{Reason: "attempt history or last error does not match its checksum"}
+		}
+	}
 	return &n, nil
 }
 
-// Load restores the inputs and checkpoints that were dropped from memory to save
+// Load restores the parts of runs that were dropped from memory to save
 // space. It replaces each affected element of runs with a complete copy, reading
 // the missing data from e.Source. It does not use the [State], so it needs no
 // lock. e may be nil if nothing was dropped from these runs.

@@ -24,8 +24,8 @@ func (t *runTable) retainFlushedVersion(r *Run) {
 // FlushedRuns yields what the disk should contain for each unfinished run, so that
 // corrupt storage can be rebuilt from memory. If a run has changed since it was
 // written to disk, FlushedRuns yields the written version. It covers the IDs
-// strictly between after and before, in no particular order. A yielded run may lack
-// its input and checkpoint; see [Run.Evicted].
+// strictly between after and before, in no particular order. A yielded run may be
+// incomplete; see [Run.Evicted].
 //
 // [Eviction].Source must be set to the state's storage backend. Log entries may be
 // applied during the iteration, but no flush may begin or end.
@@ -61,8 +61,8 @@ func (t *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 	}
 }
 
-// SalvagePayloads tries to recover the run's input and checkpoint after they were
-// dropped from memory. It searches data, which holds encoded runs and may be
+// SalvagePayloads tries to recover the parts of the run that were dropped from
+// memory; see [Run.Evicted]. It searches data, which holds encoded runs and may be
 // corrupt, and returns the run with any intact payloads restored.
 //
 // r may be nil and is not modified. data is not retained.
@@ -79,18 +79,19 @@ func (r *Run) SalvagePayloads(data []byte) *Run {
 			}
 			rest = rest[at+1:]
 		}
-	})
+	}, func(m *RunMore) *RunMore { return m.salvageFailures(data) })
 }
 
 // MarkPayloadsLost gives up on an input or checkpoint that was dropped from memory and
 // whose only copy, on disk, is corrupt. It returns r with each dropped payload replaced
-// by a marker that a backend can store; see [Run.PayloadLost]. r is not modified.
+// by a marker that a backend can store; see [Run.PayloadLost]. Dropped attempts and error
+// text get markers too, but do not keep the run from executing. r is not modified.
 func (r *Run) MarkPayloadsLost() *Run {
 	return r.replaceEvicted(func(ref payloadRef) []byte {
 		// Retention counts payload sizes, so the marker is padded to the same length.
 		marker := append([]byte{lostMarker}, r.ID[:]...)
 		return append(marker, make([]byte, max(int(ref.size)-len(marker), 0))...)
-	})
+	}, (*RunMore).markFailuresLost)
 }
 
 // lostMarker is the first byte of the marker that replaces an input or checkpoint
@@ -114,8 +115,9 @@ func (r *Run) isLost(payload []byte) bool {
 }
 
 // replaceEvicted returns a copy of r in which each payload that was dropped from
-// memory is replaced with the result of payloadOf. It returns r itself if none was dropped.
-func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte) *Run {
+// memory is replaced with the result of payloadOf, and dropped failures are restored by
+// withFailures. It returns r itself if nothing was dropped.
+func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte, withFailures func(*RunMore) *RunMore) *Run {
 	if !r.Evicted() {
 		return r
 	}
@@ -126,6 +128,9 @@ func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte) *Run {
 	if isPlaceholder(r.checkpoint()) {
 		n.More = r.cloneMore()
 		n.More.Checkpoint = payloadOf(r.checkpointRef)
+	}
+	if n.More.failuresEvicted() {
+		n.More = withFailures(n.More)
 	}
 	return &n
 }

@@ -20,10 +20,10 @@ const (
 
 // incompatibleDelay returns the retry delay, in ns, for a run that no worker could
 // decode or replay. It doubles with each consecutive attempt that ends the same way.
-func incompatibleDelay(attempts []Attempt) int64 {
+func incompatibleDelay(outcomes []Outcome) int64 {
 	delay := minIncompatibleDelay
-	last := len(attempts) - 1
-	for i := last - 1; i >= 0 && attempts[i].Outcome == attempts[last].Outcome; i-- {
+	last := len(outcomes) - 1
+	for i := last - 1; i >= 0 && outcomes[i] == outcomes[last]; i-- {
 		delay *= 2
 	}
 	return min(delay, maxIncompatibleDelay)

@@ -33,8 +33,11 @@ const packedPageRuns = 256
 //
 //	input                     msgp binary, omitted if evicted from memory
 //	key                       msgp string
-//	checkpoint's payloadRef   8 bytes   ┐ omitted if
-//	remaining fields          msgp Run  ┘ all are zero
+//	flags                     1 byte                  ┐
+//	checkpoint's payloadRef   if packedCheckpoint     │ omitted if
+//	error's gap and offset    if packedErrorGap       │ all are zero
+//	attemptRefs               if packedAttemptRefs    │
+//	remaining fields          msgp Run                ┘
 type packedRun struct {
 	id           RunID
 	due, created int64
@@ -44,8 +47,16 @@ type packedRun struct {
 	clock        Clock
 }
 
+// Flags of a [packedRun].
+const (
+	packedCheckpoint = 1 << iota
+	packedErrorGap
+	packedAttemptRefs
+	packedSameLease // the first attempt omits the fields that equal the run's
+)
+
 // zeroRunBytes is the encoded length of a run that has no optional fields.
-var zeroRunBytes = len(mustEncode(new(Run).MarshalMsg(nil)))
+var zeroRunBytes = len(appendRemainingFields(nil, new(Run)))
 
 // packable reports whether a pending run can be held in encoded form. Workflows and
 // steps cannot, because encoding would lose their links to the [stepIndex].
@@ -97,8 +108,12 @@ func (t *compactPendingRunIndex) put(r *Run) {
 	if isPlaceholder(r.Input) {
 		c.input = r.inputRef
 	}
-	p := t.pages[page]
-	p.link(&c, r.Spec, t.encodeExtra(r))
+	p, extra := t.pages[page], t.encodeExtra(r)
+	if p.garbage > 0 && len(extra) > 0 && len(p.extra)+msgp.BytesPrefixSize+len(extra) > cap(p.extra) {
+		p = p.copyRange(0, len(p.runs)) // growing would let each retry's old versions double the page
+		t.pages[page] = p
+	}
+	p.link(&c, r.Spec, extra)
 	if found {
 		p.runs[at] = c
 		t.addGarbage(page)
@@ -117,15 +132,13 @@ func (t *compactPendingRunIndex) encodeExtra(r *Run) []byte {
 	b := msgp.AppendString(msgp.AppendBytes(t.buf[:0], input), r.Key)
 	head := len(b)
 
-	rest, checkpoint := *r, payloadRef{}
+	rest := *r
 	rest.Spec, rest.Input, rest.Key, rest.Due, rest.Created, rest.Clock = nil, nil, "", 0, 0, 0
-	if isPlaceholder(r.checkpoint()) {
-		rest.More, checkpoint = r.cloneMore(), r.checkpointRef
-		rest.More.Checkpoint = nil
+	if b = append(b, 0); isPlaceholder(r.checkpoint()) || r.More.failuresEvicted() {
+		rest.More = r.cloneMore()
+		b = appendEvictedRefs(b, &rest)
 	}
-	b = binary.LittleEndian.AppendUint32(b, checkpoint.size)
-	b = binary.LittleEndian.AppendUint32(b, checkpoint.checksum)
-	t.buf = mustEncode(rest.MarshalMsg(b))
+	t.buf = appendRemainingFields(b, &rest)
 
 	switch {
 	case len(t.buf)-len(b) > zeroRunBytes:
@@ -134,6 +147,57 @@ func (t *compactPendingRunIndex) encodeExtra(r *Run) []byte {
 		return t.buf[:head]
 	}
 	return nil
+}
+
+// appendEvictedRefs appends what identifies the evicted parts of r.More, and sets their
+// flags in the last byte of b. It clears the fields of r.More that need no encoding.
+func appendEvictedRefs(b []byte, r *Run) []byte {
+	flags, m := len(b)-1, r.More
+	if isPlaceholder(m.Checkpoint) {
+		b[flags] |= packedCheckpoint
+		b, m.Checkpoint = appendRef(b, r.checkpointRef), nil
+	}
+	if m.errorEvicted() {
+		b[flags] |= packedErrorGap
+		b = binary.AppendUvarint(appendRef(b, m.evicted.gap), uint64(m.evicted.gapAt))
+	}
+
+	refs, _ := m.splitAttempts()
+	if len(refs) == 0 {
+		return b
+	}
+	b[flags] |= packedAttemptRefs
+	b = append(b, byte(len(refs)))
+	for _, p := range refs {
+		b = append(appendRef(b, payloadRef{p.textBytes, p.checksum}), byte(p.outcome))
+	}
+	if a := m.Attempts[0]; a.Number == r.Attempt && a.Fence == r.Fence && a.Session == r.Session && a.Worker == r.Worker && a.Started == r.Started {
+		b[flags] |= packedSameLease
+		a.Number, a.Fence, a.Session, a.Worker, a.Started = 0, 0, 0, "", 0
+		m.Attempts = append([]Attempt{a}, m.Attempts[1:]...)
+	}
+	return b
+}
+
+func appendRef(b []byte, p payloadRef) []byte {
+	return binary.LittleEndian.AppendUint32(binary.AppendUvarint(b, uint64(p.size)), p.checksum)
+}
+
+func readRef(b []byte) (payloadRef, []byte) {
+	size, n := binary.Uvarint(b)
+	return payloadRef{uint32(size), binary.LittleEndian.Uint32(b[n:])}, b[n+4:]
+}
+
+// appendRemainingFields encodes r without its first two fields, ID and Spec, which the
+// codec never omits.
+func appendRemainingFields(b []byte, r *Run) []byte {
+	all := mustEncode(r.MarshalMsg(b))
+	fields, rest, err := msgp.ReadMapHeaderBytes(all[len(b):])
+	for i := 0; i < 4 && err == nil; i++ { // two keys and two values
+		rest, err = msgp.Skip(rest)
+	}
+	checkPacking(err)
+	return append(msgp.AppendMapHeader(all[:len(b)], fields-2), rest...)
 }
 
 func (t *compactPendingRunIndex) remove(id RunID) {
@@ -206,7 +270,13 @@ func (p *packedRunPage) extraOf(c *packedRun) []byte {
 }
 
 func (p *packedRunPage) copyRange(from, to int) *packedRunPage {
-	n := &packedRunPage{runs: slices.Clone(p.runs[from:to])}
+	n, size := &packedRunPage{runs: slices.Clone(p.runs[from:to])}, 0
+	for i := range n.runs {
+		if extra := p.extraOf(&n.runs[i]); extra != nil {
+			size += msgp.BytesPrefixSize + len(extra)
+		}
+	}
+	n.extra = slices.Grow(n.extra, size+size/16) // with room for some overwrites
 	for i := range n.runs {
 		c := &n.runs[i]
 		n.link(c, p.specs[c.spec], p.extraOf(c))
@@ -233,14 +303,42 @@ func decodeExtra(b []byte, r *Run) {
 	checkPacking(err)
 
 	if len(b) > 0 {
-		_, err = r.UnmarshalMsg(b[8:])
-		checkPacking(err)
-		r.checkpointRef = payloadRef{binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])}
-		if r.checkpointRef.size > 0 {
-			r.More.Checkpoint = placeholder
-		}
+		decodeRemainingFields(b[0], b[1:], r)
 	}
 	r.Input, r.Key = nilIfEmpty(slices.Clip(input)), key
+}
+
+func decodeRemainingFields(flags byte, b []byte, r *Run) {
+	var failures evictedFailures
+	if flags&packedCheckpoint != 0 {
+		r.checkpointRef, b = readRef(b)
+	}
+	if flags&packedErrorGap != 0 {
+		failures.gap, b = readRef(b)
+		at, n := binary.Uvarint(b)
+		failures.gapAt, b = uint32(at), b[n:]
+	}
+	if flags&packedAttemptRefs != 0 {
+		failures.attempts, b = make([]attemptRef, b[0]), b[1:]
+		for i := range failures.attempts {
+			p, rest := readRef(b)
+			failures.attempts[i], b = attemptRef{textBytes: p.size, checksum: p.checksum, outcome: Outcome(rest[0])}, rest[1:]
+		}
+	}
+	_, err := r.UnmarshalMsg(b)
+	checkPacking(err)
+
+	if flags&packedCheckpoint != 0 {
+		r.More.Checkpoint = placeholder
+	}
+	if flags&(packedErrorGap|packedAttemptRefs) != 0 {
+		failures.shortError = r.More.Error
+		r.More.evicted = new(failures)
+	}
+	if flags&packedSameLease != 0 {
+		a := &r.More.Attempts[0]
+		a.Number, a.Fence, a.Session, a.Worker, a.Started = r.Attempt, r.Fence, r.Session, r.Worker, r.Started
+	}
 }
 
 // checkPacking panics if err is not nil. Packed runs stay in memory, so errors are bugs.

@@ -1,7 +1,7 @@
-// Command memory measures memory use with many pending runs or schedules, after a
-// restart, and under sustained load.
+// Command memory measures memory use with many pending runs, retrying runs or schedules,
+// after a restart, and under sustained load.
 //
-//	go run ./memory [-scheduled runs] [-schedules n] [-finished runs] [-full]
+//	go run ./memory [-scheduled runs] [-retrying runs] [-schedules n] [-finished runs] [-full]
 package main
 
 import (
@@ -27,13 +27,14 @@ import (
 
 var (
 	scheduled = flag.Int("scheduled", 0, "pending runs; 0 skips this part (default 1,000,000)")
+	retrying  = flag.Int("retrying", 0, "runs that wait for their eleventh attempt; 0 skips this part (default 100,000)")
 	schedules = flag.Int("schedules", 0, "yearly schedules; 0 skips this part (default 1,000,000)")
 	finished  = flag.Int("finished", 0, "runs to execute; 0 skips this part (default 1,000,000; 10,000,000 with -full)")
 	full      = flag.Bool("full", false, "ten million finished runs")
 	backlog   = flag.Int64("backlog", 20_000, "approximate unfinished runs under sustained load")
 	settle    = flag.Duration("settle", 10*time.Second, "idle time before each reading")
 	profile   = flag.String("memprofile", "", "write a heap profile at the end of each part to PREFIX.PART.pprof")
-	part      = flag.String("part", "", "internal: run one part (fill, reopen, register, reload or pass)")
+	part      = flag.String("part", "", "internal: run one part (fill, reopen, retry, register, reload or pass)")
 	in        = flag.String("in", "", "internal: data directory for -part")
 )
 
@@ -69,6 +70,9 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if !set["scheduled"] {
 		*scheduled = program.Pick(p, 1_000_000, 20_000)
 	}
+	if !set["retrying"] {
+		*retrying = program.Pick(p, 100_000, 1000)
+	}
 	if !set["schedules"] {
 		*schedules = program.Pick(p, 1_000_000, 2000)
 	}
@@ -91,7 +95,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 
 	do := func(part, dir string) error {
 		cmd := exec.CommandContext(ctx, self, "-part="+part, "-in="+filepath.Join(p.Dir, dir),
-			fmt.Sprint("-scheduled=", *scheduled), fmt.Sprint("-schedules=", *schedules), fmt.Sprint("-finished=", *finished),
+			fmt.Sprint("-scheduled=", *scheduled), fmt.Sprint("-retrying=", *retrying),
+			fmt.Sprint("-schedules=", *schedules), fmt.Sprint("-finished=", *finished),
 			fmt.Sprint("-backlog=", *backlog), fmt.Sprint("-settle=", *settle), fmt.Sprint("-memprofile=", *profile))
 		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 		if err := cmd.Run(); err != nil {
@@ -114,6 +119,12 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if *scheduled > 0 {
 		fmt.Printf("\n%d runs of %d B due in a year\n", *scheduled, inputBytes)
 		if err := twice("fill", "reopen"); err != nil {
+			return err
+		}
+	}
+	if *retrying > 0 {
+		fmt.Printf("\n%d runs of %d B that failed %d times with errors of %d B\n", *retrying, inputBytes, failures, len(errFlaky.Error()))
+		if err := do("retry", "retrying"); err != nil {
 			return err
 		}
 	}
@@ -141,6 +152,7 @@ func runPart(ctx context.Context, began time.Time, watch conditions.CPUMonitor) 
 			st, err := s.Stats(ctx)
 			return reopened(ctx, s, ready, watch, st.Live, *scheduled, err)
 		},
+		"retry":    func(s *scheduler.Scheduler) error { return retry(ctx, s, &executed) },
 		"register": func(s *scheduler.Scheduler) error { return register(ctx, s, m) },
 		"reload": func(s *scheduler.Scheduler) error {
 			ready := time.Since(began)
@@ -154,8 +166,13 @@ func runPart(ctx context.Context, began time.Time, watch conditions.CPUMonitor) 
 	if do == nil {
 		return fmt.Errorf("unknown -part value %q", *part)
 	}
-	return program.NodeIn(ctx, *in, do, scheduler.WithMeterProvider(m), scheduler.WithFunc(task,
-		func(context.Context, string) error { executed.Add(1); return nil }))
+	return program.NodeIn(ctx, *in, do, scheduler.WithMeterProvider(m), scheduler.WithLogger(errorsOnly), scheduler.WithFunc(task,
+		func(ctx context.Context, _ string) error {
+			if executed.Add(1); *part == "retry" {
+				return fail(ctx)
+			}
+			return nil
+		}))
 }
 
 // reopened prints the restart time and checks that no run or schedule was lost.

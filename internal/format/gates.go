@@ -136,6 +136,10 @@ const TypedErrors Gate = 3
 // attempt that reports no progress. Before, only a fixed timeout could end a hung attempt.
 const HeartbeatTimeout Gate = 3
 
+// LateReportKeepsTime records when an attempt finished by its worker's clock if the report
+// arrives late. Before, the delay counted toward the durations of the attempt and the run.
+const LateReportKeepsTime Gate = 4
+
 // WorkflowLogPosition stores how many records a suspended workflow has logged, so that its
 // replay can omit them. Before, that field of a report was ignored.
 const WorkflowLogPosition Gate = 3

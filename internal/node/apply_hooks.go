@@ -84,6 +84,18 @@ func (rec *eventTelemetryReporter) recordTick(e *store.Event) {
 	}
 }
 
+// attemptEnd returns when the attempt that e ends finished, in ns wall. That is before
+// now if its report was delayed.
+func attemptEnd(e *store.Event, now int64) int64 {
+	if m := e.Run.More; m != nil && len(m.Attempts) > 0 && m.Attempts[len(m.Attempts)-1].Fence == e.Fence {
+		return m.Attempts[len(m.Attempts)-1].Finished
+	}
+	if e.Run.State.Final() {
+		return e.Run.Finished
+	}
+	return now
+}
+
 // recordEnd emits the metrics and alerts for a finished attempt, or for a run that
 // finished while pending.
 func (rec *eventTelemetryReporter) recordEnd(st *store.State, e *store.Event) {
@@ -97,7 +109,7 @@ func (rec *eventTelemetryReporter) recordEnd(st *store.State, e *store.Event) {
 	case e.Fence != 0:
 		duration := time.Duration(0)
 		if e.Run.Started != 0 { // as reported by the worker
-			duration = time.Duration(max(now.Wall-e.Run.Started, 0))
+			duration = time.Duration(max(attemptEnd(e, now.Wall)-e.Run.Started, 0))
 		}
 		rec.tel.LeaseEnded(e.Outcome)
 		rec.tel.Finished(e.Run.Spec.Task, e.Outcome, e.Run.State, duration)

@@ -160,6 +160,7 @@ func (r *RunService) stepsReason(run *store.Run) string {
 	var first *store.Run
 	var more, cleanupSteps int
 	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run); cleanupSteps = st.LateSteps(run.ID) })
+	first = r.withAttempts(first)
 	if first == nil || first.Step.When != store.StepNow {
 		return ""
 	}
@@ -168,6 +169,14 @@ func (r *RunService) stepsReason(run *store.Run) string {
 	}
 	all, open := int(run.Steps().Added)-cleanupSteps, more+1-cleanupSteps
 	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first)
+}
+
+// withAttempts returns step, which may be nil, with its attempt history if that is readable.
+func (r *RunService) withAttempts(step *store.Run) *store.Run {
+	if loaded, err := r.Load(step); err == nil {
+		return loaded
+	}
+	return step
 }
 
 // retryReason describes the last error of a workflow step that is being retried, or
@@ -198,7 +207,7 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	var first *store.Run
 	var more int
 	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run) })
-	description := describeSteps(first, more)
+	description := describeSteps(r.withAttempts(first), more)
 
 	steps := run.Steps()
 	switch {

@@ -48,7 +48,7 @@ func TestFrame_RoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(want, got, cmp.AllowUnexported(WorkerHandshakeRequest{}), cmpopts.IgnoreUnexported(store.Run{})); diff != "" {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(WorkerHandshakeRequest{}), cmpopts.IgnoreUnexported(store.Run{}, store.RunMore{})); diff != "" {
 			t.Fatalf("frame %d, -want +got:\n%s", want.kind(), diff)
 		}
 	}

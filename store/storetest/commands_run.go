@@ -200,9 +200,15 @@ func (g *Generator) complete(s *store.State) store.Command {
 			rep.Result = []byte(`"done"`)[:6*g.rng.IntN(2)]
 		case rep.Outcome == store.OutcomeFailed:
 			rep.Error, rep.Panicked = "it broke", g.oneIn(3)
+			if g.Level >= store.Level4 && rep.Fence%4 > 0 { // long enough to be evicted
+				rep.Error = fmt.Sprintf("it broke under lease %d, with an error that goes on\nfor a second line", rep.Fence)
+			}
 			if format.TypedErrors.Open(s) && rep.Fence%2 == 0 {
 				rep.Typed = &store.TypedErrors{Names: []string{"declined"}, Payloads: []byte(`{"declined":1}`)}
 			}
+		}
+		if format.LateReportKeepsTime.Open(s) && rep.Fence%3 == 0 { // delivered late
+			rep.Started, rep.Finished = rep.Started-int64(2*time.Second), rep.Finished-int64(2*time.Second)
 		}
 		if g.Steps && r != nil {
 			g.deferToSteps(s, r, &rep)

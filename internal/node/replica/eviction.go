@@ -5,7 +5,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Load returns run with its input and checkpoint, read from disk if needed. The
+// Load returns run with its evicted parts, read from disk if needed. The
 // result may be a newer version of the run. Errors: [store.ErrNotFound], [nodeerr.ErrCorrupt].
 func (r *RunReader) Load(run *store.Run) (*store.Run, error) {
 	run, err := loadRun(r.replica.raft.LoadPayloads, run)
@@ -30,12 +30,12 @@ func loadRun(load payloadLoader, r *store.Run) (*store.Run, error) {
 }
 
 // MatchRun returns r if it matches q, and otherwise nil. If r's payloads were
-// evicted from memory, it loads them only when q searches for text, or when the
-// caller requests them by setting withPayloads.
+// evicted from memory, it loads them only when q searches for text, a cause or a
+// worker, or when the caller requests them by setting withPayloads.
 func MatchRun(load payloadLoader, r *store.Run, q *store.Query, withPayloads bool) (_ *store.Run, err error) {
-	if r.Evicted() && (withPayloads || q.Text != "") {
-		withoutText := *q
-		if withoutText.Text = ""; !withoutText.Matches(r) {
+	if r.Evicted() && (withPayloads || q.Text != "" || q.Cause != 0 || len(q.Workers) > 0) {
+		resident := *q
+		if resident.Text, resident.Cause, resident.Workers = "", 0, nil; !resident.Matches(r) {
 			return nil, nil
 		}
 		r, err = loadRun(load, r)

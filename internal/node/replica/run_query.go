@@ -55,7 +55,7 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 		return nil, err
 	}
 	for _, c := range unflushed {
-		r, err := MatchRun(n.LoadPayloads, c.Run, q, false)
+		r, err := MatchRun(n.LoadPayloads, c.Run, q, by&store.ByCause != 0)
 		if err != nil {
 			return nil, err
 		}

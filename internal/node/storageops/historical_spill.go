@@ -36,11 +36,11 @@ func newSpillFile(dir string) *spillFile {
 	return &spillFile{dir: dir, index: make(map[store.RunID]spillFileRange)}
 }
 
-// put stores a run's payloads, superseding any earlier ones.
+// put stores the parts of a run that can be evicted, superseding any earlier ones.
 func (s *spillFile) put(r *store.Run) (err error) {
 	payloads := store.Run{Input: r.Input}
 	if r.More != nil {
-		payloads.More = &store.RunMore{Checkpoint: r.More.Checkpoint}
+		payloads.More = &store.RunMore{Checkpoint: r.More.Checkpoint, Error: r.More.Error, Attempts: r.More.Attempts}
 	}
 	start := len(s.buf)
 	if s.buf, err = payloads.MarshalMsg(s.buf); err != nil {

@@ -92,7 +92,7 @@ func (s *pointInTimeStorage) finished(ctx context.Context, q *store.Query) iter.
 // Count scans the runs, because stored counts reflect the present.
 func (s *pointInTimeStorage) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	tally := make(store.Tally)
-	for r, err := range s.scan(ctx, q, false) {
+	for r, err := range s.scan(ctx, q, by&store.ByCause != 0) {
 		if err != nil {
 			return nil, err
 		}
