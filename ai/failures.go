@@ -18,6 +18,8 @@ type Failures struct {
 	Failed int       `json:"failed"`
 	Groups []Failure `json:"groups,omitempty"` // largest first
 	Shared []Shared  `json:"shared,omitempty"` // most significant first
+
+	outage bool // other tasks began failing at the same time
 }
 
 // A Failure is a group of runs with similar errors.
@@ -29,6 +31,8 @@ type Failure struct {
 	Example   scheduler.RunID `json:"example"`            // the newest run
 	Retried   int             `json:"retried,omitzero"`   // finished runs that were retried
 	Recovered int             `json:"recovered,omitzero"` // retried runs that succeeded
+
+	episodes int // stretches of such runs that a success followed
 }
 
 // Shared is a run attribute, such as the worker, that correlates with failure.
@@ -53,6 +57,8 @@ func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter schedule
 		return f, err
 	}
 
+	inEpisode := make(map[int]bool) // by group: no success since its last run in the scan
+	succeededLater := false
 	for r, err := range scanRuns(ctx, a.sched, filter) {
 		if err != nil {
 			return f, fmt.Errorf("ai: analyze failures: %w", err)
@@ -61,6 +67,10 @@ func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter schedule
 		cases = append(cases, stat.Case{Failed: text != "", Traits: extractor.traits(ctx, &r)})
 		f.Runs++
 		if text == "" {
+			if r.State == scheduler.Succeeded {
+				succeededLater = true
+				clear(inEpisode)
+			}
 			continue
 		}
 
@@ -72,6 +82,10 @@ func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter schedule
 			groups[kind] = g
 		}
 		g.add(&r)
+		if succeededLater && !inEpisode[kind] {
+			g.episodes++
+			inEpisode[kind] = true
+		}
 	}
 
 	for kind, g := range groups {
@@ -159,7 +173,12 @@ func (s *runAttributeExtractor) traits(ctx context.Context, r *scheduler.Run) []
 	return list
 }
 
-func (g *Failure) retriesNeverHelp() bool { return g.Retried >= 30 && g.Recovered == 0 }
+// isPermanent reports whether the runs of g fail through their own fault. Retries do not
+// help during an outage either, so other runs must have kept succeeding between them, and
+// the failures must not be confined to one worker, tenant or hour.
+func (f *Failures) isPermanent(g *Failure) bool {
+	return g.Retried >= 30 && g.Recovered == 0 && g.episodes >= 10 && len(f.Shared) == 0 && !f.outage
+}
 
 // summary describes the most common error and the traits correlated with failure. A
 // non-empty result starts with ". " so that it can follow a sentence.
@@ -176,7 +195,7 @@ func (f *Failures) summary() string {
 		}
 		text += fmt.Sprintf(". Failures correlate with %s: %s fail, compared with %s elsewhere", strings.Join(shared, " and "), f.Shared[0].Failed, f.Shared[0].Elsewhere)
 	}
-	if worst.retriesNeverHelp() {
+	if f.isPermanent(&worst) {
 		text += fmt.Sprintf(". None of %d retried runs recovered; return scheduler.Permanent(err) for this error", worst.Retried)
 	}
 	return text

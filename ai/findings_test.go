@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -128,4 +129,58 @@ func TestFindings_DisablePanickingRuleForADay(t *testing.T) {
 		},
 		scheduler.WithFunc(broken, func(context.Context, int) error { return errors.New("broken") }),
 		scheduler.WithSchedule("odd", scheduler.Cron("*/5 * * * *"), broken.With(1)), scheduler.WithSchedule("odder", scheduler.Cron("* 9 * * *"), broken.With(1)))
+}
+
+func TestLongFindings_ReportLastingSlowdownOfRareJobs(t *testing.T) {
+	w := new(testApp)
+	work := func(ctx context.Context) error {
+		if w.slow.Load() {
+			return pause(ctx, 10*time.Minute)
+		}
+		return pause(ctx, time.Minute)
+	}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		a := newAdvisor(t, s.Scheduler, ai.Config{Every: 12 * time.Hour})
+		defer startAdvisor(t, a)()
+		s.Advance(5 * 24 * time.Hour)
+		w.slow.Store(true)
+		for range 5 {
+			s.Advance(49 * time.Hour)
+			finding(t, a, "slower", "nightly")
+			finding(t, a, "slower", "hourly")
+		}
+	}, apitest.Quiet, scheduler.WithCron("nightly", "0 3 * * *", work), scheduler.WithCron("hourly", "30 * * * *", work))
+}
+
+func TestLongFindings_TellOutageFromBadInput(t *testing.T) {
+	w := new(testApp)
+	retry := scheduler.Retry(scheduler.Backoff{Attempts: 2})
+	opts := []scheduler.Option{apitest.Quiet}
+	for _, name := range []string{"invoices", "orders", "parse"} {
+		job := scheduler.NewJob[int](name, retry)
+		opts = append(opts, scheduler.WithSchedule(name, scheduler.Every(2*time.Minute), job.With(0)), scheduler.WithFunc(job, func(ctx context.Context, _ int) error {
+			switch {
+			case name == "parse" && scheduler.Current(ctx).ScheduledAt().Unix()/120%3 != 0:
+				return errors.New("malformed document")
+			case name != "parse" && w.refused.Load():
+				return errors.New("connection refused")
+			}
+			return nil
+		}))
+	}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		a := newAdvisor(t, s.Scheduler, ai.Config{})
+		s.Advance(time.Hour)
+		w.refused.Store(true)
+		s.Advance(90 * time.Minute)
+		if f := finding(t, a, "failing-together", ""); !strings.Contains(f.Text, "invoices, orders began") {
+			t.Errorf("finding = %s, want invoices and orders", f.Text)
+		}
+		for task, want := range map[string]bool{"orders": false, "parse": true} {
+			r, err := a.Analyze(t.Context(), ai.Subject{Task: task})
+			if err != nil || strings.Contains(r.Text, "Permanent") != want {
+				t.Errorf("%s: %q, %v; want advice to return Permanent: %v", task, r.Text, err, want)
+			}
+		}
+	}, opts...)
 }

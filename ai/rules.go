@@ -81,6 +81,7 @@ func (a *ruleBasedAnalyzer) checkFailureRates(ctx context.Context, s *scheduleAn
 	earlier := s.days[max(len(s.days)-9, 0):max(len(s.days)-2, 0)]
 	now, before := failureRates(recent), failureRates(earlier)
 
+	var failing []failingTask
 	worst := slices.SortedFunc(maps.Keys(now), func(x, y string) int { return cmp.Or(cmp.Compare(now[y].Bad, now[x].Bad), cmp.Compare(x, y)) })
 	for _, task := range worst {
 		n, baseline := now[task], before[task]
@@ -102,10 +103,19 @@ func (a *ruleBasedAnalyzer) checkFailureRates(ctx context.Context, s *scheduleAn
 		if baseline.Of > 0 {
 			text += fmt.Sprintf(", compared with %s the week before", formatPercent(baseline.Bad, baseline.Of))
 		}
-		found = append(found, Finding{Rule: "failing", Severity: severity, Task: task, Text: text + f.summary(), Facts: f.facts()})
-		if len(found) == 10 {
+		t := failingTask{finding: Finding{Rule: "failing", Severity: severity, Task: task, Text: text, Facts: f.facts()}, failures: f}
+		if err := a.findOnset(ctx, &t); err != nil {
+			return found, err
+		}
+		if failing = append(failing, t); len(failing) == 10 {
 			break // report only the worst
 		}
+	}
+
+	found = groupByOnset(failing)
+	for _, t := range failing {
+		t.finding.Text += t.failures.summary()
+		found = append(found, t.finding)
 	}
 	return found, nil
 }
@@ -204,26 +214,51 @@ func durationFinding(task string, times float64, what string, now time.Duration)
 
 // checkInfrequentTasks detects slowdowns in tasks with too few runs for hourly statistics.
 func (a *ruleBasedAnalyzer) checkInfrequentTasks(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
-	const often, limit = 60, 100
-	scanned := 0
-	today := s.days[len(s.days)-1].Tasks
-	for _, task := range slices.Sorted(maps.Keys(today)) {
-		if today[task].Runs > often || scanned == limit {
-			continue
+	const often, limit, sample = 60, 100, 100
+	daily := make(map[string]int) // a nightly job may not have run yet today
+	for _, d := range s.days[max(len(s.days)-2, 0):] {
+		for task, stats := range d.Tasks {
+			daily[task] = max(daily[task], stats.Runs)
 		}
-		scanned++
+	}
+	maps.DeleteFunc(daily, func(_ string, runs int) bool { return runs > often })
+
+	for _, task := range slices.Sorted(maps.Keys(daily))[:min(len(daily), limit)] {
 		var took []time.Duration
-		for r, err := range scanRuns(ctx, a.sched, scheduler.RunFilter{Tasks: []string{task}, States: succeeded, Limit: 23}) {
+		for r, err := range scanRuns(ctx, a.sched, scheduler.RunFilter{Tasks: []string{task}, States: succeeded, Limit: sample}) {
 			if err != nil {
 				return found, err
 			}
 			took = append(took, r.Finished.Sub(r.Started))
 		}
-		if times := stat.Outgrown(took); times > 0 {
-			found = append(found, durationFinding(task, times, "the shortest of its last three runs", slices.Min(took[:3])))
+		if len(took) == 0 {
+			continue
+		}
+
+		what, now := "the shortest of its last three runs", slices.Min(took[:min(len(took), 3)])
+		times := stat.Outgrown(took)
+		if times == 0 && daily[task] < 3 { // three runs would take days
+			what, now = "its last run", took[0]
+		}
+		if times == 0 && now >= time.Second { // shorter runs vary too much
+			times = cmp.Or(stat.Slowed(now, took), stat.Slowed(now, s.dailyMedians(task)))
+		}
+		if times > 0 {
+			found = append(found, durationFinding(task, times, what, now))
 		}
 	}
 	return found, nil
+}
+
+// dailyMedians returns a task's median duration on each day that it succeeded, newest
+// first. These outlive the runs.
+func (s *scheduleAnalysisInput) dailyMedians(task string) (medians []time.Duration) {
+	for _, d := range slices.Backward(s.days) {
+		if m := d.Tasks[task].Median; m > 0 {
+			medians = append(medians, m)
+		}
+	}
+	return medians
 }
 
 // checkCapacity finds hours in the next week with forecast utilization above 80%.

@@ -77,6 +77,25 @@ func Outgrown(took []time.Duration) float64 {
 	return times
 }
 
+// Slowed detects a large slowdown for as long as history reaches back before it. now is the
+// current duration, and history lists earlier ones, newest first: of runs, or the medians
+// of days. The baseline is the upper quartile of up to 20 durations before the slow ones.
+// The result is now divided by it, or 0 if that is below 5 or fewer than three remain.
+func Slowed(now time.Duration, history []time.Duration) float64 {
+	const minPast, maxPast, factor = 3, 20, 5
+	for len(history) > 0 && history[0] >= now/3 {
+		history = history[1:]
+	}
+	if len(history) < minPast {
+		return 0
+	}
+	past := slices.Sorted(slices.Values(history[:min(len(history), maxPast)]))
+	if times := float64(now) / float64(max(past[3*len(past)/4], 1)); times >= factor {
+		return times
+	}
+	return 0
+}
+
 // MinRuns is the sample size that [Timeout] requires.
 const MinRuns = 1000
 

@@ -214,3 +214,15 @@ func TestTrend(t *testing.T) {
 		t.Errorf("20 days have a trend of %v", got)
 	}
 }
+
+func TestSlowed_LastsWhileTheBaselineIsKnown(t *testing.T) {
+	before := slices.Repeat([]time.Duration{time.Minute}, 5)
+	for slow := range 50 {
+		if got := stat.Slowed(10*time.Minute, append(slices.Repeat([]time.Duration{10 * time.Minute}, slow), before...)); got != 10 {
+			t.Fatalf("after %d slow runs: got %v, want 10", slow, got)
+		}
+	}
+	if got := stat.Slowed(time.Minute, append([]time.Duration{time.Minute, 10 * time.Minute}, before...)); got != 0 {
+		t.Errorf("after recovery: got %v, want 0", got)
+	}
+}
