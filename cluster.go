@@ -111,7 +111,8 @@ type Worker struct {
 
 	// Health is a score from 1 to 100, or 0 if unknown. It drops under CPU
 	// contention and near the memory limit. Below 30, the worker receives only runs
-	// that no other worker can execute.
+	// that no other worker can execute. It also drops if the worker fails a task more
+	// often than other workers do, which affects only that task's runs.
 	Health int `json:"health,omitzero"`
 }
 

@@ -59,8 +59,8 @@ func Uses(resource string, n int) RunOption {
 	})
 }
 
-// Preemptible allows a [Critical] run to take this run's worker slot when none is
-// free. Use it for long tasks that can resume from a checkpoint.
+// Preemptible allows a [Critical] run to take this run's worker slot and resources
+// when it lacks them. Use it for long tasks that can resume from a checkpoint.
 //
 // The handler's context is canceled with [ErrPreempted]. The handler has 10 seconds to
 // checkpoint and return. If it takes longer, it is left running and a different run is
@@ -79,8 +79,9 @@ func Preemptible() RunOption {
 // on the same side of the split. If one side has no live workers, the other takes
 // its runs. c.Runs applies only to schedules and must be zero.
 //
-// An attempt counts against the canary if it fails, exceeds c.MaxLatency or loses
-// its worker, unless the worker was draining or the handler was waiting for another
+// An attempt counts against the canary if it returns an error, including [RetryAfter],
+// cannot decode its input, runs for longer than c.MaxLatency or loses its worker,
+// unless the worker was draining or the handler was waiting for another
 // run. After more than c.Failures such attempts, the version gets no runs while other
 // workers are live, and [Scheduler.Health] reports this until [Scheduler.EndCanary].
 //

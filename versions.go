@@ -44,8 +44,8 @@ func authorFromContext(ctx context.Context) (store.Author, error) {
 // progress, even if the new declaration matches the active version.
 type Canary struct {
 	Share      float64       // fraction of ticks for the new version, from 0.001 to 1
-	Failures   int           // permanent failures tolerated before reverting; default 0
-	MaxLatency time.Duration // a slower last attempt counts as a failure; 0 means no limit
+	Failures   int           // failed runs, plus failed attempts of an unfinished one, tolerated before reverting; default 0
+	MaxLatency time.Duration // a slower attempt counts as a failure, even while it runs; 0 means no limit
 	Tenants    []string      // tenants always included; [Scheduler.SetCanary] only
 	Runs       int           // promote after this many finished runs; 0 waits for [Scheduler.PromoteSchedule]
 }

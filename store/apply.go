@@ -106,6 +106,7 @@ func (s *State) execute(c *Command) Result {
 	case KindReschedule:
 		return s.enqueuer.reschedule(c.Reschedule)
 	case KindExpire:
+		s.scheduleHandler.scoreOverdue(c.Expire.Overdue)
 		return s.finalizer.expire(c.Expire)
 	case KindPutSchedule:
 		return s.scheduleHandler.put(c.Schedule)

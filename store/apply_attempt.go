@@ -229,6 +229,7 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 }
 
 func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int64) {
+	h.finalizer.scheduleHandler.scoreRetry(n, outcome)
 	n.Clock = Elapsed
 	n.Due = h.after(delay)
 	if outcome == OutcomeInterrupted { // keep its queue position, even if the wall clock was set back

@@ -1,15 +1,33 @@
 package store
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // Reverted marks a schedule version whose canary was rolled back. The
 // [ScheduleVersion].Trial field of such a version starts with this string.
 const Reverted = "reverted"
 
+// FailsCanary reports whether an attempt with this outcome counts against a canary, of a
+// schedule or of a worker release. The zero outcome stands for an attempt that is still
+// running. took is its duration so far and limit the canary's, in ns; 0 means no limit.
+func (o Outcome) FailsCanary(took, limit int64) bool {
+	switch o {
+	case OutcomeReleased, OutcomeInterrupted, OutcomeCanceled, OutcomeWaits: // not the version's doing
+		return false
+	case 0, OutcomeSucceeded, OutcomeSnoozed:
+		return limit > 0 && took > limit
+	default:
+		return true
+	}
+}
+
 func (c *Canary) sameConfig(other *Canary) bool {
 	a, b := *c, *other
 	for _, x := range []*Canary{&a, &b} {
-		x.Version, x.Author, x.Note, x.At, x.Ended, x.Failures = 0, "", "", 0, 0, 0
+		x.Version, x.Author, x.Note, x.At, x.Ended, x.Failures, x.Retried = 0, "", "", 0, 0, 0, 0
 	}
 	return sameEncoding(&a, &b)
 }
@@ -34,7 +52,7 @@ func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) R
 	}
 
 	c.Version, c.Spec, c.Input, c.Meta = old.Last+1, n.Spec, n.Input, n.Meta
-	c.Ended, c.Failures = 0, 0
+	c.Ended, c.Failures, c.Retried = 0, 0, 0
 	if active := old.Canary; active != nil && active.sameConfig(&c) {
 		h.redeclare(old, n)
 		return Result{N: active.Version}
@@ -104,20 +122,111 @@ func (h *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 
 	next := *c
 	next.Ended++
-	if r.State != Succeeded || c.MaxTook > 0 && r.Started > 0 && r.Finished-r.Started > c.MaxTook {
+	next.Retried = 0 // the run now counts by its result
+	outcome := OutcomeFailed
+	if r.State == Succeeded {
+		outcome = OutcomeSucceeded
+	}
+	if outcome.FailsCanary(sinceStart(r, r.Finished), c.MaxTook) {
 		next.Failures++
 	}
 	n.Canary = &next
 
 	switch {
-	case next.Failures > next.Allowed:
-		h.resolveCanary(n, false, fmt.Sprintf(Reverted+": %d of %d runs failed or took too long", next.Failures, next.Ended))
+	case next.failed():
+		h.resolveCanary(n, false, next.revertReason())
 	case next.Need > 0 && next.Ended >= next.Need:
 		h.resolveCanary(n, true, fmt.Sprintf("promoted after %d runs", next.Ended))
 	default:
 		return
 	}
 	h.emit(Event{Kind: EventScheduleSet, Schedule: n})
+}
+
+// scoreRetry judges an attempt that has ended without finishing its run r. It counts only
+// until a run finishes, so that the errors which retries fix do not add up.
+func (h *scheduleCommandHandler) scoreRetry(r *Run, outcome Outcome) {
+	sc := h.canaryScheduleOf(r)
+	if sc == nil || !outcome.FailsCanary(sinceStart(r, h.meta.Wall), sc.Canary.MaxTook) {
+		return
+	}
+	n, next := *sc, *sc.Canary
+	next.Retried++
+	if n.Canary = &next; next.failed() {
+		h.resolveCanary(&n, false, next.revertReason())
+	}
+	h.schedules.publish(&n)
+}
+
+// scoreOverdue reverts a canary if it has failed once the running attempts of the given
+// runs are included. Otherwise it stores nothing, since they count when they end.
+func (h *scheduleCommandHandler) scoreOverdue(runs []RunID) {
+	var sc *Schedule
+	var next Canary
+	for _, id := range runs {
+		r := h.runs.LiveRun(id)
+		if r == nil || r.State != Running {
+			continue
+		}
+		of := h.canaryScheduleOf(r)
+		if of == nil || sc != nil && of.ID != sc.ID {
+			continue
+		}
+		if sc == nil {
+			sc, next = of, *of.Canary
+		}
+		next.Ended++
+		next.Failures++
+	}
+	if sc != nil && next.failed() {
+		n := *sc
+		h.resolveCanary(&n, false, next.revertReason())
+		h.schedules.publish(&n)
+	}
+}
+
+// canaryScheduleOf returns r's schedule if r's attempts count for its canary, or else nil.
+func (h *scheduleCommandHandler) canaryScheduleOf(r *Run) *Schedule {
+	if r.More == nil || r.More.Schedule == "" || !format.CanaryAttempts.Open(h) {
+		return nil
+	}
+	if sc := h.schedules.scheduleOf(r); sc != nil && sc.Canary != nil && sc.Canary.Version == r.More.Version {
+		return sc
+	}
+	return nil
+}
+
+// sinceStart returns the time from the start of r's last attempt to end, or 0 if unknown.
+func sinceStart(r *Run, end int64) int64 {
+	if r.Started <= 0 {
+		return 0
+	}
+	return end - r.Started
+}
+
+func (c *Canary) failed() bool { return c.Failures+c.Retried > c.Allowed }
+
+func (c *Canary) revertReason() string {
+	if c.Retried > 0 {
+		return fmt.Sprintf(Reverted+": %d attempts failed or took too long", c.Failures+c.Retried)
+	}
+	return fmt.Sprintf(Reverted+": %d of %d runs failed or took too long", c.Failures, c.Ended)
+}
+
+// cancelRevertedRuns cancels the runs of a reverted canary that are in the given state and
+// keep sc's ticks from starting. It reports whether there were any.
+func (s *scheduledRunCreator) cancelRevertedRuns(sc *Schedule, state RunState) (canceled bool) {
+	if sc.Last <= sc.Version || !sc.Contended() || !format.CanaryAttempts.Open(s) {
+		return false
+	}
+	for _, id := range sc.Live {
+		r := s.runs.LiveRun(id)
+		if r != nil && r.State == state && r.More.Version > sc.Version && (sc.Canary == nil || sc.Canary.Version != r.More.Version) {
+			s.finalizer.cancel(r, "its version of the schedule was reverted")
+			canceled = true
+		}
+	}
+	return canceled
 }
 
 func (h *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {

@@ -35,6 +35,10 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 		return Result{Code: CodeConflict, Text: t.Schedule}
 	}
 
+	if s.cancelRevertedRuns(old, Scheduled) {
+		old = s.schedules.Schedule(t.Schedule)
+	}
+
 	n := *old
 	for _, d := range t.Spans {
 		s.tickRecorder.record(&n, Tick{From: d.From, To: d.To, Outcome: d.Outcome, Reason: d.Reason})
@@ -61,6 +65,7 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 	}
 
 	s.schedules.publish(&n)
+	s.cancelRevertedRuns(&n, Running) // only now, so that this tick does not overlap a handler
 	return Result{}
 }
 

@@ -335,6 +335,10 @@ type RunCommand struct {
 // Expire finishes runs that missed their start or completion deadline.
 type Expire struct {
 	Runs []RunID `msg:"r"`
+
+	// Overdue lists the runs of one schedule's [Canary] whose attempts have been running
+	// for longer than its MaxTook. Level 4.
+	Overdue []RunID `msg:"o,omitempty"`
 }
 
 // PutSchedule creates or replaces a schedule. It uses only the definition in

@@ -741,16 +741,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Expire == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// map header, size 1
-				// string "r"
-				o = append(o, 0x81, 0xa1, 0x72)
-				o = msgp.AppendArrayHeader(o, uint32(len(z.Expire.Runs)))
-				for za0003 := range z.Expire.Runs {
-					o, err = z.Expire.Runs[za0003].MarshalMsg(o)
-					if err != nil {
-						err = msgp.WrapError(err, "Expire", "Runs", za0003)
-						return
-					}
+				o, err = z.Expire.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Expire")
+					return
 				}
 			}
 		}
@@ -774,22 +768,22 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0006Len := uint32(2)
-				var zb0006Mask uint8 /* 2 bits */
-				_ = zb0006Mask
+				zb0005Len := uint32(2)
+				var zb0005Mask uint8 /* 2 bits */
+				_ = zb0005Mask
 				if z.Pause.Paused == false {
-					zb0006Len--
-					zb0006Mask |= 0x2
+					zb0005Len--
+					zb0005Mask |= 0x2
 				}
-				// variable map header, size zb0006Len
-				o = append(o, 0x80|uint8(zb0006Len))
+				// variable map header, size zb0005Len
+				o = append(o, 0x80|uint8(zb0005Len))
 
 				// skip if no fields are to be emitted
-				if zb0006Len != 0 {
+				if zb0005Len != 0 {
 					// string "i"
 					o = append(o, 0xa1, 0x69)
 					o = msgp.AppendString(o, z.Pause.ID)
-					if (zb0006Mask & 0x2) == 0 { // if not omitted
+					if (zb0005Mask & 0x2) == 0 { // if not omitted
 						// string "p"
 						o = append(o, 0xa1, 0x70)
 						o = msgp.AppendBool(o, z.Pause.Paused)
@@ -804,31 +798,31 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0007Len := uint32(3)
-				var zb0007Mask uint8 /* 3 bits */
-				_ = zb0007Mask
+				zb0006Len := uint32(3)
+				var zb0006Mask uint8 /* 3 bits */
+				_ = zb0006Mask
 				if z.Delete.App == "" {
-					zb0007Len--
-					zb0007Mask |= 0x2
+					zb0006Len--
+					zb0006Mask |= 0x2
 				}
 				if z.Delete.Gen == 0 {
-					zb0007Len--
-					zb0007Mask |= 0x4
+					zb0006Len--
+					zb0006Mask |= 0x4
 				}
-				// variable map header, size zb0007Len
-				o = append(o, 0x80|uint8(zb0007Len))
+				// variable map header, size zb0006Len
+				o = append(o, 0x80|uint8(zb0006Len))
 
 				// skip if no fields are to be emitted
-				if zb0007Len != 0 {
+				if zb0006Len != 0 {
 					// string "i"
 					o = append(o, 0xa1, 0x69)
 					o = msgp.AppendString(o, z.Delete.ID)
-					if (zb0007Mask & 0x2) == 0 { // if not omitted
+					if (zb0006Mask & 0x2) == 0 { // if not omitted
 						// string "y"
 						o = append(o, 0xa1, 0x79)
 						o = msgp.AppendString(o, z.Delete.App)
 					}
-					if (zb0007Mask & 0x4) == 0 { // if not omitted
+					if (zb0006Mask & 0x4) == 0 { // if not omitted
 						// string "g"
 						o = append(o, 0xa1, 0x67)
 						o = msgp.AppendUint64(o, z.Delete.Gen)
@@ -859,10 +853,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				// string "t"
 				o = append(o, 0x81, 0xa1, 0x74)
 				o = msgp.AppendArrayHeader(o, uint32(len(z.Rearm.Ticks)))
-				for za0004 := range z.Rearm.Ticks {
-					o, err = z.Rearm.Ticks[za0004].MarshalMsg(o)
+				for za0003 := range z.Rearm.Ticks {
+					o, err = z.Rearm.Ticks[za0003].MarshalMsg(o)
 					if err != nil {
-						err = msgp.WrapError(err, "Rearm", "Ticks", za0004)
+						err = msgp.WrapError(err, "Rearm", "Ticks", za0003)
 						return
 					}
 				}
@@ -983,18 +977,18 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0010Len := uint32(2)
-				var zb0010Mask uint8 /* 2 bits */
-				_ = zb0010Mask
+				zb0009Len := uint32(2)
+				var zb0009Mask uint8 /* 2 bits */
+				_ = zb0009Mask
 				if z.Calendar.Delete == false {
-					zb0010Len--
-					zb0010Mask |= 0x2
+					zb0009Len--
+					zb0009Mask |= 0x2
 				}
-				// variable map header, size zb0010Len
-				o = append(o, 0x80|uint8(zb0010Len))
+				// variable map header, size zb0009Len
+				o = append(o, 0x80|uint8(zb0009Len))
 
 				// skip if no fields are to be emitted
-				if zb0010Len != 0 {
+				if zb0009Len != 0 {
 					// string "c"
 					o = append(o, 0xa1, 0x63)
 					o, err = z.Calendar.Calendar.MarshalMsg(o)
@@ -1002,7 +996,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Calendar", "Calendar")
 						return
 					}
-					if (zb0010Mask & 0x2) == 0 { // if not omitted
+					if (zb0009Mask & 0x2) == 0 { // if not omitted
 						// string "d"
 						o = append(o, 0xa1, 0x64)
 						o = msgp.AppendBool(o, z.Calendar.Delete)
@@ -1017,31 +1011,31 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0011Len := uint32(3)
-				var zb0011Mask uint8 /* 3 bits */
-				_ = zb0011Mask
+				zb0010Len := uint32(3)
+				var zb0010Mask uint8 /* 3 bits */
+				_ = zb0010Mask
 				if z.Canary.Promote == false {
-					zb0011Len--
-					zb0011Mask |= 0x2
+					zb0010Len--
+					zb0010Mask |= 0x2
 				}
 				if z.Canary.Author == "" {
-					zb0011Len--
-					zb0011Mask |= 0x4
+					zb0010Len--
+					zb0010Mask |= 0x4
 				}
-				// variable map header, size zb0011Len
-				o = append(o, 0x80|uint8(zb0011Len))
+				// variable map header, size zb0010Len
+				o = append(o, 0x80|uint8(zb0010Len))
 
 				// skip if no fields are to be emitted
-				if zb0011Len != 0 {
+				if zb0010Len != 0 {
 					// string "s"
 					o = append(o, 0xa1, 0x73)
 					o = msgp.AppendString(o, z.Canary.Schedule)
-					if (zb0011Mask & 0x2) == 0 { // if not omitted
+					if (zb0010Mask & 0x2) == 0 { // if not omitted
 						// string "p"
 						o = append(o, 0xa1, 0x70)
 						o = msgp.AppendBool(o, z.Canary.Promote)
 					}
-					if (zb0011Mask & 0x4) == 0 { // if not omitted
+					if (zb0010Mask & 0x4) == 0 { // if not omitted
 						// string "u"
 						o = append(o, 0xa1, 0x75)
 						o = msgp.AppendString(o, z.Canary.Author)
@@ -1056,18 +1050,18 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0012Len := uint32(3)
-				var zb0012Mask uint8 /* 3 bits */
-				_ = zb0012Mask
+				zb0011Len := uint32(3)
+				var zb0011Mask uint8 /* 3 bits */
+				_ = zb0011Mask
 				if z.Yield.Back == false {
-					zb0012Len--
-					zb0012Mask |= 0x4
+					zb0011Len--
+					zb0011Mask |= 0x4
 				}
-				// variable map header, size zb0012Len
-				o = append(o, 0x80|uint8(zb0012Len))
+				// variable map header, size zb0011Len
+				o = append(o, 0x80|uint8(zb0011Len))
 
 				// skip if no fields are to be emitted
-				if zb0012Len != 0 {
+				if zb0011Len != 0 {
 					// string "i"
 					o = append(o, 0xa1, 0x69)
 					o, err = z.Yield.Run.MarshalMsg(o)
@@ -1078,7 +1072,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 					// string "g"
 					o = append(o, 0xa1, 0x67)
 					o = msgp.AppendUint64(o, z.Yield.Fence)
-					if (zb0012Mask & 0x4) == 0 { // if not omitted
+					if (zb0011Mask & 0x4) == 0 { // if not omitted
 						// string "b"
 						o = append(o, 0xa1, 0x62)
 						o = msgp.AppendBool(o, z.Yield.Back)
@@ -1161,10 +1155,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				// string "r"
 				o = append(o, 0x82, 0xa1, 0x72)
 				o = msgp.AppendArrayHeader(o, uint32(len(z.DeleteRuns.Runs)))
-				for za0005 := range z.DeleteRuns.Runs {
-					o, err = z.DeleteRuns.Runs[za0005].MarshalMsg(o)
+				for za0004 := range z.DeleteRuns.Runs {
+					o, err = z.DeleteRuns.Runs[za0004].MarshalMsg(o)
 					if err != nil {
-						err = msgp.WrapError(err, "DeleteRuns", "Runs", za0005)
+						err = msgp.WrapError(err, "DeleteRuns", "Runs", za0004)
 						return
 					}
 				}
@@ -1180,16 +1174,16 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0014Len := uint32(1)
-				var zb0014Mask uint8 /* 1 bits */
-				_ = zb0014Mask
+				zb0013Len := uint32(1)
+				var zb0013Mask uint8 /* 1 bits */
+				_ = zb0013Mask
 				if z.Purge.Delay == 0 {
-					zb0014Len--
-					zb0014Mask |= 0x1
+					zb0013Len--
+					zb0013Mask |= 0x1
 				}
-				// variable map header, size zb0014Len
-				o = append(o, 0x80|uint8(zb0014Len))
-				if (zb0014Mask & 0x1) == 0 { // if not omitted
+				// variable map header, size zb0013Len
+				o = append(o, 0x80|uint8(zb0013Len))
+				if (zb0013Mask & 0x1) == 0 { // if not omitted
 					// string "d"
 					o = append(o, 0xa1, 0x64)
 					o = msgp.AppendInt64(o, z.Purge.Delay)
@@ -1527,46 +1521,10 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Expire == nil {
 					z.Expire = new(Expire)
 				}
-				var zb0008 uint32
-				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Expire.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Expire")
 					return
-				}
-				for zb0008 > 0 {
-					zb0008--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Expire")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "r":
-						var zb0009 uint32
-						zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Expire", "Runs")
-							return
-						}
-						if cap(z.Expire.Runs) >= int(zb0009) {
-							z.Expire.Runs = (z.Expire.Runs)[:zb0009]
-						} else {
-							z.Expire.Runs = make([]RunID, zb0009)
-						}
-						for za0003 := range z.Expire.Runs {
-							bts, err = z.Expire.Runs[za0003].UnmarshalMsg(bts)
-							if err != nil {
-								err = msgp.WrapError(err, "Expire", "Runs", za0003)
-								return
-							}
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Expire")
-							return
-						}
-					}
 				}
 			}
 		case "p":
@@ -1597,14 +1555,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Pause == nil {
 					z.Pause = new(PauseSchedule)
 				}
-				var zb0010 uint32
-				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Pause")
 					return
 				}
-				for zb0010 > 0 {
-					zb0010--
+				for zb0008 > 0 {
+					zb0008--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Pause")
@@ -1643,14 +1601,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Delete == nil {
 					z.Delete = new(DeleteSchedule)
 				}
-				var zb0011 uint32
-				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0009 uint32
+				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Delete")
 					return
 				}
-				for zb0011 > 0 {
-					zb0011--
+				for zb0009 > 0 {
+					zb0009--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Delete")
@@ -1712,14 +1670,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Rearm == nil {
 					z.Rearm = new(Rearm)
 				}
-				var zb0012 uint32
-				zb0012, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0010 uint32
+				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Rearm")
 					return
 				}
-				for zb0012 > 0 {
-					zb0012--
+				for zb0010 > 0 {
+					zb0010--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Rearm")
@@ -1727,21 +1685,21 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 					switch msgp.UnsafeString(field) {
 					case "t":
-						var zb0013 uint32
-						zb0013, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0011 uint32
+						zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Rearm", "Ticks")
 							return
 						}
-						if cap(z.Rearm.Ticks) >= int(zb0013) {
-							z.Rearm.Ticks = (z.Rearm.Ticks)[:zb0013]
+						if cap(z.Rearm.Ticks) >= int(zb0011) {
+							z.Rearm.Ticks = (z.Rearm.Ticks)[:zb0011]
 						} else {
-							z.Rearm.Ticks = make([]RearmTick, zb0013)
+							z.Rearm.Ticks = make([]RearmTick, zb0011)
 						}
-						for za0004 := range z.Rearm.Ticks {
-							bts, err = z.Rearm.Ticks[za0004].UnmarshalMsg(bts)
+						for za0003 := range z.Rearm.Ticks {
+							bts, err = z.Rearm.Ticks[za0003].UnmarshalMsg(bts)
 							if err != nil {
-								err = msgp.WrapError(err, "Rearm", "Ticks", za0004)
+								err = msgp.WrapError(err, "Rearm", "Ticks", za0003)
 								return
 							}
 						}
@@ -1799,14 +1757,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.End == nil {
 					z.End = new(EndSession)
 				}
-				var zb0014 uint32
-				zb0014, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0012 uint32
+				zb0012, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "End")
 					return
 				}
-				for zb0014 > 0 {
-					zb0014--
+				for zb0012 > 0 {
+					zb0012--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "End")
@@ -1864,13 +1822,13 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			}
 		case "z":
 			{
-				var zb0015 uint8
-				zb0015, bts, err = msgp.ReadUint8Bytes(bts)
+				var zb0013 uint8
+				zb0013, bts, err = msgp.ReadUint8Bytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "QueuePart")
 					return
 				}
-				z.QueuePart = QueuePart(zb0015)
+				z.QueuePart = QueuePart(zb0013)
 			}
 		case "st":
 			if msgp.IsNil(bts) {
@@ -1934,14 +1892,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Calendar == nil {
 					z.Calendar = new(PutCalendar)
 				}
-				var zb0016 uint32
-				zb0016, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0014 uint32
+				zb0014, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Calendar")
 					return
 				}
-				for zb0016 > 0 {
-					zb0016--
+				for zb0014 > 0 {
+					zb0014--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Calendar")
@@ -1980,14 +1938,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Canary == nil {
 					z.Canary = new(EndCanary)
 				}
-				var zb0017 uint32
-				zb0017, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0015 uint32
+				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Canary")
 					return
 				}
-				for zb0017 > 0 {
-					zb0017--
+				for zb0015 > 0 {
+					zb0015--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Canary")
@@ -2032,14 +1990,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Yield == nil {
 					z.Yield = new(Yield)
 				}
-				var zb0018 uint32
-				zb0018, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0016 uint32
+				zb0016, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Yield")
 					return
 				}
-				for zb0018 > 0 {
-					zb0018--
+				for zb0016 > 0 {
+					zb0016--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Yield")
@@ -2169,14 +2127,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.DeleteRuns == nil {
 					z.DeleteRuns = new(DeleteRuns)
 				}
-				var zb0019 uint32
-				zb0019, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0017 uint32
+				zb0017, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "DeleteRuns")
 					return
 				}
-				for zb0019 > 0 {
-					zb0019--
+				for zb0017 > 0 {
+					zb0017--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "DeleteRuns")
@@ -2184,21 +2142,21 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 					switch msgp.UnsafeString(field) {
 					case "r":
-						var zb0020 uint32
-						zb0020, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0018 uint32
+						zb0018, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "DeleteRuns", "Runs")
 							return
 						}
-						if cap(z.DeleteRuns.Runs) >= int(zb0020) {
-							z.DeleteRuns.Runs = (z.DeleteRuns.Runs)[:zb0020]
+						if cap(z.DeleteRuns.Runs) >= int(zb0018) {
+							z.DeleteRuns.Runs = (z.DeleteRuns.Runs)[:zb0018]
 						} else {
-							z.DeleteRuns.Runs = make([]DeletedRun, zb0020)
+							z.DeleteRuns.Runs = make([]DeletedRun, zb0018)
 						}
-						for za0005 := range z.DeleteRuns.Runs {
-							bts, err = z.DeleteRuns.Runs[za0005].UnmarshalMsg(bts)
+						for za0004 := range z.DeleteRuns.Runs {
+							bts, err = z.DeleteRuns.Runs[za0004].UnmarshalMsg(bts)
 							if err != nil {
-								err = msgp.WrapError(err, "DeleteRuns", "Runs", za0005)
+								err = msgp.WrapError(err, "DeleteRuns", "Runs", za0004)
 								return
 							}
 						}
@@ -2228,14 +2186,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Purge == nil {
 					z.Purge = new(Purge)
 				}
-				var zb0021 uint32
-				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0019 uint32
+				zb0019, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Purge")
 					return
 				}
-				for zb0021 > 0 {
-					zb0021--
+				for zb0019 > 0 {
+					zb0019--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Purge")
@@ -2357,10 +2315,7 @@ func (z *Command) Msgsize() (s int) {
 	if z.Expire == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.ArrayHeaderSize
-		for za0003 := range z.Expire.Runs {
-			s += z.Expire.Runs[za0003].Msgsize()
-		}
+		s += z.Expire.Msgsize()
 	}
 	s += 2
 	if z.Schedule == nil {
@@ -2391,8 +2346,8 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.ArrayHeaderSize
-		for za0004 := range z.Rearm.Ticks {
-			s += z.Rearm.Ticks[za0004].Msgsize()
+		for za0003 := range z.Rearm.Ticks {
+			s += z.Rearm.Ticks[za0003].Msgsize()
 		}
 	}
 	s += 2
@@ -2496,8 +2451,8 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.ArrayHeaderSize
-		for za0005 := range z.DeleteRuns.Runs {
-			s += z.DeleteRuns.Runs[za0005].Msgsize()
+		for za0004 := range z.DeleteRuns.Runs {
+			s += z.DeleteRuns.Runs[za0004].Msgsize()
 		}
 		s += 2 + msgp.Uint64Size
 	}
@@ -3621,15 +3576,40 @@ func (z *Enqueue) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Expire) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 1
-	// string "r"
-	o = append(o, 0x81, 0xa1, 0x72)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
-	for za0001 := range z.Runs {
-		o, err = z.Runs[za0001].MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Runs", za0001)
-			return
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Overdue == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+		for za0001 := range z.Runs {
+			o, err = z.Runs[za0001].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs", za0001)
+				return
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Overdue)))
+			for za0002 := range z.Overdue {
+				o, err = z.Overdue[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Overdue", za0002)
+					return
+				}
+			}
 		}
 	}
 	return
@@ -3672,6 +3652,25 @@ func (z *Expire) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "o":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Overdue")
+				return
+			}
+			if cap(z.Overdue) >= int(zb0003) {
+				z.Overdue = (z.Overdue)[:zb0003]
+			} else {
+				z.Overdue = make([]RunID, zb0003)
+			}
+			for za0002 := range z.Overdue {
+				bts, err = z.Overdue[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Overdue", za0002)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3689,6 +3688,10 @@ func (z *Expire) Msgsize() (s int) {
 	s = 1 + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Runs {
 		s += z.Runs[za0001].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Overdue {
+		s += z.Overdue[za0002].Msgsize()
 	}
 	return
 }

@@ -259,7 +259,8 @@ type Canary struct {
 	At      int64  `msg:"b,omitempty"` // creation time, ns wall
 
 	Ended    uint32 `msg:"e,omitempty"` // finished runs
-	Failures uint32 `msg:"f,omitempty"`
+	Failures uint32 `msg:"f,omitempty"` // finished runs that count against it
+	Retried  uint32 `msg:"r,omitempty"` // unsuccessful attempts since a run last finished; level 4
 }
 
 // A ScheduleVersion is an entry in a schedule's version history.

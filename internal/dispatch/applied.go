@@ -79,6 +79,7 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		d.timers.rearmRejected(st, c.Rearm)
 	case c.Record != nil && c.Record.Record.Space == Canaries:
 		d.needsRebuild = d.canaries.recordChanged(st, &c.Record.Record, res) || d.needsRebuild
+		d.canaries.checkSoon(st.Meta().Elapsed)
 	case c.Schedule != nil && res.Code == store.OK && !c.Schedule.Keep && c.Schedule.Canary == nil:
 		d.timers.checkCalendars(st, c.Schedule)
 	}
@@ -102,6 +103,7 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 	case store.EventLeased:
 		d.timers.watch(e.Run)
 		d.tracker.leased(st, e)
+		d.canaries.checkSoon(now.elapsed)
 		delete(d.stalls.suspects, e.Run.Spec.Queue)
 	case store.EventFinished:
 		d.runFinished(st, e)
@@ -114,6 +116,7 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 
 	case store.EventScheduleSet:
 		d.timers.scheduleSet(st, e)
+		d.canaries.watch(e.Schedule, now.elapsed)
 	case store.EventScheduleGone:
 		d.timers.scheduleGone(e.Schedule)
 	case store.EventCalendarSet:
@@ -181,6 +184,9 @@ func (d *Dispatcher) keepsPosition(e *store.Event) bool {
 func (d *Dispatcher) runFinished(st *store.State, e *store.Event) {
 	d.timers.unwatch(e.Run)
 	if e.Fence != 0 {
+		if e.Outcome == store.OutcomeTimedOut { // no report follows
+			d.tracker.judgeCanary(e.Run.Spec.Task, e.Session, &store.Report{Outcome: e.Outcome})
+		}
 		d.tracker.ended(e)
 		d.tracker.recordDuration(e.Run)
 	} else {

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -58,6 +59,9 @@ func (c *CanaryRollout) has(tenant string, id store.RunID) bool {
 // A canaryTracker holds the active canary rollouts of task handlers.
 type canaryTracker struct {
 	byTask map[string]*canaryRolloutState
+
+	timedSchedules map[string]bool // schedules that may have a canary with a latency limit
+	nextCheck      int64           // when to look for overdue attempts, elapsed ns; 0 for never
 }
 
 // canaryRolloutState is the leader's copy of a CanaryRollout record.
@@ -92,30 +96,40 @@ func (c *CanaryRollout) of(ses *store.Session) bool {
 	return ses.Labeled([]store.Pair{{Key: store.VersionLabel, Value: c.Version}})
 }
 
-// recordCanaryFailure counts a failed attempt against the task's canary rollout, if
-// the session's worker runs the canary version. An empty error message is not counted.
-func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
-	c := r.canaries.byTask[run.Spec.Task]
-	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {
-		return
+// canaryOf returns the rollout that judges a task's attempts in a session, or nil.
+func (r *leaseTracker) canaryOf(task string, session uint64) *canaryRolloutState {
+	c := r.canaries.byTask[task]
+	if c == nil || c.Over() || r.sessions[session] == nil || !c.of(r.sessions[session]) {
+		return nil
 	}
-	c.Failed++
-	c.Error, c.dirty = strings.ToValidUTF8(why[:min(len(why), 500)], ""), true
+	return c
 }
 
-// failure returns why an attempt counts against the canary, or "".
-func (c *CanaryRollout) failure(rep *store.Report) string {
-	took := time.Duration(rep.Finished - rep.Started)
-	switch rep.Outcome {
-	case store.OutcomeFailed, store.OutcomePermanent:
-		return rep.Error
-	case store.OutcomeSucceeded:
-		if c.MaxLatency > 0 && took > c.MaxLatency {
-			return "attempt took " + took.Round(time.Millisecond).String()
-		}
-	default: // inconclusive
+// judgeCanary counts an attempt that has ended against its task's canary rollout, if
+// the session's worker runs the canary version and [store.Outcome.FailsCanary].
+func (r *leaseTracker) judgeCanary(task string, session uint64, rep *store.Report) {
+	c := r.canaryOf(task, session)
+	var took time.Duration
+	if rep.Started != 0 {
+		took = time.Duration(rep.Finished - rep.Started)
 	}
-	return ""
+	switch {
+	case c == nil || !rep.Outcome.FailsCanary(int64(took), int64(c.MaxLatency)):
+	case rep.Outcome.FailsCanary(0, 0):
+		c.fail(1, cmp.Or(rep.Error, rep.Outcome.String()))
+	default:
+		c.fail(1, "attempt took "+took.Round(time.Millisecond).String())
+	}
+}
+
+func (c *canaryRolloutState) fail(attempts int, why string) {
+	c.Failed += attempts
+	c.Error, c.dirty = shortError(why), true
+}
+
+// shortError returns a copy of the start of an error message.
+func shortError(text string) string {
+	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), 500)], ""))
 }
 
 // propose saves the failure counts of canary rollouts. For each rollout whose count

@@ -2,6 +2,7 @@ package dispatch_test
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 	"time"
 
@@ -173,5 +174,71 @@ func TestCanary_Share(t *testing.T) {
 		if tried < 200 || tried > 400 {
 			t.Errorf("%s: %d of 1000 runs went to the canary, want about 300", what, tried)
 		}
+	}
+}
+
+func TestCanary_CountsEveryUnsuccessfulAttempt(t *testing.T) {
+	const hangs store.Outcome = 0
+	for outcome, counts := range map[store.Outcome]bool{
+		hangs: true, store.OutcomeFailed: true, store.OutcomeRetryAfter: true, store.OutcomeUnreadable: true, store.OutcomeMisfit: true,
+		store.OutcomeSucceeded: false, store.OutcomeInterrupted: false, store.OutcomeSnoozed: false,
+	} {
+		attempt := func(w *fixture) {
+			if g := w.take()[0]; outcome == hangs {
+				w.idle(10 * time.Second)
+			} else {
+				w.end(g, outcome)
+			}
+		}
+
+		w := newFixture(t, 0)
+		w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
+		w.setCanary(dispatch.CanaryRollout{Version: "2", Share: 1, MaxLatency: 5 * time.Second})
+		w.enqueue(spec(), 0)
+		attempt(w)
+		var stored dispatch.CanaryRollout
+		if err := json.Unmarshal(w.st.Record(dispatch.Canaries, "work").Data, &stored); err != nil || stored.Over() != counts {
+			t.Errorf("outcome %q: worker canary = %+v, %v, want stopped = %v", outcome, stored, err, counts)
+		}
+
+		w = newFixture(t, 1)
+		w.putWithCanary(store.Level4)
+		attempt(w)
+		if reverted := w.st.Schedule("s").Canary == nil; reverted != counts {
+			t.Errorf("outcome %q: schedule canary reverted = %v, want %v", outcome, reverted, counts)
+		}
+	}
+}
+
+// putWithCanary creates the minutely schedule "s" with a canary, and passes its first tick.
+func (w *fixture) putWithCanary(level uint16) {
+	w.t.Helper()
+	w.batch(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: level}})
+	w.put("s", time.Minute)
+	next := *w.st.Schedule("s")
+	next.Input = []byte("2")
+	w.batch(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
+		Schedule: next, Next: next.Next, Canary: &store.Canary{Share: 1000, MaxTook: 5 * second},
+	}})
+	w.idle(time.Minute + time.Second)
+}
+
+func TestCanary_RevertedRunStopsBlockingSchedule(t *testing.T) {
+	w := newFixture(t, 1)
+	w.putWithCanary(store.Level4)
+	hung := w.take()[0].Run.ID
+	w.idle(2 * time.Minute)
+	if got := w.take(); !slices.Contains(w.worker.canceled, hung) || len(got) != 1 || got[0].Run.More.Version != 1 {
+		t.Errorf("canceled = %v, grants = %v, want the hung run canceled and one run of version 1", w.worker.canceled, got)
+	}
+}
+
+func TestCanary_Level3JudgesOnlyFinishedRuns(t *testing.T) {
+	w := newFixture(t, 1)
+	w.putWithCanary(store.Level3)
+	w.idle(10 * time.Second)
+	w.end(w.take()[0], store.OutcomeFailed)
+	if c := w.st.Schedule("s").Canary; c == nil || c.Retried != 0 {
+		t.Errorf("canary = %+v, want it unchanged", c)
 	}
 }

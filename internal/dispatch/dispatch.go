@@ -62,6 +62,7 @@ type Dispatcher struct {
 func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
 	d.index = workerIndex{canaries: &d.canaries}
+	d.index.failures.tracker = &d.tracker
 	d.fair = fairShareScheduler{index: &d.index}
 	d.limits = rateAndConcurrencyLimiter{fair: &d.fair}
 	d.ready = readyQueue{limits: &d.limits, fair: &d.fair, index: &d.index}
@@ -98,6 +99,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	defer d.mu.Unlock()
 	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
 	d.tracker.judge = newCrashJudge()
+	d.index.failures.byTask = nil
 	d.rebuildLocked(st, leading)
 	if leading {
 		d.shards.electedAt = d.cfg.now().elapsed
@@ -118,6 +120,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.limits.slots = st.Slots()
 	d.canaries.load(st)
 	d.trials.follow(st, now.elapsed)
+	d.canaries.watchAll(st, now.elapsed)
 	d.timers.lead(st, now)
 	d.limits.lead(now)
 	d.ready.strays = true
@@ -313,6 +316,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.shards.next(now, sleep)
 	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)
+	sleep = d.index.failures.sleep(now.elapsed, d.canaries.sleep(now.elapsed, sleep))
 	sleep = d.audits.sleep(now.elapsed, sleep)
 	if len(d.ready.partitions)+len(d.stalls.suspects) > 0 {
 		sleep = min(sleep, d.stalls.next-now.elapsed)

@@ -24,11 +24,11 @@ type runStartCandidate struct {
 	clock        store.Clock
 	due          int64
 	cost         uint32 // [store.Spec].Cost
-	avoidSession uint32 // low 32 bits of the session that could not decode the input, or 0
-	doubt        bool   // see [timerQueue.inDoubt]
-	awaitsSync   bool   // see [clockSyncGracePeriod]
-	debouncing   bool   // calls can replace its input until it is due, so it is never leased early
-	lastAttempt  bool   // losing the worker might fail it
+	avoidSession avoidedSession
+	doubt        bool // see [timerQueue.inDoubt]
+	awaitsSync   bool // see [clockSyncGracePeriod]
+	debouncing   bool // calls can replace its input until it is due, so it is never leased early
+	lastAttempt  bool // losing the worker might fail it
 
 	prefetch prefetchPolicy
 

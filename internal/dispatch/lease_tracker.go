@@ -72,7 +72,7 @@ func (r *leaseTracker) reset() {
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
 	for _, w := range r.workers {
-		w.held, w.early, w.used, w.kept, w.loadedBytes = 0, nil, nil, 0, 0
+		w.held, w.early, w.used, w.claims, w.loadedBytes = 0, nil, nil, nil, 0
 	}
 }
 
@@ -281,8 +281,9 @@ func (r *leaseTracker) reserve(run store.RunID, input *runStartCandidate) {
 	r.leases[run] = l
 	w.count(&l, +1)
 	input.queue.advanceTurn(w)
-	if input.class == store.Critical && w.kept > 0 {
-		w.kept-- // it consumed a preempted slot
+	r.ready.index.failures.leased(input)
+	if input.class == store.Critical {
+		input.consumeClaim()
 	}
 }
 
@@ -454,7 +455,7 @@ func (r *leaseTracker) recallLock(run *store.Run) {
 // It also works for a lease that was proposed to the Raft log but never committed.
 func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	delete(r.leases, run)
-	delete(r.victims, run)
+	r.forgetVictim(run, l.session)
 	delete(r.trials.leases, run)
 	r.limits.end(&l)
 	if w := r.workers[l.session]; w != nil {
@@ -477,11 +478,10 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 		if r.attemptStats != nil {
 			r.countAttempt(st.LiveRun(rep.Run), rep)
 		}
-		if len(r.canaries.byTask) > 0 {
-			if run := st.LiveRun(rep.Run); run != nil && r.canaries.byTask[run.Spec.Task] != nil {
-				r.recordCanaryFailure(run, l.session, r.canaries.byTask[run.Spec.Task].failure(rep))
-			}
+		if len(r.canaries.byTask) > 0 && l.spec != nil {
+			r.judgeCanary(l.spec.Task, l.session, rep)
 		}
+		r.ready.index.failures.record(&l, rep, r.limits.elapsed)
 
 		if rep.Outcome != store.OutcomeFailed && rep.Outcome != store.OutcomeUnreadable || rep.Backoff != 0 {
 			continue
@@ -522,7 +522,7 @@ func (r *leaseTracker) endLease(e *logEntryBuilder, o orphanedLease) {
 	}
 	// Do not blame the canary for a worker killed while draining, or for an idle handler.
 	if ses, _ := e.st.Session(o.session); !ses.Stops && run.Place == store.PlaceHeld {
-		r.recordCanaryFailure(run, o.session, "its process was lost")
+		r.judgeCanary(run.Spec.Task, o.session, &store.Report{Outcome: store.OutcomeCrashed, Error: "its process was lost"})
 	}
 	v := r.verdictFor(e, run)
 	end := &store.EndLease{Run: o.run, Fence: o.fence, Reason: store.WorkerLost, Suspicion: v.suspicion, Blame: v.blame}

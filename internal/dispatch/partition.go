@@ -78,7 +78,7 @@ type queuedRun struct {
 	debouncing  bool // see [runStartCandidate]
 
 	loose        internedKeyID // the run's key, if its partition is shared by many keys
-	avoidSession uint32
+	avoidSession avoidedSession
 	cost         uint32 // [store.Spec].Cost
 }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Critical run that finds no slot may preempt a [store.Spec.Preemptible] run.
+// A Critical run that lacks a slot or resources may preempt [store.Spec.Preemptible] runs.
 //
-// The victim is asked to stop, but keeps its lease until its handler returns, so it
+// A victim is asked to stop, but keeps its lease until its handler returns, so it
 // never runs twice at once. That request is not replicated; a new leader asks again.
 const (
 	preemptAfter     = int64(100 * time.Millisecond) // minimum wait of the Critical run
@@ -23,6 +23,18 @@ const (
 type preemptionVictim struct {
 	since     int64 // lease time, elapsed ns
 	requested int64 // time of the preemption request, or 0
+
+	claim *preemptionClaim // nil before the request
+}
+
+// A preemptionClaim reserves a slot and resources of one worker for the Critical run that
+// caused a preemption. Runs that have aged to the same rank would otherwise take them. Critical
+// runs with equal needs are interchangeable, so the most urgent of them gets the claim.
+type preemptionClaim struct {
+	uses     []store.Use
+	until    int64 // elapsed ns
+	stopping int   // victims that still hold their leases
+	used     bool
 }
 
 // critical calls yield for each Critical run that is next in line and waits only
@@ -45,8 +57,10 @@ func (b *readyQueue) critical(st *store.State, now clockReading, yield func(w *r
 // because a run can be preempted only after it has executed for a while.
 func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	for _, w := range d.index.workers {
-		if w.kept > 0 && now.elapsed <= w.keptUntil { // other runs may then use the slots
-			sleep = min(sleep, w.keptUntil+1-now.elapsed)
+		for _, c := range w.claims {
+			if now.elapsed <= c.until { // other runs may then use the slot
+				sleep = min(sleep, c.until+1-now.elapsed)
+			}
 		}
 	}
 	if len(d.tracker.victims) == 0 {
@@ -75,13 +89,23 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 	})
 }
 
-// preemptFor interrupts executing runs to free worker slots for the Critical run
-// described by l. wanted is the number of slots needed. Preemptions in progress are
+// preemptFor interrupts executing runs to make room for the Critical run described by l
+// and those like it, wanted in all. The runs for which preemptions are in progress are
 // limited to an eighth of the eligible workers' slots, but one is always allowed.
 func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCandidate, wanted int) {
-	slots, queried := 0, 0
+	slots, inProgress := 0, 0
 	for _, w := range l.group.workers {
 		slots += w.slots
+		w.claims = slices.DeleteFunc(w.claims, func(c *preemptionClaim) bool { return e.elapsed > c.until })
+		for _, c := range w.claims {
+			if c.isFor(l) {
+				wanted--
+			}
+			inProgress += min(c.stopping, 1)
+		}
+	}
+	if wanted = min(wanted, max(slots/8, 1)-inProgress); wanted <= 0 {
+		return
 	}
 
 	var eligible []*store.Run
@@ -90,10 +114,8 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCandidate, want
 		w, run := r.workers[lease.session], e.st.LiveRun(id)
 		switch {
 		case w == nil || w.draining() || run == nil || run.Fence != lease.fence || !slices.Contains(l.group.workers, w):
-		case g.requested != 0 && e.elapsed-g.requested < preemptTimeout:
-			queried++
 		case g.requested != 0, e.elapsed-g.since < minVictimRunTime, run.Interrupts >= maxPreemptions, run.Spec.Priority == store.Critical, run.Place != store.PlaceHeld:
-		case w.makesRoom(l, lease.uses):
+		default:
 			eligible = append(eligible, run)
 		}
 	}
@@ -106,39 +128,161 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCandidate, want
 			cmp.Compare(a.Spec.Priority, b.Spec.Priority), cmp.Compare(r.victims[b.ID].since, r.victims[a.ID].since), a.ID.Compare(b.ID),
 		)
 	})
-	for _, run := range eligible[:min(len(eligible), max(min(wanted, max(slots/8, 1))-queried, 0))] {
-		w := r.workers[run.Session]
-		if e.elapsed > w.keptUntil {
-			w.kept = 0 // the reservation expired
+	for range wanted {
+		w, victims := r.planPreemption(l, eligible)
+		if w == nil {
+			return
 		}
-		w.kept, w.keptUntil = w.kept+1, e.elapsed+preemptTimeout
-		r.victims[run.ID].requested = e.elapsed
-		w.Preempt(run, run.Fence)
+		c := &preemptionClaim{uses: l.at.uses(), until: e.elapsed + preemptTimeout, stopping: len(victims)}
+		w.claims = append(w.claims, c)
+		for _, run := range victims {
+			r.victims[run.ID].requested, r.victims[run.ID].claim = e.elapsed, c
+			w.Preempt(run, run.Fence)
+		}
+		eligible = slices.DeleteFunc(eligible, func(run *store.Run) bool { return slices.Contains(victims, run) })
 	}
 }
 
-// makesRoom reports whether freeing the given resources would leave the worker with
-// enough for the run that l describes.
-func (w *workerState) makesRoom(l *runStartCandidate, has []store.Use) bool {
+// planPreemption returns the worker on which the fewest of the eligible runs must stop for l,
+// and those runs. Earlier runs are preferred. The worker is nil if no choice makes room.
+func (r *leaseTracker) planPreemption(l *runStartCandidate, eligible []*store.Run) (best *workerState, victims []*store.Run) {
+	bySession := make(map[uint64][]*store.Run)
+	for _, run := range eligible {
+		bySession[run.Session] = append(bySession[run.Session], run)
+	}
+	position := func(runs []*store.Run) int {
+		if len(runs) == 0 {
+			return 0
+		}
+		return slices.Index(eligible, runs[0])
+	}
+	for _, w := range l.group.workers {
+		runs, ok := r.victimsOn(w, l, bySession[w.session])
+		if ok && (best == nil || cmp.Or(len(runs)-len(victims), position(runs)-position(victims)) < 0) {
+			best, victims = w, runs
+		}
+	}
+	return best, victims
+}
+
+// victimsOn selects runs on w that make room for l, none of them needlessly. There are none
+// if the preemptions in progress free enough. ok is false if all the runs would not suffice.
+func (r *leaseTracker) victimsOn(w *workerState, l *runStartCandidate, runs []*store.Run) (victims []*store.Run, ok bool) {
+	spare := make(map[string]int) // once l has started; negative for a shortage
+	add := func(uses []store.Use, sign int) {
+		for _, u := range uses {
+			spare[u.Name] += sign * int(u.N)
+		}
+	}
+	fits := func() bool {
+		return !slices.ContainsFunc(l.at.uses(), func(u store.Use) bool { return spare[u.Name] < 0 })
+	}
 	for _, u := range l.at.uses() {
-		left := w.capabilities.Has(u.Name) - w.used[u.Name]
-		for _, had := range has {
-			if had.Name == u.Name {
-				left += int(had.N)
+		spare[u.Name] = w.capabilities.Has(u.Name) - w.used[u.Name] - int(u.N)
+	}
+	for _, c := range w.claims {
+		add(c.uses, -1)
+	}
+	for id, g := range r.victims {
+		if g.claim != nil && slices.Contains(w.claims, g.claim) {
+			add(r.leases[id].uses, +1)
+		}
+	}
+
+	if fits() {
+		slotOnly := *l
+		slotOnly.at.requires = nil
+		if len(l.at.uses()) > 0 && w.accepts(&slotOnly) {
+			return nil, true
+		}
+		return runs[:min(len(runs), 1)], len(runs) > 0
+	}
+
+	// A single victim loses less work than several.
+	for _, run := range runs {
+		add(run.Spec.Uses, +1)
+		if fits() {
+			return []*store.Run{run}, true
+		}
+		add(run.Spec.Uses, -1)
+	}
+	for _, run := range runs {
+		add(run.Spec.Uses, +1)
+	}
+	if !fits() {
+		return nil, false
+	}
+	for _, run := range slices.Backward(runs) {
+		if add(run.Spec.Uses, -1); !fits() {
+			add(run.Spec.Uses, +1)
+			victims = append(victims, run)
+		}
+	}
+	slices.Reverse(victims)
+	return victims, true
+}
+
+// forgetVictim stops tracking a run whose lease has ended. If it stopped only after its
+// claim had lapsed, the claim is renewed.
+func (r *leaseTracker) forgetVictim(run store.RunID, session uint64) {
+	g := r.victims[run]
+	if g == nil {
+		return
+	}
+	delete(r.victims, run)
+	c, w := g.claim, r.workers[session]
+	if c == nil {
+		return
+	}
+	if c.stopping--; w != nil && !c.used && r.limits.elapsed > c.until {
+		c.until = r.limits.elapsed + preemptTimeout
+		if !slices.Contains(w.claims, c) {
+			w.claims = append(w.claims, c)
+		}
+	}
+}
+
+func (c *preemptionClaim) isFor(l *runStartCandidate) bool {
+	return l.class == store.Critical && l.elapsed <= c.until && slices.Equal(c.uses, l.at.uses())
+}
+
+// claimOf returns the index of a claim on w that l may use, or -1.
+func (w *workerState) claimOf(l *runStartCandidate) int {
+	return slices.IndexFunc(w.claims, func(c *preemptionClaim) bool { return c.isFor(l) })
+}
+
+// consumeClaim ends one claim for the run that is being leased, on any worker.
+func (l *runStartCandidate) consumeClaim() {
+	consume := func(w *workerState) bool {
+		i := w.claimOf(l)
+		if i >= 0 {
+			w.claims[i].used = true
+			w.claims = slices.Delete(w.claims, i, i+1)
+		}
+		return i >= 0
+	}
+	if !consume(l.worker) {
+		_ = slices.ContainsFunc(l.group.workers, consume)
+	}
+}
+
+// limitAfterClaims lowers limit, the number of leases that w may hold, by the slots that
+// are claimed for runs other than l. It returns 0 if l would take claimed resources.
+func (w *workerState) limitAfterClaims(l *runStartCandidate, limit int) int {
+	needs := slices.Clone(l.at.uses())
+	for _, c := range w.claims {
+		if l.elapsed > c.until || c.isFor(l) {
+			continue
+		}
+		limit--
+		for i := range needs {
+			if at := slices.IndexFunc(c.uses, func(u store.Use) bool { return u.Name == needs[i].Name }); at >= 0 {
+				needs[i].N += c.uses[at].N
 			}
 		}
-		if left < int(u.N) {
-			return false
-		}
 	}
-	return true
-}
-
-// keeps returns how many of the worker's slots the candidate run l may not use. A slot
-// freed by interrupting a run is briefly reserved for runs of Critical priority.
-func (w *workerState) keeps(l *runStartCandidate) int {
-	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
+	if !w.hasFree(needs) {
 		return 0
 	}
-	return w.kept
+	return limit
 }

@@ -1,6 +1,7 @@
 package dispatch_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -201,4 +202,33 @@ func TestPreempt_WakesWhenUnusedSlotIsReleased(t *testing.T) {
 	}
 	w.idle(10 * time.Second)
 	w.wantGranted(victim.Run.ID)
+}
+
+func TestPreempt_DeliversResourcesToCriticalRun(t *testing.T) {
+	for _, c := range []struct {
+		needs     uint32
+		stopAfter time.Duration
+	}{{1, 0}, {2, 0}, {1, 15 * time.Second}} {
+		w := newFixture(t, 0)
+		w.machine("m", nil, store.Use{Name: "gpu", N: 2})
+		for range 5 {
+			w.enqueue(spec(gpus(1), preemptible), 0)
+		}
+		holders := w.take()
+		w.pass(5 * time.Minute) // the backlog ages to the highest rank
+		critical := w.enqueue(spec(gpus(c.needs), urgent), 0)
+		w.pass(time.Second)
+		victims := slices.Clone(w.worker.preempted)
+		if len(victims) != int(c.needs) {
+			t.Fatalf("%+v: preempted %d runs", c, len(victims))
+		}
+
+		w.pass(c.stopAfter)
+		for _, g := range holders {
+			if slices.Contains(victims, g.Run.ID) {
+				w.end(g, store.OutcomeInterrupted)
+			}
+		}
+		w.wantGranted(critical)
+	}
 }

@@ -63,7 +63,9 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 		e.add(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
 
+	d.tracker.judgeOverdue(e)
 	d.canaries.propose(e)
+	d.index.failures.review(e.elapsed)
 	d.trials.plan(e)
 	if complete := d.grant(e, calls); complete {
 		d.checkStalls(st, e.clockReading)
@@ -130,4 +132,5 @@ func (d *Dispatcher) prune(e *logEntryBuilder) {
 	d.limits.expireKeyBreakers(e)
 	d.pruner.prune(e, d.timers.leap != nil)
 	d.tracker.forgetSessions(e)
+	d.index.failures.prune(e.elapsed)
 }

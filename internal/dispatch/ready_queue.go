@@ -185,7 +185,7 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 	}
 	return queuedRun{
 		id: r.ID, due: r.Due, clock: r.Clock, since: since,
-		lastAttempt: r.Spec.LastChance(r.Crashes), debouncing: r.Debouncing(), avoidSession: uint32(r.UnreadableTo()), cost: r.Spec.Cost,
+		lastAttempt: r.Spec.LastChance(r.Crashes), debouncing: r.Debouncing(), avoidSession: sessionToAvoid(r), cost: r.Spec.Cost,
 	}
 }
 
@@ -305,7 +305,7 @@ func (b *readyQueue) pruneRequirements() {
 
 // drainChanged handles a worker that stopped or resumed accepting runs.
 func (b *readyQueue) drainChanged() {
-	if len(b.index.canaries.byTask) > 0 { // only canary routing depends on it
+	if len(b.index.canaries.byTask)+len(b.index.failures.byTask) > 0 { // only canaries and suspensions depend on it
 		b.rankAll()
 	}
 }

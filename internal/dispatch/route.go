@@ -18,8 +18,12 @@ func (l *runStartCandidate) choose() *workerState {
 		l.loadLimit = l.group.loadLimit()
 	}
 	var best *workerState
-	for _, w := range l.group.workers {
-		if w.accepts(l) && !l.reservation.excludes(w, l) && (best == nil || l.prefers(w, best)) { // ties go to the oldest session
+	workers, failures := l.group.workers, l.group.failures.of(l.at.task)
+	if failures != nil { // the group is not rebuilt during a pass
+		workers = failures.withoutPaused(workers)
+	}
+	for _, w := range workers {
+		if w.accepts(l) && !l.reservation.excludes(w, l) && (best == nil || l.prefers(w, best, failures)) { // ties go to the oldest session
 			best = w
 		}
 	}
@@ -45,16 +49,17 @@ func (l *runStartCandidate) prefetchingWorkers(closed *runStartCondition) (worke
 }
 
 // prefers reports whether w is a better choice than other under the queue's routing.
-func (l *runStartCandidate) prefers(w, other *workerState) bool {
+// failures is nil unless the task has failed recently.
+func (l *runStartCandidate) prefers(w, other *workerState, failures *taskFailures) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {
 		return b
 	}
 
 	switch q := l.queue; {
-	case l.avoidSession != 0:
+	case l.avoidSession&incompatibleCode != 0:
 		// Only some workers may have compatible code, so try them all in turn. The
 		// subtraction wraps around, which orders them cyclically after the last one tried.
-		return uint32(w.session)-l.avoidSession-1 < uint32(other.session)-l.avoidSession-1
+		return l.avoidSession.distance(w)-1 < l.avoidSession.distance(other)-1
 	case q.Routing == store.RouteInTurn, q.Routing == store.RouteWeighted:
 		return q.turn(w) < q.turn(other)
 	case q.Routing == store.RouteByKey && l.key != nil:
@@ -62,6 +67,8 @@ func (l *runStartCandidate) prefers(w, other *workerState) bool {
 			return b
 		}
 		return affinity(l.key.KeyID, w) > affinity(l.key.KeyID, other)
+	case failures != nil && failures.rank(w, l) != failures.rank(other, l):
+		return failures.rank(w, l) > failures.rank(other, l)
 	case q.Routing == store.RouteLeastLoaded:
 		a, aScored := w.score(l.at.task)
 		b, bScored := other.score(l.at.task)
@@ -76,9 +83,31 @@ func (l *runStartCandidate) prefers(w, other *workerState) bool {
 }
 
 // avoids reports whether the run should go to w only as a last resort, because w is
-// unhealthy or has failed to decode the run's input.
+// unhealthy or has just failed the run.
 func (l *runStartCandidate) avoids(w *workerState) bool {
-	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
+	return w.health < poorHealth || l.avoidSession != 0 && l.avoidSession.distance(w) == 0
+}
+
+// An avoidedSession holds the low 31 bits of the session on which a run last failed, and
+// the flag incompatibleCode. It is zero if the run has not failed.
+type avoidedSession uint32
+
+// incompatibleCode means that the worker could not decode the input or replay the steps.
+const incompatibleCode avoidedSession = 1 << 31
+
+func sessionToAvoid(r *store.Run) avoidedSession {
+	if session := r.UnreadableTo(); session != 0 {
+		return avoidedSession(session) | incompatibleCode
+	}
+	if r.Failures > 0 {
+		return avoidedSession(r.Session) &^ incompatibleCode
+	}
+	return 0
+}
+
+// distance returns how far w's session follows s, in cyclic order.
+func (s avoidedSession) distance(w *workerState) uint32 {
+	return uint32((avoidedSession(w.session) - s) &^ incompatibleCode)
 }
 
 // affinity scores a worker for a run's key by rendezvous hashing, so that adding or
@@ -144,6 +173,7 @@ type WorkerStatus struct {
 // Attached returns the status of each worker registered through [Dispatcher.Attach],
 // keyed by the worker's session ID. It returns nil if this node is not the leader.
 func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
+	now := d.cfg.now()
 	d.mu.Lock()
 	defer d.unlockQuery()
 	if !d.leading {
@@ -151,7 +181,7 @@ func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
 	}
 	all := make(map[uint64]WorkerStatus, len(d.tracker.workers))
 	for session, w := range d.tracker.workers {
-		all[session] = WorkerStatus{w.held, w.health}
+		all[session] = WorkerStatus{w.held, min(w.health, d.index.failures.healthOf(session, now.elapsed))}
 	}
 	return all
 }

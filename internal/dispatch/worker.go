@@ -28,8 +28,7 @@ type workerState struct {
 
 	prefetch prefetchPolicy // applies to all runs until the next grant pass; see [runStartCandidate.prefetchingWorkers]
 
-	kept      int   // preempted slots reserved for Critical runs
-	keptUntil int64 // ns elapsed
+	claims []*preemptionClaim
 
 	capabilities *store.Session // labels, resources and stable name
 	used         map[string]int // resources in use
@@ -78,6 +77,8 @@ func (w *workerState) accepts(l *runStartCandidate) bool {
 		limit = min(limit, slots)
 	default:
 	}
-	limit -= w.keeps(l)
+	if len(w.claims) > 0 {
+		limit = w.limitAfterClaims(l, limit)
+	}
 	return limit > 0 && w.held-len(w.early) < limit
 }

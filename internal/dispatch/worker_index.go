@@ -20,6 +20,7 @@ import (
 type workerIndex struct {
 	canaries *canaryTracker
 	crashing crashingTasks
+	failures failureTracker
 
 	workers      []*workerState // sorted by session
 	workerSlots  int            // total
@@ -58,6 +59,7 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	if len(workers) == 0 {
 		workers = x.eligible(task, n, false)
 	}
+	workers = x.failures.of(task).withoutPaused(workers)
 	var uses []store.Use
 	if n != nil && len(workers) > 0 { // unschedulable runs share one group
 		uses = sizeClass(n.uses)
@@ -75,7 +77,7 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 			x.isolated = append(x.isolated, x.groups[i])
 		}
 	}
-	known[task] = x.groups[i]
+	known[task], x.groups[i].failures = x.groups[i], &x.failures
 	return x.groups[i]
 }
 
@@ -135,6 +137,7 @@ type workerGroup struct {
 	hold  *store.TaskCrashes // nil unless the runs are of a probing task
 
 	partitions int
+	failures   *failureTracker
 }
 
 // A priorityAgingGroup holds runs whose priority rises at the same rate as they wait.

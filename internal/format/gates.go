@@ -22,6 +22,11 @@ const CheckpointProgress Gate = 3
 // every run in a lost process was charged.
 const CrashIsolation Gate = 4
 
+// CanaryAttempts judges a schedule's canary on every attempt, including one that is still
+// running, and lets a tick cancel the runs of a reverted version that block it. Before, only
+// finished runs counted, and such a run blocked the schedule until its last retry.
+const CanaryAttempts Gate = 4
+
 // DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
 // an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3

@@ -46,6 +46,8 @@ const (
 	TriggerChanged     = "the trigger was changed"
 	SchedulerWasDown   = "the scheduler was not running"
 	CanaryReverted     = "reverted: %d of %d runs failed or took too long"
+	CanaryRetried      = "reverted: %d attempts failed or took too long"
+	VersionReverted    = "its version of the schedule was reverted"
 	CanaryPromoted     = "promoted after %d runs"
 )
 

@@ -28,6 +28,7 @@ type diagnosticsCollector struct {
 // A dispatchInspector is the read-only side of a [dispatch.Dispatcher].
 type dispatchInspector interface {
 	BlockedTicks() []dispatch.QuotaBlockedSchedule
+	FailingWorkers() []dispatch.FailingWorker
 	Ready() map[string]dispatch.ReadyRunStats
 	Repairs() dispatch.RepairStatus
 	StalledQueues() []dispatch.StalledQueue
@@ -68,7 +69,7 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 	}
 
 	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describeStarvedQueues(), d.describePausedWorkflows(), health.Summarize(tripped, health.MoreBreakers), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
-		d.describeBlockedTicks(), d.describeUnschedulable(), health.Summarize(skipping, health.MoreSkippingSchedules), health.Summarize(noUpstream, health.MoreMissingUpstream),
+		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), health.Summarize(skipping, health.MoreSkippingSchedules), health.Summarize(noUpstream, health.MoreMissingUpstream),
 		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
 }
 
@@ -122,6 +123,15 @@ func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {
 			d.log.Warn("no worker for pending runs", keyReason, p.Reason)
 		}
 	}
+}
+
+// describeFailingWorkers describes the workers that fail a task which succeeds on others.
+// It returns nil on a follower.
+func (d *diagnosticsCollector) describeFailingWorkers() (problems []health.Problem) {
+	for _, w := range d.dispatch.FailingWorkers() {
+		problems = append(problems, health.WorkerFailing.New(w.Name, w.Name, w.Task, w.Tasks, nodeerr.FirstLine(w.Error)))
+	}
+	return health.Summarize(problems, health.MoreFailingWorkers)
 }
 
 func (d *diagnosticsCollector) describeFailedCanaries() (problems []health.Problem) {

@@ -409,6 +409,7 @@ export const messagesZh: Record<MessageID, string> = {
   MoreStarvedQueues: '另有 {a} 个队列的名额被已熔断的键占用',
   KeyBreakersTripped: '队列 {a} 有 {b} 个键已熔断',
   BreakerProbing: '队列 {a} 已熔断：{c} 次尝试中有 {b} 次失败，每 {d} 放行一个运行',
+  WorkerFailing: '任务 {b} 在工作节点 {a} 上失败，而在其他工作节点上成功，因此只向它分配探测运行（失败的任务数：{c}），最近的错误：{d}',
   CanaryStopped: '任务 {b} 的灰度版本 {a} 已停止（{c} 次尝试失败），最近的错误：{d}',
   HandlerStuck: '任务 {a} 的处理函数未响应 context 取消（运行 {b}，自 {c} 起），调用栈见日志',
   TaskCrashing: '任务 {a} 很可能导致了进程崩溃（{b} 次）；请查看该进程最后的输出',
@@ -435,6 +436,7 @@ export const messagesZh: Record<MessageID, string> = {
   MoreCrashingTasks: '另有 {a} 个任务导致进程崩溃',
   MoreStalledQueues: '另有 {a} 个队列已停滞',
   MoreBreakers: '另有 {a} 个队列已熔断',
+  MoreFailingWorkers: '另有 {a} 个工作节点持续失败',
   MoreCanaries: '另有 {a} 个版本已失败',
   MoreBlockedSchedules: '另有 {a} 个计划的触发器未响应',
   MoreSkippingSchedules: '另有 {a} 个计划在跳过触发',
@@ -583,6 +585,8 @@ export const messagesZh: Record<MessageID, string> = {
   TriggerChanged: '触发器已更改',
   SchedulerWasDown: '调度器当时没有运行',
   CanaryReverted: '已撤回：{b} 次运行中有 {a} 次失败或耗时过长',
+  CanaryRetried: '已撤回：{a} 次尝试失败或耗时过长',
+  VersionReverted: '其所属的计划版本已撤回',
   CanaryPromoted: '{a} 次运行后已全量发布',
 
   // cleanup.go

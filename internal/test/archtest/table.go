@@ -96,7 +96,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/typederr", May: []string{"store"}},
 		{Path: "internal/workerbridge", May: []string{"store"}},
 		{Path: "worker", May: []string{"store", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
-		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
+		{Path: "internal/dispatch", May: []string{"store", "internal/format", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},
 		{Path: "internal/backup/crypt"},

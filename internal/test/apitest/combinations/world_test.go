@@ -138,6 +138,7 @@ func (w *world) play() {
 	}
 	w.settle()
 	w.contest()
+	w.breakWorker()
 	w.list()
 	w.checkLookups()
 	w.checkReplies()

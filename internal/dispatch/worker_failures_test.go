@@ -1,0 +1,91 @@
+package dispatch_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// serve enqueues n runs, one a second, and fails those that reach a broken worker. It
+// returns the attempts by worker.
+func (f *fleet) serve(n int, broken ...int) []int {
+	attempts := make([]int, len(f.sessions))
+	for range n {
+		f.enqueue(spec(), 0)
+		for _, g := range f.take() {
+			i, outcome := slices.Index(f.sessions, g.Run.Session), store.OutcomeSucceeded
+			if attempts[i]++; slices.Contains(broken, i) {
+				outcome = store.OutcomePermanent
+			}
+			f.end(g, outcome)
+		}
+		f.pass(time.Second)
+	}
+	return attempts
+}
+
+func TestFailures_SuspendWorkerUntilItRecovers(t *testing.T) {
+	f := newFleet(t, store.RouteLeastLoaded, 2, 2)
+	if got := f.serve(60, 0); got[0] > 10 {
+		t.Errorf("attempts = %v, want few on the broken worker", got)
+	}
+	want := []dispatch.FailingWorker{{Name: "m0", Tasks: 1, Task: "work", Error: "failed"}}
+	if got, health := f.d.FailingWorkers(), f.d.Attached()[f.sessions[0]].Health; !slices.Equal(got, want) || health >= 30 {
+		t.Errorf("failing workers = %v with a health of %d, want %v", got, health, want)
+	}
+
+	f.serve(70)
+	if got := f.serve(5); got[0] != 5 || len(f.d.FailingWorkers()) > 0 || f.d.Attached()[f.sessions[0]].Health != 100 {
+		t.Errorf("after recovery: attempts = %v, workers = %v", got, f.d.Attached())
+	}
+}
+
+func TestFailures_OutagePenalizesNobody(t *testing.T) {
+	f := newFleet(t, store.RouteLeastLoaded, 2, 2)
+	for _, broken := range [][]int{{0, 1}, nil, {0, 1}, nil} {
+		for range 12 {
+			f.serve(1, broken...)
+			for session, w := range f.d.Attached() {
+				if w.Health != 100 {
+					t.Fatalf("health of session %d = %d, want 100", session, w.Health)
+				}
+			}
+		}
+	}
+}
+
+func TestFailures_BrokenWorkerSparesBacklog(t *testing.T) {
+	f := newFleet(t, store.RouteLeastLoaded, 2, 2)
+	failed := 0
+	for range 60 {
+		f.enqueue(spec(), 0)
+		for _, g := range f.take() {
+			if g.Run.Session == f.sessions[0] { // the other worker's attempts go on
+				f.end(g, store.OutcomePermanent)
+				failed++
+			}
+		}
+	}
+	if failed > 20 {
+		t.Errorf("%d of 60 runs failed, want at most 20", failed)
+	}
+
+	f.d.Detach(f.sessions[1])
+	if f.batch(); len(f.take()) == 0 {
+		t.Error("the only worker gets no runs")
+	}
+}
+
+func TestRouting_RetryPrefersAnotherWorker(t *testing.T) {
+	f := newFleet(t, store.RouteLeastLoaded, 2, 2)
+	id := f.enqueue(spec(), 0)
+	first := f.wantGranted(id)[0]
+	f.end(first, store.OutcomeFailed)
+	f.pass(time.Minute)
+	if g := f.wantGranted(id)[0]; g.Run.Session == first.Run.Session {
+		t.Error("the retry went to the worker that had failed it")
+	}
+}
