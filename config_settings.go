@@ -65,6 +65,7 @@ func (c *schedulerConfig) describe() []bridge.Setting {
 		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", retention.MaxAge.Hours(), retention.MaxRuns, retention.MaxTicks, retention.MaxBytes>>20) +
 			formatIf(retention.FailedMaxAge > 0, ", %v h if unsuccessful", retention.FailedMaxAge.Hours())},
 		{Name: "WithBackups", Value: formatIf(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
+		{Name: "WithSelfContainedBackups", Value: formatIf(c.Backups.SelfContained, "on")},
 		{Name: "offsite.WithBackups", Value: formatIf(c.Offsite != nil, "%v", c.Offsite)},
 		{Name: "encryption.WithBackupKeys", Value: formatIf(c.BackupKeys.ID() != "", "key %s", c.BackupKeys.ID())},
 		{Name: "WithAutoRestore", Value: formatIf(c.AutoRestore, "on")},

@@ -70,7 +70,7 @@
 //     [Scheduler.Purge], [WithCodec]
 //   - Clustering: [WithCluster], [WithApp], [Scheduler.Nodes], [Linearizable],
 //     [Relaxed]
-//   - Backups: [WithBackups], [Scheduler.Backup], [Restore], [RestoreAt],
+//   - Backups: [WithBackups], [WithSelfContainedBackups], [Scheduler.Backup], [Restore], [RestoreAt],
 //     [WithAutoRestore]
 //
 // Other packages add a web console and HTTP API (console), remote workers and clients

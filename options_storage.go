@@ -158,7 +158,7 @@ func WithDiskReserve(bytes int64) Option {
 //
 // Backups are incremental: except for very small ones, the .backup file only lists
 // files of the node's .parts directory, which its backups share. Copy the whole of dir,
-// or use [Scheduler.Backup] for one self-contained file.
+// or use [WithSelfContainedBackups] or [Scheduler.Backup] for self-contained files.
 //
 // A slow, full or unwritable dir never blocks runs or calls. The failure is logged,
 // reported by [Health] and retried after a tenth of the interval, but at least a
@@ -177,8 +177,15 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 		case keep < 1:
 			c.addError(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
 		}
-		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep}
+		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep, SelfContained: c.Backups.SelfContained}
 	})
+}
+
+// WithSelfContainedBackups makes every .backup file of [WithBackups] restorable by itself,
+// for scripts that copy single files. Each backup then writes the whole state. It does not
+// affect off-site backups, and may differ between nodes.
+func WithSelfContainedBackups() Option {
+	return optionFunc(func(c *schedulerConfig) { c.Backups.SelfContained = true })
 }
 
 // WithAutoRestore restores the latest backup when the data directory is empty,

@@ -84,6 +84,9 @@ func (b *dataDirBuilder) buildFromBackup(ctx context.Context) error {
 		if err = b.applyBackup(ctx, plan, db); err == nil {
 			err = b.report.fillFromDB(db)
 		}
+		if err == nil && !b.dryRun {
+			err = b.finishErasure(ctx, db)
+		}
 		if err == nil && b.opts.Copy {
 			err = backup.PauseAll(db)
 		}

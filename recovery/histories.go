@@ -18,6 +18,9 @@ func ListBackups(ctx context.Context, location string, opts Options) ([]History,
 		return nil, opError("list backups in", location, err)
 	}
 	histories, err := source.Histories(ctx)
+	if err == nil {
+		err = source.Measure(ctx, histories)
+	}
 	if err != nil {
 		return nil, opError("list backups in", location, err)
 	}

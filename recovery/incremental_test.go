@@ -219,6 +219,11 @@ func TestLongIncrementalBackup_NeedsItsDirectory(t *testing.T) {
 		missing := filepath.Join(filepath.Dir(alone), index.Dir)
 		wantMention(t, apitest.ErrOf(recovery.Restore(t.Context(), t.TempDir(), alone, s.options())), scheduler.ErrCorrupt, missing, "escapement backup")
 		wantMention(t, apitest.ErrOf(recovery.Verify(t.Context(), alone, s.options())), scheduler.ErrCorrupt, missing)
+		noError(t, os.Link(alone, filepath.Join(filepath.Dir(alone), filepath.Base(path))))
+		list, err := recovery.ListBackups(t.Context(), filepath.Dir(alone), s.options())
+		if noError(t, err); list[0].Snapshots[0].MissingParts != len(index.Parts) || list[0].Snapshots[0].Bytes != int64(len(data)) {
+			t.Errorf("listed %+v, want only the index", list[0].Snapshots)
+		}
 		noError(t, os.CopyFS(missing, os.DirFS(filepath.Join(filepath.Dir(path), index.Dir))))
 		s.wantAll(s.restore(alone))
 
@@ -330,11 +335,14 @@ func TestLongIncrementalBackup_RotatesKeys(t *testing.T) {
 	withSite(t, func(t *testing.T, s *site) {
 		s.start()
 		s.work(5, 5)
-		for range 2 {
+		for _, encrypted := range []bool{false, true} {
 			apitest.Shutdown(t, s.s)
 			s.addKey()
 			s.keys = s.keys[:1] // the earlier key is lost
 			s.start()
+			if encrypted {
+				wantText(t, "which this node lacks", s.s.Health(t.Context()).Reasons...)
+			}
 			path := s.newestPath()
 			s.wantAll(s.restore(path))
 			apitest.WantErr(t, "no key", apitest.ErrOf(recovery.Restore(t.Context(), t.TempDir(), path, recovery.Options{})), recovery.ErrKey)
@@ -377,4 +385,52 @@ func TestIncrementalBackup_MatchesGolden(t *testing.T) {
 	if noError(t, err); report.FinishedRuns != 3 || report.UnfinishedRuns != 2 {
 		t.Errorf("got %+v, want 3 finished and 2 unfinished runs", report)
 	}
+}
+
+func TestLongIncrementalBackup_SurvivesCleanupByAge(t *testing.T) {
+	withSite(t, func(t *testing.T, s *site) {
+		s.start()
+		s.work(5, 5)
+		time.Sleep(10 * time.Minute)
+		for _, path := range append(glob(t, s.backups+"/*/*"), glob(t, s.backups+"/*/*.parts/*")...) {
+			if info, err := os.Stat(path); err == nil && !info.IsDir() && time.Since(info.ModTime()) > 5*time.Minute {
+				t.Errorf("%s is in use, but looks old", path)
+			}
+		}
+
+		apitest.Shutdown(t, s.s)
+		old := time.Now().Add(-time.Hour)
+		part := s.newestPart(true)
+		noError(t, os.Chtimes(part, old, old))
+		s.start()
+		if info, err := os.Stat(part); err != nil || time.Since(info.ModTime()) > 5*time.Minute {
+			t.Errorf("a part of the newest backup still looks old: %v", err)
+		}
+	})
+}
+
+func TestLongIncrementalBackup_CanBeTurnedOff(t *testing.T) {
+	withSite(t, func(t *testing.T, s *site) {
+		s.start(scheduler.WithSelfContainedBackups())
+		s.work(5, 5)
+		alone := filepath.Join(t.TempDir(), "copied.backup")
+		noError(t, os.Rename(s.newestPath(), alone))
+		s.wantAll(s.restore(alone))
+	})
+}
+
+func TestLongRestore_WarnsOfPurgedRuns(t *testing.T) {
+	withSite(t, func(t *testing.T, s *site) {
+		s.start()
+		s.work(2, 0)
+		opts := s.options()
+		opts.At = time.Now()
+		time.Sleep(time.Second)
+		noError(t, apitest.ErrOf(s.s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"echo"}})))
+		noError(t, s.s.Purge(t.Context()))
+		apitest.Shutdown(t, s.s)
+		report, err := recovery.Restore(t.Context(), t.TempDir(), s.backups, opts)
+		noError(t, err)
+		wantText(t, "the cluster purged data", report.Warnings...)
+	})
 }

@@ -40,7 +40,7 @@ type History struct {
 	Current   bool       `json:"current"`       // no other history continues or replaces it
 	Snapshots []Snapshot `json:"snapshots,omitempty"`
 
-	// Held means that an off-site history has changes which its replacement lacks. It
+	// Held means that a history has changes which its replacement lacks. It
 	// does not expire until [ReleaseHold].
 	Held bool `json:"held"`
 
@@ -59,7 +59,11 @@ type Snapshot struct {
 	Name  string    `json:"name"` // path or object key
 	Time  time.Time `json:"time"`
 	Index uint64    `json:"index"` // last log entry it includes; 0 if unknown
-	Bytes int64     `json:"bytes"` // including the parts that it shares with other backups
+	Bytes int64     `json:"bytes"` // including the stored parts that it shares with other backups
+
+	// MissingParts counts the files of an incremental backup that are absent, or in an archive
+	// storage class.
+	MissingParts int `json:"missing_parts,omitzero"`
 }
 
 func (r *Report) fillFromDB(db *boltstore.Store) error {

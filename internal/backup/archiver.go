@@ -39,6 +39,8 @@ type logArchiver struct {
 	dataDir   string
 	freeBytes func(dir string) int64 // available bytes
 	log       *slog.Logger
+	custodian *Custodian
+	patience  time.Duration // for a volume that has gone away, before the files are written anew
 
 	safeIndex    atomic.Uint64 // the log may be truncated up to this index
 	failure      atomic.Pointer[string]
@@ -53,8 +55,10 @@ type logArchiver struct {
 	rotatedAt  time.Time
 	rotateCost time.Duration // time spent writing the newest segment's snapshot
 	rotateErr  error
+	checkedAt  time.Time // when the open files were last found in place
 
-	diverged atomic.Pointer[error] // set if this node must not write to the archive
+	claim    atomic.Pointer[claim] // nil while this node must not write to the directory
+	claimErr atomic.Pointer[error] // why not
 
 	synced, beatAt time.Time // for heartbeats; owned by run
 	handedOver     atomic.Bool
@@ -91,7 +95,7 @@ func (a *logArchiver) run(ctx context.Context) {
 	defer ticker.Stop()
 	for started := false; ; {
 		err := a.sync(ctx, true)
-		if !started && (err != nil || a.safeIndex.Load() != 0) { // otherwise the cluster has no ID yet
+		if !started && !errors.Is(err, ErrUndecided) {
 			close(a.started)
 			started = true
 		}
@@ -102,9 +106,7 @@ func (a *logArchiver) run(ctx context.Context) {
 			_ = a.sync(context.WithoutCancel(ctx), false) // already logged
 			close(a.stopped)
 			a.writeLock <- struct{}{}
-			if a.w != nil {
-				_ = a.w.Close() // already synced
-			}
+			a.closeFiles()
 			return
 		}
 	}
@@ -119,7 +121,7 @@ func (a *logArchiver) sync(ctx context.Context, running bool) error {
 }
 
 func (a *logArchiver) recordResult(ctx context.Context, err error) {
-	if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
+	if ctx.Err() != nil || errors.Is(err, ErrUndecided) || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
 		return
 	}
 	if err == nil {
@@ -141,7 +143,10 @@ func (a *logArchiver) catchUp(ctx context.Context) error {
 	}
 	defer func() { <-a.writeLock }()
 
-	if ready, err := a.open(); !ready {
+	if err := a.checkFiles(); err != nil {
+		return err
+	}
+	if err := a.open(ctx); err != nil {
 		return err
 	}
 	for {
@@ -196,87 +201,85 @@ func (a *logArchiver) lock(ctx context.Context) error {
 	}
 }
 
-// open prepares to append to the existing archive. ready is false if that is not
-// possible yet, as when the cluster has no ID.
-func (a *logArchiver) open() (ready bool, err error) {
+// open claims a branch of the directory, and prepares to append to its archive.
+// Errors: those of [Custodian.Admit], and I/O errors.
+func (a *logArchiver) open(ctx context.Context) error {
 	if a.w != nil {
-		return true, nil
-	}
-	dir := clusterDir(a.replica, a.backupDir)
-	if dir == "" {
-		return false, nil
-	}
-
-	if err := a.checkDetached(); err != nil {
-		a.refuse(err)
-		return false, err
-	}
-
-	w, err := archive.Resume(dir, a.replica.ID(), a.keys)
-	if errors.Is(err, crypt.ErrKey) {
-		a.refuse(err)
-	}
-	if errors.Is(err, store.ErrCorrupt) {
-		a.log.Warn("newest archive segment is corrupt; starting a new one", keyError, err)
-		w, err = archive.New(dir, a.replica.ID(), a.keys), nil
-	}
-	if err != nil {
-		return false, err
-	}
-
-	ready, err = a.checkContinuity(w, dir)
-	a.diverged.Store(nil)
-	if err != nil {
-		a.diverged.Store(&err)
-	}
-	if !ready {
-		return false, errors.Join(err, w.Close())
-	}
-	a.w = w
-	a.safeIndex.Store(w.Last())
-	a.rescan()
-	return true, nil
-}
-
-// refuse records why the node's configuration keeps it from writing to the archive. That
-// lasts until a restart, so the Raft log is not retained meanwhile.
-func (a *logArchiver) refuse(reason error) {
-	a.diverged.Store(&reason)
-	a.safeIndex.Store(math.MaxUint64)
-}
-
-// checkDetached fails if the cluster is a copy and the directory has its source's backups.
-func (a *logArchiver) checkDetached() error {
-	var origin *store.Origin
-	a.replica.Log().View(func(st *store.State) { origin = st.Meta().Origin })
-	if !archive.IsCopy(origin) {
 		return nil
 	}
-	if _, err := os.Stat(filepath.Join(a.backupDir, archive.DirName(origin.Cluster))); err == nil {
-		return CopyError(a.backupDir, origin)
+	c, err := a.acquireClaim(ctx)
+	if err != nil {
+		if a.claimErr.Store(&err); a.custodian.Refusal() != nil { // until a restart, so the Raft log is not retained
+			a.safeIndex.Store(math.MaxUint64)
+		}
+		return err
 	}
+
+	w, err := archive.Resume(c.dir, a.replica.ID(), a.keys)
+	if errors.Is(err, store.ErrCorrupt) {
+		a.log.Warn("newest archive segment is corrupt; starting a new one", keyError, err)
+		w, err = archive.New(c.dir, a.replica.ID(), a.keys), nil
+	}
+	if err != nil {
+		c.release()
+		a.claimErr.Store(&err)
+		return err
+	}
+	a.w, a.checkedAt = w, time.Now()
+	a.claim.Store(c)
+	a.safeIndex.Store(w.Last())
+	a.rescan()
 	return nil
 }
 
-// checkContinuity reports whether archiving can resume. It returns false, nil if the
-// node has yet to apply the last archived entry. It fails if the Raft log lacks that
-// entry because it ends earlier or has a different one. That indicates a manual
-// rollback of the data directory, and appending would mix two histories.
-func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool, err error) {
-	if w.Last() == 0 {
-		return true, nil
+// checkFiles fails if the open files are no longer in the directory. If they do not come
+// back, it closes them, so that the archive is written again.
+func (a *logArchiver) checkFiles() error {
+	if a.w == nil {
+		return nil
 	}
-	last := a.replica.Log().Status().Last
-	entries, err := a.replica.Log().Entries(w.Last()-1, 1)
-	switch {
-	case last < w.Last(), len(entries) > 0 && !w.MatchesLast(entries[0]):
-		return false, fmt.Errorf(
-			"%s has entries up to %d that are not in this node's log, which ends at %d; if the data directory was rolled back manually, remove this node's archive files, and use RestoreAt for rollbacks",
-			dir, w.Last(), last)
-	case errors.Is(err, cluster.ErrTruncated): // catchUp handles the gap
-		return true, nil
+	if a.replica.Log().Status().Applied <= a.w.Last() && time.Since(a.checkedAt) < HeartbeatInterval {
+		return nil
 	}
-	return len(entries) > 0, err // empty if not applied yet
+
+	switch err := a.w.CheckIntact(); {
+	case err == nil && a.claim.Load().isIntact():
+		a.checkedAt = time.Now()
+		return nil
+	case err != nil && time.Since(a.checkedAt) < a.patience:
+		return err
+	case err != nil:
+		a.custodian.ReportLoss(err.Error())
+	}
+	a.closeFiles()
+	return nil
+}
+
+func (a *logArchiver) closeFiles() {
+	if a.w != nil {
+		_ = a.w.Close() // already synced
+		a.claim.Swap(nil).release()
+		a.w = nil
+	}
+}
+
+// claimedDir returns the directory to write to, or why there is none.
+func (a *logArchiver) claimedDir() (string, error) {
+	if c := a.claim.Load(); c != nil {
+		return c.dir, nil
+	}
+	if err := a.claimErr.Load(); err != nil {
+		return "", *err
+	}
+	return "", ErrUndecided
+}
+
+// dir returns the directory with the node's archive, which is a guess until it is claimed.
+func (a *logArchiver) dir() string {
+	if c := a.claim.Load(); c != nil {
+		return c.dir
+	}
+	return filepath.Join(a.backupDir, archive.DirName(a.replica.ClusterID()))
 }
 
 // beginSegment starts a new archive file with a snapshot of the state. If
@@ -358,7 +361,7 @@ func (a *logArchiver) mayRotate() bool {
 }
 
 func (a *logArchiver) rescan() {
-	if all, err := archive.Open(clusterDir(a.replica, a.backupDir), a.keys); err == nil {
+	if all, err := archive.Open(a.dir(), a.keys); err == nil {
 		all.ResolveEnds(a.replica.ID())
 		a.files.Store(all)
 	}
@@ -373,7 +376,7 @@ func (a *logArchiver) verify(ctx context.Context) {
 	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return
 	}
-	all, err := archive.Open(clusterDir(a.replica, a.backupDir), a.keys)
+	all, err := archive.Open(a.dir(), a.keys)
 	if err != nil {
 		return // the next backup reports this error
 	}

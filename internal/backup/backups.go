@@ -24,7 +24,12 @@ type Policy struct {
 	Dir   string
 	Every time.Duration
 	Keep  int
+
+	SelfContained bool // no backup is incremental
 }
+
+// unfinishedSuffix follows the node's ID in the name of the backup that it is writing.
+const unfinishedSuffix = ".unfinished"
 
 // Status describes a node's newest backup and its latest attempt to write one.
 type Status struct {
@@ -52,12 +57,26 @@ func (s *Service) runBackups(ctx context.Context) {
 		wait = 0
 	default:
 	}
-	timer := time.NewTimer(wait)
+	if s.inspect() {
+		wait = 0
+	}
+	s.reviewOnly(ctx)
+
+	timer, inspections := time.NewTimer(wait), time.NewTicker(inspectInterval)
 	defer timer.Stop()
+	defer inspections.Stop()
 	for started := time.Now(); ; {
 		select {
 		case <-s.archiver.backupNeeded:
-			timer.Reset(max(time.Minute-time.Since(started), 0)) // at most once a minute, in case gaps recur
+			timer.Reset(max(min(s.policy.Every, time.Minute)-time.Since(started), 0)) // at most once a minute, in case gaps recur
+			continue
+		case <-inspections.C:
+			if s.inspect() && last.Error == "" { // a failed backup has its own retry
+				s.archiver.requestBackup()
+			}
+			if time.Since(s.reviewedAt) >= CheckInterval {
+				s.reviewOnly(ctx)
+			}
 			continue
 		case <-timer.C:
 		case <-ctx.Done():
@@ -82,6 +101,13 @@ func (s *Service) runBackups(ctx context.Context) {
 		written := time.Now()
 		s.archiver.verify(s.throttle.Context(ctx))
 		timer.Reset(max(wait-time.Since(written), 0))
+	}
+}
+
+// reviewOnly is [Service.review] without deleting anything.
+func (s *Service) reviewOnly(ctx context.Context) {
+	if err := s.review(ctx, time.Time{}); err != nil {
+		s.log.Warn("cannot check the other histories in the backup directory", keyError, err) // the next backup reports it
 	}
 }
 
@@ -124,27 +150,25 @@ func (b Status) mergedWith(last *Status, err error) *Status {
 
 // list returns this node's backups, oldest first.
 func (s *Service) list() ([]archive.File, error) {
-	files, err := archive.List(clusterDir(s.replica, s.policy.Dir), archive.BackupSuffix)
+	files, err := archive.List(s.Dir(), archive.BackupSuffix)
 	return archive.OfNode(s.replica.ID(), files), err
 }
 
 // write atomically writes a backup and prunes old files. If only pruning fails, it
 // returns both the backup and an error.
 func (s *Service) write(ctx context.Context) (status Status, err error) {
-	dir := clusterDir(s.replica, s.policy.Dir)
-	if dir == "" {
-		return status, errors.New("cluster ID is not assigned yet")
+	dir, err := s.archiver.claimedDir()
+	if err != nil {
+		return status, err
 	}
-	if diverged := s.archiver.diverged.Load(); diverged != nil { // backups of the two histories would be indistinguishable
-		return status, *diverged
-	}
+	s.inspect() // the backup would hide a loss
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return status, err
 	}
 
 	// With a fixed temporary name, crashes leave at most one partial file.
 	started := s.clock.Now().UTC().Truncate(time.Second)
-	tempPath := filepath.Join(dir, archive.Escape(s.replica.ID())+".unfinished")
+	tempPath := filepath.Join(dir, archive.Escape(s.replica.ID())+unfinishedSuffix)
 	at, err := s.writeFile(ctx, tempPath)
 	if err != nil {
 		_ = os.Remove(tempPath) // the next attempt overwrites it
@@ -166,18 +190,20 @@ func (s *Service) write(ctx context.Context) (status Status, err error) {
 		return status, err
 	}
 	status.File, status.Time = filepath.Join(dir, name), started
-	err = errors.Join(disk.SyncDir(dir), s.prune(dir))
-	s.archiver.rescan()
-	return status, err
+	err = disk.SyncDir(dir)
+	retained, pruneErr := s.prune(dir)
+	s.inventory = nil
+	s.inspect()
+	return status, errors.Join(err, pruneErr, s.review(ctx, retained))
 }
 
 // prune deletes the backups in excess of Policy.Keep, and then the parts that only they
 // used and the archived log that precedes the oldest remaining backup. It also deletes
-// the expired files of removed nodes.
-func (s *Service) prune(dir string) error {
-	backups, err := s.list()
-	if len(backups) == 0 {
-		return err
+// the expired files of removed nodes. It returns the oldest time that the policy retains.
+func (s *Service) prune(dir string) (before time.Time, err error) {
+	backups, err := archive.List(dir, archive.BackupSuffix)
+	if backups = archive.OfNode(s.replica.ID(), backups); len(backups) == 0 {
+		return before, err
 	}
 	times := make([]time.Time, len(backups)) // the times in the names may be in the future
 	for i, f := range backups {
@@ -198,11 +224,11 @@ func (s *Service) prune(dir string) error {
 
 	// A new node has no old backups, so retain those of the node it replaced for
 	// the full window.
-	before := backups[0].Started
+	before = backups[0].Started
 	if planned := s.clock.Now().Add(-s.policy.window()); planned.Before(before) {
 		before = planned
 	}
-	return errors.Join(err, pruneParts(dir, s.replica.ID(), archive.Newest), archive.Prune(dir, s.replica.ID(), backups[0].Index),
+	return before, errors.Join(err, pruneParts(dir, s.replica.ID(), archive.Newest), archive.Prune(dir, s.replica.ID(), backups[0].Index),
 		pruneRemovedNodes(dir, isRemoved, before))
 }
 
@@ -275,7 +301,7 @@ func (s *Service) writeUnverified(ctx context.Context, path string, dir partDir)
 		return at, nil, err
 	}
 
-	builder := Builder{Keys: s.keys, Dir: filepath.Base(string(dir)), Stored: stored, Put: dir.put}
+	builder := Builder{Keys: s.keys, Dir: filepath.Base(string(dir)), Stored: stored, Put: dir.put, SelfContained: s.policy.SelfContained}
 	if at, index, err = builder.Build(ctx, f, s.replica.WriteSnapshot); index != nil {
 		err = errors.Join(disk.SyncDir(string(dir)), disk.SyncDir(filepath.Dir(path)))
 		if err == nil {

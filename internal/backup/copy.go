@@ -5,16 +5,9 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
-
-// CopyError explains why a copy of a cluster writes no backups to a location.
-func CopyError(location string, origin *store.Origin) error {
-	return fmt.Errorf("this cluster is a copy of cluster %s, whose backups are in %s; configure another backup location for the copy",
-		archive.DirName(origin.Cluster), location)
-}
 
 // PauseAll pauses every queue and schedule of the state in db, which no node is using.
 func PauseAll(db cluster.Storage) error {

@@ -19,6 +19,9 @@ type Heartbeat struct {
 	Index  uint64    `json:"index"`           // last applied log entry
 	Runs   int64     `json:"runs"`            // unfinished runs
 
+	Purge    uint64 `json:"purge,omitzero"`    // see [store.Meta]
+	Unpurged int64  `json:"unpurged,omitzero"` // likewise
+
 	Running bool `json:"running,omitzero"` // more heartbeats follow, unless the node crashes
 	Final   bool `json:"final,omitzero"`   // the whole cluster stopped, and the backups are complete
 
@@ -41,8 +44,16 @@ const (
 // NewHeartbeat returns the heartbeat of a running node, without Synced.
 func NewHeartbeat(log RaftLogReader, now time.Time) Heartbeat {
 	h := Heartbeat{Node: log.Status().ID, Time: now.UTC(), Running: true}
-	log.View(func(st *store.State) { h.Index, h.Runs = st.Meta().Index, int64(st.Live()) })
+	log.View(func(st *store.State) {
+		meta := st.Meta()
+		h.Index, h.Runs, h.Purge, h.Unpurged = meta.Index, int64(st.Live()), meta.Purge, meta.Unpurged
+	})
 	return h
+}
+
+// Recent reports whether h's writer was running so shortly before now that it may still be.
+func (h *Heartbeat) Recent(now time.Time) bool {
+	return h.Running && now.Sub(h.Time).Abs() < heartbeatTimeout
 }
 
 // ActiveTimeline returns one of the selected timelines that a running cluster is still

@@ -25,7 +25,8 @@ func (a *logArchiver) beat(started time.Time, archiveErr error, running bool) er
 	if current {
 		a.synced = started.UTC()
 	}
-	if a.files.Load() == nil || running && time.Since(a.beatAt) < HeartbeatInterval-archiveInterval/2 {
+	c := a.claim.Load()
+	if c == nil || running && time.Since(a.beatAt) < HeartbeatInterval-archiveInterval/2 {
 		return nil
 	}
 
@@ -34,7 +35,7 @@ func (a *logArchiver) beat(started time.Time, archiveErr error, running bool) er
 	if a.handedOver.Load() {
 		h.Running, h.Final, h.HandedOver = false, false, true
 	}
-	err := writeHeartbeat(clusterDir(a.replica, a.backupDir), &h)
+	err := writeHeartbeat(c.dir, &h)
 	if err == nil {
 		a.beatAt = time.Now()
 	}
@@ -52,7 +53,7 @@ func writeHeartbeat(dir string, h *Heartbeat) error {
 	if err != nil {
 		return err
 	}
-	data = append(data, bytes.Repeat([]byte(" "), max(256+6*len(h.Node)-len(data), 0))...)
+	data = append(data, bytes.Repeat([]byte(" "), max(320+6*len(h.Node)-len(data), 0))...)
 	f, err := os.OpenFile(filepath.Join(dir, archive.Escape(h.Node)+heartbeatSuffix), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -87,9 +88,7 @@ func pruneHeartbeats(dir string, isRemoved func(node string) bool, before time.T
 		if !isRemoved(h.Node) || !h.Time.Before(before) {
 			continue
 		}
-		if failure := os.Remove(filepath.Join(dir, archive.Escape(h.Node)+heartbeatSuffix)); !errors.Is(failure, os.ErrNotExist) { // another node may have deleted it
-			err = errors.Join(err, failure)
-		}
+		err = errors.Join(err, removeIfExists(filepath.Join(dir, archive.Escape(h.Node)+heartbeatSuffix))) // another node may have deleted it
 	}
 	return err
 }

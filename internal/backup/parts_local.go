@@ -48,7 +48,9 @@ func nodesWithParts(dir string) (nodes []string) {
 
 func (d partDir) Path(name string) string { return filepath.Join(string(d), name) }
 
-func (d partDir) List(context.Context) (map[string]int64, error) {
+func (d partDir) List(context.Context) (map[string]int64, error) { return d.sizes() }
+
+func (d partDir) sizes() (map[string]int64, error) {
 	files, err := d.files()
 	sizes := make(map[string]int64)
 	for _, f := range files {
@@ -109,7 +111,7 @@ func pruneParts(dir, node string, before time.Time) error {
 		return err
 	}
 	for _, f := range files {
-		if !used[f.Name()] && f.ModTime().Before(before) {
+		if _, found := used[f.Name()]; !found && f.ModTime().Before(before) {
 			err = errors.Join(err, removeIfExists(own.Path(f.Name())))
 		}
 	}
@@ -119,13 +121,14 @@ func pruneParts(dir, node string, before time.Time) error {
 	return err
 }
 
-// usedParts returns the names of a node's parts that the backups in dir list.
-func usedParts(dir, node string) (map[string]bool, error) {
+// usedParts returns the names of a node's parts that the backups in dir list, each with the
+// modification time of the newest such backup.
+func usedParts(dir, node string) (map[string]time.Time, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	used, own := make(map[string]bool), filepath.Base(string(partDirOf(dir, node)))
+	used, own := make(map[string]time.Time), filepath.Base(string(partDirOf(dir, node)))
 	for _, e := range entries {
 		writer, known := archive.NodeOf(e.Name())
 		if known && writer != node || !slices.Contains([]fs.FileMode{0, fs.ModeSymlink}, e.Type()) {
@@ -133,8 +136,14 @@ func usedParts(dir, node string) (map[string]bool, error) {
 		}
 		switch index, err := readIndex(filepath.Join(dir, e.Name())); {
 		case index != nil && index.Dir == own:
+			var written time.Time
+			if info, err := e.Info(); err == nil {
+				written = info.ModTime()
+			}
 			for _, p := range index.Parts {
-				used[p.Name] = true
+				if !used[p.Name].After(written) {
+					used[p.Name] = written
+				}
 			}
 		case errors.Is(err, store.ErrCorrupt), errors.Is(err, fs.ErrNotExist): // it cannot be restored
 		case errors.Is(err, fs.ErrPermission) && !strings.HasSuffix(e.Name(), archive.BackupSuffix): // another user's file
@@ -181,12 +190,20 @@ func readIndex(path string) (*parts.Index, error) {
 	return index, nil
 }
 
-// partsSize returns the size of the parts of the backup at path, or 0.
-func partsSize(path string) int64 {
-	if index, _ := readIndex(path); index != nil {
-		return index.Size()
+// measureFile sets s.Bytes and s.MissingParts for the backup file s.Name.
+func (s *Snapshot) measureFile() error {
+	info, err := os.Stat(s.Name)
+	if err != nil {
+		return err
 	}
-	return 0
+	s.Bytes = info.Size()
+	index, err := readIndex(s.Name)
+	if index == nil {
+		return err
+	}
+	stored, err := partDirFor(s.Name, index).sizes()
+	s.AddParts(index, stored)
+	return err
 }
 
 // openFile opens a backup file of either kind as the stream that a store restores.

@@ -23,6 +23,9 @@ type Builder struct {
 	// Put atomically stores a part.
 	Put func(ctx context.Context, name string, data []byte) error
 
+	// SelfContained keeps the backup from being incremental.
+	SelfContained bool
+
 	// Compress, if not nil, is applied to a self-contained backup before its encryption.
 	Compress func(io.Writer) io.WriteCloser
 }
@@ -42,7 +45,11 @@ func (b *Builder) Build(ctx context.Context, whole io.Writer, snapshot func(cont
 			w.whole, finish = compressor, compressor.Close
 		}
 
-		switch at, err = snapshot(ctx, w); {
+		to := io.Writer(w)
+		if b.SelfContained {
+			to = struct{ io.Writer }{w} // not a parts.Writer
+		}
+		switch at, err = snapshot(ctx, to); {
 		case err != nil:
 			return err
 		case len(w.index.Parts) > 0:

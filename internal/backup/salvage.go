@@ -42,7 +42,7 @@ func (s *Service) scanUnarchived(found func(data []byte)) error {
 }
 
 func (s *Service) scanArchive(ctx context.Context, runs []*store.Run, found func(data []byte)) error {
-	a, err := archive.Open(clusterDir(s.replica, s.policy.Dir), s.keys)
+	a, err := archive.Open(s.Dir(), s.keys)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -69,6 +68,8 @@ type Service struct {
 	// Owned by the backup goroutine.
 	verifiedParts    map[parts.Part]bool // of the last backup
 	historyCheckedAt time.Time           // when all parts were last read
+	inventory        *inventory          // nil until the first is taken
+	reviewedAt       time.Time
 
 	last atomic.Pointer[Status] // nil until the service runs
 }
@@ -79,6 +80,7 @@ func New(r ReplicaToBackUp, cfg Config) *Service {
 		replica: r, policy: cfg.Policy, keys: cfg.Keys, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
 		archiver: &logArchiver{
 			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, keys: cfg.Keys, dataDir: cfg.DataDir, freeBytes: boltstore.Free, log: cfg.Logger,
+			custodian: NewCustodian(DirSource{Dir: cfg.Policy.Dir}, cfg.Keys, cfg.Clock, cfg.Logger), patience: min(cfg.Policy.Every, time.Minute),
 			started: make(chan struct{}), backupNeeded: make(chan struct{}, 1), stopped: make(chan struct{}), writeLock: make(chan struct{}, 1),
 		},
 	}
@@ -99,14 +101,14 @@ func (s *Service) Archived() uint64 { return s.archiver.archived() }
 func (s *Service) Status() (status Status, problems []health.Problem) {
 	last := s.last.Load()
 	if last == nil {
-		return status, nil
+		return status, s.archiver.custodian.Problems()
 	}
 	status = *last
 	status.Since, problems = s.archiver.status()
 	if status.Error != "" {
 		problems = slices.Insert(problems, 0, health.BackupFailed.New("", status.Error))
 	}
-	return status, problems
+	return status, append(problems, s.archiver.custodian.Problems()...)
 }
 
 // OpenArchive archives the log up to at least t and opens the archive.
@@ -114,21 +116,16 @@ func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archiv
 	if err := s.archiver.catchUpTo(ctx, t); err != nil {
 		return nil, err
 	}
-	return archive.Open(clusterDir(s.replica, s.policy.Dir), s.keys)
+	return archive.Open(s.Dir(), s.keys)
 }
 
-// clusterDir returns the cluster's directory in root, or "" until the cluster has an ID.
-func clusterDir(r ReplicaToBackUp, root string) string {
-	id := r.ClusterID()
-	if id == "" {
-		return ""
-	}
-	return filepath.Join(root, archive.DirName(id))
-}
+// Dir returns the subdirectory that has the node's backups.
+func (s *Service) Dir() string { return s.archiver.dir() }
 
 const (
-	keyError = "error"
-	keyFile  = "file"
-	keyNext  = "next"
-	keyTook  = "took"
+	keyError  = "error"
+	keyFile   = "file"
+	keyNext   = "next"
+	keyReason = "reason"
+	keyTook   = "took"
 )

@@ -21,6 +21,9 @@ type RestoreSource interface {
 	// Histories lists the timelines that the source holds, oldest first.
 	Histories(ctx context.Context) ([]RestoreTimeline, error)
 
+	// Measure completes the snapshots in a result of Histories, which takes longer.
+	Measure(ctx context.Context, histories []RestoreTimeline) error
+
 	// Open prepares a restore to time t, or to the latest state if t is zero. An
 	// empty history ID selects the only timeline that is Current.
 	//

@@ -20,7 +20,7 @@ import (
 )
 
 // A DirSource is a backup directory, or one cluster's subdirectory of it. Each
-// cluster's backups and archived log form one [RestoreTimeline].
+// subdirectory is a [Branch], and forms one [RestoreTimeline].
 type DirSource struct {
 	Dir  string
 	Keys crypt.Keys
@@ -35,30 +35,58 @@ func (d DirSource) Histories(context.Context) (list []RestoreTimeline, err error
 		return nil, err
 	}
 
-	for _, a := range all {
-		h := RestoreTimeline{ID: filepath.Base(a.Dir), Current: !a.SupersededBy(all), Cluster: a.Cluster(), Earlier: earlierClusters(a, all), Heartbeats: readHeartbeats(a.Dir)}
-		h.From, h.To = a.Extent()
-		h.Index, h.Wall = a.End()
-		for _, f := range a.Backups {
-			if info, err := os.Stat(f.Path); err == nil { // otherwise it was just pruned
-				h.Snapshots = append(h.Snapshots, Snapshot{Name: f.Path, Time: f.Started, Index: f.Index, Bytes: info.Size() + partsSize(f.Path)})
-			}
+	s := surveyDir(all)
+	for _, branch := range s.Survey {
+		b := s.byID[branch.ID]
+		h := RestoreTimeline{ID: b.ID, From: b.From, To: b.To, Current: !b.Superseded, Held: b.Held, Cluster: b.Cluster, Earlier: b.earlier, Heartbeats: b.heartbeats}
+		h.Index, h.Wall = b.files.End()
+		for _, f := range b.files.Backups {
+			h.Snapshots = append(h.Snapshots, Snapshot{Name: f.Path, Time: f.Started, Index: f.Index})
 		}
 		list = append(list, h)
 	}
-	slices.SortStableFunc(list, func(a, b RestoreTimeline) int { return a.From.Compare(b.From) })
 	return list, nil
 }
 
-// earlierClusters follows the restores that led to a, as far as the archives record them.
-func earlierClusters(a *archive.Archive, all []*archive.Archive) (names []string) {
-	for name := a.RestoredFrom(); name != "" && !slices.Contains(names, name); {
-		names = append(names, name)
-		if i := slices.IndexFunc(all, func(o *archive.Archive) bool { return o.Cluster() == name }); i >= 0 {
-			name = all[i].RestoredFrom()
+// Measure implements [RestoreSource].
+func (DirSource) Measure(_ context.Context, histories []RestoreTimeline) error {
+	for _, h := range histories {
+		for i := range h.Snapshots {
+			_ = h.Snapshots[i].measureFile() // it was just pruned, or Verify reports it
 		}
 	}
-	return names
+	return nil
+}
+
+// choose returns the archive to restore, all that were considered, and what the restore omits.
+func (d DirSource) choose(history string, t time.Time) (chosen *archive.Archive, all []*archive.Archive, warnings []string, err error) {
+	dir := d.Dir
+	if history != "" { // the other directories need not be readable
+		if dir = d.branchDir(history); !exists(dir) {
+			return nil, nil, nil, fmt.Errorf("%s has no backup history named %q: %w", d, history, store.ErrNotFound)
+		}
+	}
+	if all, err = archive.OpenAll(dir, d.Keys); err != nil {
+		return nil, nil, nil, err
+	}
+	if !slices.ContainsFunc(all, func(a *archive.Archive) bool { return len(a.Segments) > 0 }) {
+		return nil, nil, nil, archive.NoLogError(dir, all)
+	}
+
+	s := surveyDir(all)
+	b, err := s.Choose("")
+	if err != nil {
+		return nil, nil, nil, err
+	}
+
+	// The survey's archives end at any corruption, which a restore must report instead.
+	if chosen, err = archive.Open(s.byID[b.ID].files.Dir, d.Keys); err != nil {
+		return nil, nil, nil, err
+	}
+	if len(chosen.Segments) == 0 {
+		return nil, nil, nil, archive.NoLogError(chosen.Dir, []*archive.Archive{chosen})
+	}
+	return chosen, all, s.Omissions(d, b, t.UnixNano()), nil
 }
 
 // Open implements [RestoreSource].
@@ -67,14 +95,7 @@ func (d DirSource) Open(ctx context.Context, history string, t time.Time) (*Rest
 	if latest || t.After(archive.Newest) {
 		t = archive.Newest
 	}
-	dir := d.Dir
-	if history != "" && history != filepath.Base(dir) {
-		dir = filepath.Join(dir, history)
-		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("%s has no backup history named %q: %w", d, history, store.ErrNotFound)
-		}
-	}
-	last, all, err := archive.Find(dir, d.Keys)
+	last, all, omissions, err := d.choose(history, t)
 	if err != nil {
 		return nil, err
 	}
@@ -90,6 +111,7 @@ func (d DirSource) Open(ctx context.Context, history string, t time.Time) (*Rest
 			return nil, err
 		}
 	}
+	plan.Warnings = append(plan.Warnings, omissions...)
 	for _, a := range all {
 		fence, session := a.Highest()
 		plan.Issued = IDHighWaterMarks{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
@@ -155,26 +177,25 @@ func (d DirSource) DeleteHistory(_ context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(all, func(a *archive.Archive) bool { return filepath.Base(a.Dir) == id })
-	if i < 0 {
+	s := surveyDir(all)
+	b := s.byID[id]
+	if b == nil {
 		return fmt.Errorf("%s has no backup history named %q: %w", d, id, store.ErrNotFound)
 	}
-	a := all[i]
-	if earlier := a.Predecessor(); earlier != nil && a.SupersededBy(all) { // the earlier one would look current
+	continued := slices.ContainsFunc(all, func(a *archive.Archive) bool { return a.RestoredFrom() == b.Cluster })
+	if earlier := b.files.Predecessor(); earlier != nil && continued { // the times between them would be restored from it
 		return fmt.Errorf("delete the earlier history %s first: %w", filepath.Base(earlier.Dir), store.ErrConflict)
 	}
-
-	everyNode := func(string) bool { return true }
-	if err := pruneRemovedNodes(a.Dir, everyNode, archive.Newest); err != nil {
-		return err
-	}
-	_ = os.Remove(a.Dir) // fails if it holds other files
-	return nil
+	return deleteBranchDir(b.files.Dir)
 }
 
 // ReleaseHold implements [HistoryEditor].
-func (d DirSource) ReleaseHold(context.Context, string) error {
-	return fmt.Errorf("a backup directory has no holds, because it keeps every replaced history until you run `escapement backups delete`: %w", store.ErrInvalid)
+func (d DirSource) ReleaseHold(ctx context.Context, id string) error {
+	all, err := archive.OpenAll(d.Dir, d.Keys)
+	if err != nil {
+		return err
+	}
+	return surveyDir(all).Release(ctx, d, id)
 }
 
 // RunChecks runs file integrity checks concurrently and collects their
@@ -212,10 +233,15 @@ func (f FileSource) Histories(ctx context.Context) ([]RestoreTimeline, error) {
 		return nil, err
 	}
 	at := info.ModTime().UTC()
-	only := Snapshot{Name: f.Path, Time: at, Bytes: info.Size() + partsSize(f.Path)}
+	only := Snapshot{Name: f.Path, Time: at}
 	list := []RestoreTimeline{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}
 	corrupt, err := f.Verify(ctx, nil)
 	return list, cmp.Or(append(corrupt, err)...)
+}
+
+// Measure implements [RestoreSource].
+func (FileSource) Measure(ctx context.Context, histories []RestoreTimeline) error {
+	return DirSource{}.Measure(ctx, histories)
 }
 
 // Open implements [RestoreSource].

@@ -3,6 +3,8 @@ package backup
 import (
 	"slices"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 )
 
 // A RestoreTimeline is one sequence of snapshots and log entries in a [RestoreSource].
@@ -29,7 +31,20 @@ type Snapshot struct {
 	Name  string
 	Time  time.Time
 	Index uint64
-	Bytes int64 // including the parts that it shares with others
+
+	// Only [RestoreSource.Measure] looks at the parts.
+	Bytes        int64 // including the stored parts that it shares with others
+	MissingParts int
+}
+
+// AddParts counts the parts of an incremental snapshot, given the sizes of the stored ones.
+func (s *Snapshot) AddParts(index *parts.Index, stored map[string]int64) {
+	for _, p := range index.Parts {
+		size, found := stored[p.Name]
+		if s.Bytes += size; !found {
+			s.MissingParts++
+		}
+	}
 }
 
 // Includes reports whether a cluster, given by its short ID, wrote h or preceded it.

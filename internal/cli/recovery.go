@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -117,13 +118,18 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 	}
 	snapshots := func(doc json.RawMessage) (rows [][]string) {
 		for i, history := range jsonElements(jsonField(doc, "histories")) {
-			if section := table("snapshots", "snapshot=name", "time", "index", "bytes")(history); len(section) > 0 {
+			if section := table("snapshots", "snapshot=name", "time", "index", "bytes", "missing=missing_parts")(history); len(section) > 0 {
 				rows = appendSection(rows, append([][]string{{"Snapshots of history " + cmp.Or(histories[i].ID, args[0]) + ":"}}, section...))
 			}
 		}
 		return rows
 	}
 	summary := table("histories", "history=id", "from", "to", "index", "nodes", "unfinished=unfinished_runs", "heartbeat", "held", "current")
+	for _, h := range histories {
+		if len(h.Snapshots) > 0 && !slices.ContainsFunc(h.Snapshots, func(s recovery.Snapshot) bool { return s.MissingParts == 0 }) {
+			err = exitErrorf(exitCorrupt, "every backup of history %s lacks parts; an incremental backup needs its .parts directory", h.ID)
+		}
+	}
 	if len(histories) == 0 {
 		err = exitErrorf(exitNotFound, "%s has no backups; check the path or prefix", args[0])
 		if !c.json {

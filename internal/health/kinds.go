@@ -41,6 +41,10 @@ const (
 var (
 	BackupFailed         = define("backup_failed", Warning, Self, message.BackupFailed)
 	BackupsIgnored       = define("backups_ignored", Warning, Self, message.BackupsIgnored)
+	BackupHeld           = define("backup_held", Warning, Self, message.BackupHeld)
+	BackupShared         = define("backup_shared", Warning, Self, message.BackupShared)
+	BackupFilesLost      = define("backup_files_lost", Warning, Self, message.BackupFilesLost)
+	BackupKeyMissing     = define("backup_key_missing", Warning, Self, message.BackupKeyMissing)
 	ArchivingFailed      = define("archiving_failed", Warning, Self, message.ArchivingFailed)
 	ArchiveCorrupt       = define("archive_corrupt", Warning, Self, message.ArchiveCorrupt)
 	ArchiveUnverified    = define("archive_unverified", Warning, Self, message.ArchiveUnverified)

@@ -16,7 +16,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
@@ -183,7 +182,6 @@ func (n *Node) withWaitReason(err error) error {
 func (n *Node) startLoops(ctx context.Context) error {
 	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	n.Storage.SetLifetime(n.runCtx) //nolint:contextcheck // backups outlive the start
-	n.Storage.CheckIgnoredBackups(ctx, func(p health.Problem) { n.AddHealthCheck(func() []health.Problem { return []health.Problem{p} }) })
 	n.Go(n.dispatch.Run)
 	n.Go(func(ctx context.Context) { n.dispatch.RunLoader(ctx, n.Replica.Raft().LoadPayloads) })
 	if err := n.worker.open(n.runCtx); err != nil { //nolint:contextcheck // the workers outlive the start

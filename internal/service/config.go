@@ -47,12 +47,13 @@ type grpcConfig struct {
 }
 
 type backupConfig struct {
-	url         string
-	keys        string
-	autoRestore bool
-	dir         string
-	interval    time.Duration
-	keep        int
+	url           string
+	keys          string
+	autoRestore   bool
+	dir           string
+	interval      time.Duration
+	keep          int
+	selfContained bool
 }
 
 // LoadConfig reads the environment and reports all invalid variables together.
@@ -98,12 +99,13 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 			insecure:     env.flag("GRPC_INSECURE"),
 		},
 		backup: backupConfig{
-			url:         env.get("BACKUP_URL"),
-			keys:        env.get("ESCAPEMENT_BACKUP_KEYS"), // also read by the command-line tool
-			autoRestore: env.flag("RESTORE_IF_EMPTY"),
-			dir:         env.get("BACKUP_DIR"),
-			interval:    env.duration("BACKUP_INTERVAL", time.Hour),
-			keep:        env.count("BACKUP_KEEP", 48),
+			url:           env.get("BACKUP_URL"),
+			keys:          env.get("ESCAPEMENT_BACKUP_KEYS"), // also read by the command-line tool
+			autoRestore:   env.flag("RESTORE_IF_EMPTY"),
+			dir:           env.get("BACKUP_DIR"),
+			interval:      env.duration("BACKUP_INTERVAL", time.Hour),
+			keep:          env.count("BACKUP_KEEP", 48),
+			selfContained: env.flag("BACKUP_SELF_CONTAINED"),
 		},
 	}
 

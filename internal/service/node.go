@@ -73,6 +73,9 @@ func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	if cfg.backup.dir != "" {
 		opts = append(opts, scheduler.WithBackups(cfg.backup.dir, cfg.backup.interval, cfg.backup.keep))
 	}
+	if cfg.backup.selfContained {
+		opts = append(opts, scheduler.WithSelfContainedBackups())
+	}
 	if cfg.backup.url != "" {
 		opts = append(opts, offsite.WithBackups(offsite.Config{URL: cfg.backup.url}))
 	}

@@ -38,6 +38,7 @@ var Variables = []Variable{
 	{"BACKUP_DIR", "`directory` for local backups"},
 	{"BACKUP_INTERVAL", "`time` between local backups (default 1h)"},
 	{"BACKUP_KEEP", "`number` of local backups to keep (default 48)"},
+	{"BACKUP_SELF_CONTAINED", "write each local backup as one file, not incrementally"},
 	{"BACKUP_URL", "s3:// `URL` for off-site backups"},
 	{"RESTORE_IF_EMPTY", "restore from the backups instead of starting an empty cluster"},
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
 )
@@ -48,6 +49,7 @@ func hasEntryAfter(f *os.File, end int64) bool {
 type Segment struct {
 	File
 	Meta store.Meta // of the snapshot
+	Key  string     // ID of the key that encrypts it, or ""
 
 	From time.Time // earliest time it covers
 	To   time.Time // time of its last entry; zero for the node's newest segment
@@ -85,7 +87,7 @@ func Open(dir string, keys crypt.Keys) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := List(dir, segmentSuffix)
+	files, err := List(dir, SegmentSuffix)
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +190,7 @@ func openSegment(file File) (segment Segment, h segmentHeader, err error) {
 	if o := meta.Origin; o != nil && meta.Index <= o.Index+1 {
 		from = h.Started
 	}
-	return Segment{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, sealed: sealed, prev: h.Prev}, h, nil
+	return Segment{File: file, Meta: *meta, Key: h.Key, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, sealed: sealed, prev: h.Prev}, h, nil
 }
 
 // open returns a reader at the state snapshot that begins the archive file.
@@ -471,18 +473,32 @@ func (a *Archive) RestoredFrom() string {
 	return ReplacedCluster(a.Segments[0].Meta.Origin)
 }
 
-// Predecessor returns the archive of the cluster that this one was restored from, or nil.
+// Predecessor returns the archive of the cluster that this one was restored from, or nil. It is
+// also nil if several branches of either cluster leave the order of events unknown.
 func (a *Archive) Predecessor() *Archive {
 	name := a.RestoredFrom()
-	if name == "" {
+	if _, n := ParseBranchName(filepath.Base(a.Dir)); name == "" || n > 1 {
 		return nil
 	}
-	predecessor, err := Open(filepath.Join(filepath.Dir(a.Dir), name), a.keys)
-	if err != nil || len(predecessor.Segments) == 0 {
+
+	var found []*Archive
+	root := filepath.Dir(a.Dir)
+	for _, dir := range append(disk.Glob(root, name+branchInfix+"*"), filepath.Join(root, name)) {
+		if branch, err := Open(dir, a.keys); err == nil && len(branch.Segments) > 0 {
+			found = append(found, branch)
+		}
+	}
+	if len(found) > 1 {
+		found = slices.DeleteFunc(found, func(branch *Archive) bool {
+			end, _ := branch.End()
+			return end != a.Segments[0].Meta.Origin.Index
+		})
+	}
+	if len(found) != 1 {
 		return nil
 	}
-	predecessor.successor = a
-	return predecessor
+	found[0].successor = a
+	return found[0]
 }
 
 // Covering returns the archive to read for time t. Normally that is a itself, and

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
@@ -14,40 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Find opens the archives in dir, which is a cluster's directory or its parent.
-// There may be several, because each restore creates a new cluster with its own
-// archive. last is the archive of the final cluster in that chain of restores.
-//
-// Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
-func Find(dir string, keys crypt.Keys) (last *Archive, all []*Archive, err error) {
-	found, err := OpenAll(dir, keys)
-	if err != nil {
-		return nil, nil, err
-	}
-	all = slices.DeleteFunc(slices.Clone(found), func(a *Archive) bool { return len(a.Segments) == 0 })
-	current := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return a.SupersededBy(all) })
-
-	switch len(current) {
-	case 0:
-		return nil, nil, noArchiveError(dir, found)
-	case 1:
-		return current[0], all, nil
-	}
-	var choices []string
-	for _, a := range current {
-		choices = append(choices, fmt.Sprintf("%s (%s)", a.Dir, describeExtent(a.Extent())))
-	}
-	return nil, nil, fmt.Errorf("%s has archives of several clusters, specify one of %s: %w", dir, strings.Join(choices, ", "), store.ErrInvalid)
-}
-
-func describeExtent(from, to time.Time) string {
-	if to.IsZero() {
-		return "no backup"
-	}
-	return describeTime(from) + " to " + describeTime(to)
-}
-
-func noArchiveError(dir string, found []*Archive) error {
+// NoLogError explains that the archives found in dir have no readable segment. It
+// matches [store.ErrNotFound].
+func NoLogError(dir string, found []*Archive) error {
 	var backups []File
 	cause := store.ErrNotFound
 	for _, a := range found {
@@ -88,33 +56,42 @@ func OpenAll(dir string, keys crypt.Keys) (all []*Archive, err error) {
 		}
 		all = append(all, a)
 	}
-	return slices.DeleteFunc(all, func(a *Archive) bool { return len(a.Backups)+len(a.Segments)+len(a.BadSegments) == 0 }), nil
+	return slices.DeleteFunc(all, (*Archive).Empty), nil
 }
 
-// SupersededBy reports whether a newer archive has taken over from this one. Restoring
-// a backup creates a new cluster, which writes its own archive. The result is true if
-// any of the given archives belongs to a cluster that was restored from this archive.
-func (a *Archive) SupersededBy(others []*Archive) bool {
-	return slices.ContainsFunc(others, func(o *Archive) bool { return o.RestoredFrom() == a.Cluster() })
+// Empty reports whether the archive has no files.
+func (a *Archive) Empty() bool { return len(a.Backups)+len(a.Segments)+len(a.BadSegments) == 0 }
+
+// OfNode returns the backups and readable segments that one node wrote.
+func (a *Archive) OfNode(node string) *Archive {
+	segments := slices.DeleteFunc(slices.Clone(a.Segments), func(s Segment) bool { return s.Node != node })
+	return &Archive{Dir: a.Dir, Backups: OfNode(node, a.Backups), Segments: segments, keys: a.keys}
 }
 
 // Cluster returns the short ID of the archive's cluster.
 func (a *Archive) Cluster() string {
 	if len(a.Segments) == 0 || a.Segments[0].Meta.Cluster == "" {
-		return filepath.Base(a.Dir)
+		cluster, _ := ParseBranchName(filepath.Base(a.Dir))
+		return cluster
 	}
 	return DirName(a.Segments[0].Meta.Cluster) // the directory may be a renamed copy
 }
 
-// End returns the last log index in the archive, and its timestamp in Unix ns or 0 if
-// only a backup has that entry.
-func (a *Archive) End() (index uint64, wall int64) {
+// LogEnd returns the index of the last archived log entry, and its timestamp in Unix ns.
+func (a *Archive) LogEnd() (index uint64, wall int64) {
 	a.scanEnds()
 	for _, s := range a.Segments {
 		if s.Last > index {
 			index, wall = s.Last, s.lastWall
 		}
 	}
+	return index, wall
+}
+
+// End is like [Archive.LogEnd], unless a backup is ahead of the log. It then returns the
+// backup's index and 0.
+func (a *Archive) End() (index uint64, wall int64) {
+	index, wall = a.LogEnd()
 	if n := len(a.Backups); n > 0 && a.Backups[n-1].Index > index {
 		return a.Backups[n-1].Index, 0
 	}

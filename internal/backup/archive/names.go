@@ -15,7 +15,9 @@ import (
 // File name suffixes.
 const (
 	BackupSuffix  = ".backup"
-	segmentSuffix = ".log"
+	SegmentSuffix = ".log"
+
+	BeginningSuffix = ".beginning" // follows the node in the name of an incomplete segment
 )
 
 const timeLayout = "20060102T150405Z"
@@ -49,7 +51,7 @@ func parseFileName(file, suffix string) (n FileName, ok bool) {
 func NodeOf(file string) (node string, ok bool) {
 	n, ok := parseFileName(file, BackupSuffix)
 	if !ok {
-		n, ok = parseFileName(file, segmentSuffix)
+		n, ok = parseFileName(file, SegmentSuffix)
 	}
 	return n.Node, ok
 }
@@ -100,4 +102,24 @@ func Escape(node string) string { return url.QueryEscape(node) }
 func DirName(cluster string) string {
 	short, _, _ := strings.Cut(cluster, "-")
 	return url.PathEscape(short)
+}
+
+const branchInfix = ".branch"
+
+// BranchName returns the name of a cluster's nth subdirectory, counting from 1. A cluster gets
+// another when a node's log differs from the archived one. cluster is a result of [DirName].
+func BranchName(cluster string, n int) string {
+	if n == 1 {
+		return cluster
+	}
+	return cluster + branchInfix + strconv.Itoa(n)
+}
+
+// ParseBranchName reverses [BranchName].
+func ParseBranchName(name string) (cluster string, n int) {
+	cluster, number, _ := strings.Cut(name, branchInfix)
+	if n, err := strconv.Atoi(number); err == nil && n > 1 {
+		return cluster, n
+	}
+	return name, 1
 }

@@ -110,11 +110,11 @@ func TestOpen_IgnoresConcurrentlyDeletedSegment(t *testing.T) {
 // backupFor selects a backup as a restore does.
 func backupFor(t *testing.T, dir string, at time.Time) (archive.File, archive.Cut, error) {
 	t.Helper()
-	last, _, err := archive.Find(dir, crypt.Keys{})
+	all, err := archive.OpenAll(dir, crypt.Keys{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, _ := last.Covering(at)
+	a, _ := all[0].Covering(at)
 	return a.BackupFor(at)
 }
 

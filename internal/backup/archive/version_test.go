@@ -31,9 +31,9 @@ func TestArchive_RejectsNewerLevel(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			a, _, err := archive.Find(dir, crypt.Keys{})
+			all, err := archive.OpenAll(dir, crypt.Keys{})
 			if err == nil {
-				_, _, err = a.BackupFor(archive.Newest)
+				_, _, err = all[0].BackupFor(archive.Newest)
 			}
 			if !errors.Is(err, store.ErrNewer) {
 				t.Errorf("got %v, want ErrNewer", err)
@@ -47,7 +47,7 @@ func TestArchive_RejectsNewerFileVersion(t *testing.T) {
 	w.run(10)
 	w.begin(archive.New(dir, "a", crypt.Keys{}))
 	writeFile(t, onlySegment(t, dir), []byte("escapement log\x03\nanother layout"))
-	if _, _, err := archive.Find(dir, crypt.Keys{}); !errors.Is(err, store.ErrNewer) {
+	if _, err := archive.OpenAll(dir, crypt.Keys{}); !errors.Is(err, store.ErrNewer) {
 		t.Errorf("got %v, want ErrNewer", err)
 	}
 }

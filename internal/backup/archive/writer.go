@@ -13,8 +13,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
-
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
@@ -71,8 +69,6 @@ type Writer struct {
 	last          uint64   // index of the newest entry, or of the snapshot
 	wall          int64    // timestamp of last
 	buf           []byte
-
-	resumedChecksum uint64 // checksum of the last entry found by Resume, or 0
 }
 
 // New returns a writer that ignores the node's existing archive files.
@@ -82,7 +78,7 @@ func New(dir, node string, keys crypt.Keys) *Writer { return &Writer{dir: dir, n
 // Errors: [store.ErrCorrupt]; [crypt.ErrKey] if that file is encrypted and keys is empty.
 func Resume(dir, node string, keys crypt.Keys) (*Writer, error) {
 	w := New(dir, node, keys)
-	segments, err := List(dir, segmentSuffix)
+	segments, err := List(dir, SegmentSuffix)
 	if err != nil {
 		return nil, err
 	}
@@ -145,20 +141,28 @@ func (w *Writer) scan(f *os.File) error {
 			if err != nil {
 				return err
 			}
-			if w.last, w.wall = last, cmp.Or(wall, w.wall); !sealed {
-				w.resumedChecksum = xxhash.Sum64(body)
-			}
+			w.last, w.wall = last, cmp.Or(wall, w.wall)
 		}
 	}
 }
 
-// MatchesLast reports whether e is the entry archived at [Writer.Last]. It is valid
-// only right after [Resume].
-func (w *Writer) MatchesLast(e store.Entry) bool {
-	if w.keyID != "" { // the entry's own key may be gone
-		return e.Wall() == 0 || e.Wall() == w.wall
+// CheckIntact fails if the current file was deleted, replaced or written by another process.
+// What is appended to it could then not be restored.
+func (w *Writer) CheckIntact() error {
+	if w.file == nil {
+		return nil
 	}
-	return w.resumedChecksum == 0 || w.resumedChecksum == xxhash.Sum64(appendEntry(nil, e))
+	open, err := w.file.Stat()
+	if err != nil {
+		return err
+	}
+	switch named, err := os.Stat(w.file.Name()); {
+	case err != nil:
+		return err
+	case !os.SameFile(open, named), open.Size() < w.end, open.Size() > w.end && !w.torn:
+		return fmt.Errorf("%s was modified by another process", w.file.Name())
+	}
+	return nil
 }
 
 func (w *Writer) advance(e store.Entry) {
@@ -200,7 +204,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
 	if err := os.MkdirAll(w.dir, 0o700); err != nil {
 		return err
 	}
-	temp := filepath.Join(w.dir, Escape(w.node)+".beginning") // a fixed name, so crashes leave at most one
+	temp := filepath.Join(w.dir, Escape(w.node)+BeginningSuffix) // a fixed name, so crashes leave at most one
 	f, err := os.OpenFile(temp, os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
 	if err != nil {
 		return err
@@ -212,7 +216,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
 	if err != nil {
 		return err
 	}
-	name, err := NextName(w.dir, segmentSuffix, FileName{Started: time.Unix(0, started), Index: at.Index, Node: w.node})
+	name, err := NextName(w.dir, SegmentSuffix, FileName{Started: time.Unix(0, started), Index: at.Index, Node: w.node})
 	if err != nil {
 		return err
 	}
@@ -318,7 +322,7 @@ func decodeEntry(body []byte) (e store.Entry, err error) {
 
 // Prune deletes a node's archived log files that end before a log index.
 func Prune(dir, node string, before uint64) error {
-	segments, err := List(dir, segmentSuffix)
+	segments, err := List(dir, SegmentSuffix)
 	segments = OfNode(node, segments)
 	for i := 0; i+1 < len(segments) && segments[i+1].Index <= before; i++ {
 		err = errors.Join(err, os.Remove(segments[i].Path))
@@ -331,7 +335,7 @@ func Prune(dir, node string, before uint64) error {
 // all of them are older than the given time.
 func PruneRemovedNodes(dir string, isRemoved func(node string) bool, before time.Time) error {
 	backups, err := List(dir, BackupSuffix)
-	segments, otherErr := List(dir, segmentSuffix)
+	segments, otherErr := List(dir, SegmentSuffix)
 	all := append(backups, segments...)
 	for _, f := range all {
 		recent := func(o File) bool { return o.Node == f.Node && !o.Started.Before(before) }

@@ -28,6 +28,8 @@ var errNoKey = fmt.Errorf("%w: the backup is encrypted; pass its key with --key-
 type Cipher interface {
 	// KeyID identifies the key that encrypts, without revealing it.
 	KeyID() string
+	// HasKey reports whether any of its keys has the given ID.
+	HasKey(id string) bool
 	// Sign returns a message authentication code of data under the key that encrypts.
 	Sign(data []byte) []byte
 	// Encrypt returns a writer whose Close completes the output, without closing w.
@@ -48,6 +50,9 @@ func (k Keys) ID() string {
 	}
 	return k.Cipher.KeyID()
 }
+
+// Has reports whether k reads what was written with the key id, which is "" for plaintext.
+func (k Keys) Has(id string) bool { return id == "" || k.Cipher != nil && k.Cipher.HasKey(id) }
 
 // Name returns the name under which to store content with the given hash, of at least 16
 // bytes. With a key it does not reveal the hash, and it changes when the key does.

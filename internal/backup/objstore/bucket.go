@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A Bucket is a key prefix in an object store. It is safe for concurrent use. Its
@@ -18,7 +19,7 @@ type Bucket interface {
 	String() string
 	// Put atomically stores an object.
 	Put(ctx context.Context, key string, r io.Reader, size int64) error
-	// Get opens an object at an offset, or returns fs.ErrNotExist.
+	// Get opens an object at an offset, or returns fs.ErrNotExist or [ErrArchived].
 	Get(ctx context.Context, key string, offset int64) (io.ReadCloser, error)
 	// List yields the objects directly below dir whose keys sort after a key, in
 	// order, and its subdirectories. Directory keys are empty or end in a slash.
@@ -31,9 +32,14 @@ type Bucket interface {
 
 // An Object describes a stored object in a bucket listing.
 type Object struct {
-	Key  string
-	Size int64
+	Key      string
+	Size     int64
+	Archived bool // its storage class must be thawed before it can be read
 }
+
+// ErrArchived means that an object cannot be read until it is thawed. It matches
+// [store.ErrCorrupt], so that a restore falls back to other objects.
+var ErrArchived error = &store.CorruptError{Reason: "the object is in an archive storage class; thaw it, as with `aws s3api restore-object`"}
 
 const (
 	maxPageSize    = 1000

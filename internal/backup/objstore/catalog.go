@@ -14,6 +14,7 @@ import (
 	"strconv"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -33,9 +34,7 @@ type leaderTermBackup struct {
 
 	heartbeat *backup.Heartbeat // nil if there is none
 
-	restorable bool // it or an ancestor has a snapshot
-	superseded bool // a later stream of its lineage has replaced it
-	held       bool // a marker object protects its latest state from pruning
+	branch backup.Branch // set by loadCatalog
 }
 
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
@@ -70,7 +69,7 @@ func (s *leaderTermBackup) load(ctx context.Context, b Bucket) error {
 func (s *leaderTermBackup) loadManifest(ctx context.Context, b Bucket) error {
 	key := s.id + manifestName
 	data, err := download(ctx, b, key)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrArchived) {
 		return err
 	}
 
@@ -138,15 +137,17 @@ func (s *leaderTermBackup) lastWrite() int64 {
 	return last
 }
 
-// takeoverTime returns a cutoff in Unix ns. Any other backup of the same scheduler
-// that was last written before the cutoff counts as abandoned and replaced by s.
-func (s *leaderTermBackup) takeoverTime() int64 {
-	// Even an idle instance takes snapshots. So another instance must have stopped
-	// if it wrote nothing in the time that s needed for its last two snapshots.
+// describeBranch completes s.branch, once s is loaded and linked to its parent.
+func (s *leaderTermBackup) describeBranch() {
+	b, bases := &s.branch, s.baseSnapshots()
+	b.ID, b.Lineage, b.Cluster, b.Key = s.id, s.lineage, archive.DirName(s.Cluster), s.Key
+	b.Head, b.Index, b.Began, b.LastWrite = backup.Position(s.head), s.end().Index, s.started, s.lastWrite()
 	if n := len(s.snapshots); n > 1 {
-		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
+		b.PreviousSnapshot = s.snapshots[n-2].created
 	}
-	return s.started
+	if len(bases) > 0 {
+		b.Restorable, b.Continuable, b.From, b.To = true, true, utc(bases[len(bases)-1].Wall), utc(s.end().Wall)
+	}
 }
 
 // A backupCatalog lists a bucket's backups, grouped by leader term, oldest first.
@@ -159,7 +160,6 @@ func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 	}
 
 	load := func(ctx context.Context, s *leaderTermBackup) (*leaderTermBackup, error) { return s, s.load(ctx, b) }
-	takeovers := make(map[string]int64) // the latest of each lineage
 	for s, err := range backup.Prefetch(ctx, streams, maxDownloads, load) {
 		if err != nil {
 			return nil, err
@@ -168,16 +168,20 @@ func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
 			continue // some stores list directories whose objects were all deleted
 		}
 		s.parent = c.find(s.Parent) // an earlier stream, so there are no cycles
-		if s.restorable = len(s.baseSnapshots()) > 0; s.restorable {
-			takeovers[s.lineage] = max(takeovers[s.lineage], s.takeoverTime())
-		}
+		s.describeBranch()
 		c = append(c, s)
 	}
-
-	for _, s := range c {
-		s.superseded = takeovers[s.lineage] > s.lastWrite()
-	}
+	c.survey()
 	return c, nil
+}
+
+// survey marks the superseded streams, and returns their branches.
+func (c backupCatalog) survey() backup.Survey {
+	branches := make([]*backup.Branch, len(c))
+	for i, s := range c {
+		branches[i] = &s.branch
+	}
+	return backup.NewSurvey(branches)
 }
 
 func listStreams(ctx context.Context, b Bucket) (streams []*leaderTermBackup, err error) {
@@ -196,7 +200,7 @@ func listStreams(ctx context.Context, b Bucket) (streams []*leaderTermBackup, er
 	}
 
 	for _, s := range streams {
-		s.held = keys[s.holdKey()]
+		s.branch.Held = keys[holdKey(s.id)]
 	}
 	slices.SortStableFunc(streams, func(a, b *leaderTermBackup) int { return cmp.Compare(a.started, b.started) })
 	return streams, nil
@@ -213,11 +217,6 @@ func (c backupCatalog) find(id string) *leaderTermBackup {
 
 func (c backupCatalog) ofLineage(lineage string) backupCatalog {
 	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.lineage != lineage })
-}
-
-// current returns the restorable backups that no newer backup has replaced.
-func (c backupCatalog) current() backupCatalog {
-	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.superseded || !s.restorable })
 }
 
 func (c backupCatalog) checkVersion() error {

@@ -26,12 +26,7 @@
 // back to a snapshot. Copies of one data directory therefore fork into separate
 // streams, and their entries are never mixed.
 //
-// A stream is superseded once a restorable stream of its lineage starts, or takes
-// two snapshots, after its last write or recent heartbeat. The others are current.
-// Retention never deletes the latest state of a current stream, and a restore does
-// not choose between several.
-//
-// A leader that lacks some changes of a stream that it is about to supersede first
-// writes that stream's hold marker, whose contents are constant. Retention then
-// preserves the stream's latest state until an operator deletes the marker.
+// Each stream is a [backup.Branch]. Package backup decides which one a leader continues,
+// which are current or held, and when they expire. A long term is split into several streams,
+// to limit the versions of one heartbeat.
 package objstore

@@ -54,7 +54,7 @@ func (w *idleWatch) close() {
 
 // awaitRetry reports whether to repeat a request after its nth failure in a row.
 func awaitRetry(ctx context.Context, n int, err error) bool {
-	permanent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
+	permanent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, ErrArchived)
 	return !permanent && n < maxAttempts && clock.Sleep(ctx, retryDelay<<(n-1))
 }
 

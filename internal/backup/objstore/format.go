@@ -62,6 +62,7 @@ type snapshotObject struct {
 	size    int64 // of an index, that of its parts
 
 	incremental bool
+	archived    bool // see [Object]
 }
 
 func (s snapshotObject) key() string {
@@ -77,7 +78,7 @@ func (s snapshotObject) compare(other snapshotObject) int {
 }
 
 func parseSnapshot(stream string, o Object) (snapshotObject, bool) {
-	s := snapshotObject{stream: stream, size: o.Size}
+	s := snapshotObject{stream: stream, size: o.Size, archived: o.Archived}
 	_, err := fmt.Sscanf(o.Key, stream+snapshotsDir+"%d-%d-%d.zst", &s.created, &s.Index, &s.Wall)
 	if s.incremental = err != nil; s.incremental {
 		_, err = fmt.Sscanf(o.Key, stream+snapshotsDir+"%d-%d-%d-%d.index", &s.created, &s.Index, &s.Wall, &s.size)
@@ -145,9 +146,10 @@ func (r *errorTrackingReader) Read(p []byte) (int, error) {
 // stream. S2 is used because the entire log must be compressed, and it takes far
 // less CPU than Zstandard.
 type logChunk struct {
-	stream string
-	first  uint64
-	last   logPosition
+	stream   string
+	first    uint64
+	last     logPosition
+	archived bool // see [Object]
 }
 
 const (
@@ -167,7 +169,7 @@ func chunkKeyPrefix(stream string, last uint64) string {
 }
 
 func parseChunk(stream string, o Object) (logChunk, bool) {
-	c := logChunk{stream: stream}
+	c := logChunk{stream: stream, archived: o.Archived}
 	_, err := fmt.Sscanf(o.Key, stream+chunksDir+"%x-%d-%d-%d.s2", new(uint64), &c.first, &c.last.Index, &c.last.Wall)
 	return c, err == nil && c.key() == o.Key && c.first <= c.last.Index
 }

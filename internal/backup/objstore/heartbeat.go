@@ -12,13 +12,18 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
+// maxHeartbeats ends a stream after four hours. In a bucket that keeps versions, each heartbeat
+// adds one to the same key. Writes slow as they grow, and some services allow only 10,000.
+const maxHeartbeats = 2880
+
 // beatWhileLeading writes heartbeats until ctx is done.
 func (w *leaderTermBackupWriter) beatWhileLeading(ctx context.Context) {
 	for wait := time.Duration(0); clock.Sleep(ctx, wait) && w.leadsIn(w.term); {
 		err := w.putHeartbeat(ctx, w.newHeartbeat())
 		w.recordResult(ctx, beating, err)
-		if wait = backup.HeartbeatInterval; err != nil {
-			wait = time.Second
+		if wait = time.Second; err == nil {
+			wait = backup.HeartbeatInterval
+			w.heartbeats.Add(1)
 		}
 	}
 }
@@ -48,7 +53,7 @@ func (w *leaderTermBackupWriter) putHeartbeat(ctx context.Context, h backup.Hear
 // loadHeartbeat reads the stream's heartbeat, ignoring a missing or corrupt one.
 func (s *leaderTermBackup) loadHeartbeat(ctx context.Context, b Bucket) error {
 	data, err := download(ctx, b, s.id+heartbeatName)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrArchived) {
 		return nil
 	}
 	if h := new(backup.Heartbeat); err == nil && json.Unmarshal(data, h) == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -15,13 +16,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
 const (
 	maintenanceInterval = 5 * time.Second
 	maxSnapshotBackoff  = 5 * time.Minute
-	pruneInterval       = 10 * time.Minute
+	pruneTimeout        = 10 * time.Minute
 
 	// A snapshot is taken early once the compressed log exceeds both the last
 	// snapshot and this size, which limits the time that a restore spends replaying.
@@ -45,12 +47,14 @@ func (w *leaderTermBackupWriter) maintain(ctx context.Context) {
 		attempted()
 	}
 
-	var pruned time.Time
+	var pruned time.Time // zero after a snapshot, which may supersede a stream that must be held
 	for wait := maintenanceInterval; ; {
 		var err error
 		if w.snapshotDue() {
+			w.uploadingSnapshot.Store(true)
 			err = w.uploadSnapshot(ctx)
-			w.snapshotFailed = err != nil
+			w.uploadingSnapshot.Store(false)
+			w.snapshotFailed, pruned = err != nil, time.Time{}
 			w.recordResult(ctx, uploadingSnapshot, err)
 			attempted()
 		}
@@ -61,7 +65,7 @@ func (w *leaderTermBackupWriter) maintain(ctx context.Context) {
 			return
 		}
 
-		if time.Since(pruned) >= min(pruneInterval, w.policy.SnapshotInterval) {
+		if time.Since(pruned) >= min(backup.CheckInterval, w.policy.SnapshotInterval) {
 			w.recordResult(ctx, pruning, w.checkAndPrune(ctx))
 			pruned = time.Now()
 		}
@@ -134,26 +138,74 @@ func (w *leaderTermBackupWriter) setBase(base snapshotObject) {
 // checkAndPrune checks that this leader's backup is still restorable, looks for
 // other writers to the bucket and deletes this scheduler's expired backups.
 func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, pruneInterval)
+	ctx, cancel := context.WithTimeout(ctx, pruneTimeout)
 	defer cancel()
+	uploaded := w.headIndex.Load()
 	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage)
 	if err != nil {
 		return err
 	}
 	own := c.find(w.id)
-	if own == nil || own.manifestErr != nil || w.base.Index > 0 && !own.restorable {
+	if own == nil || own.manifestErr != nil || w.base.Index > 0 && !own.branch.Restorable {
+		w.custodian.ReportLoss("backup history " + w.id + " is missing or has no snapshot")
 		w.objectsDeleted.Store(true)
 		return errStreamLost
 	}
 
-	w.reportOtherWriters(c, own)
+	var keyIDs []string
+	for s := range own.ancestry() {
+		keyIDs = append(keyIDs, s.Key)
+	}
+	if !w.leadsIn(w.term) { // the next leader's stream would look like another instance's
+		return nil
+	}
+	if err := w.custodian.Review(ctx, w.node.Raft, c.survey(), &own.branch, keyIDs); err != nil {
+		return err
+	}
+
 	bucket := &deletionTrackingBucket{Bucket: w.Bucket}
 	c = c.ofLineage(own.lineage)
-	err = errors.Join(w.sweepParts(ctx, bucket, stored, c), c.prune(ctx, bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano()))
+	err = errors.Join(w.sweepParts(ctx, bucket, stored, c), w.checkComplete(ctx, own, uploaded))
+	if !w.replaceBase { // otherwise a restore needs the older snapshots
+		err = errors.Join(err, c.prune(ctx, bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano()))
+	}
 	if ctx.Err() != nil && bucket.deleted.Load() { // slow but working; the next round continues
 		return nil
 	}
 	return err
+}
+
+// checkComplete reports the objects of own that were deleted or archived, and requests a
+// snapshot if its latest state needs one of them. The log was uploaded at least up to an index.
+func (w *leaderTermBackupWriter) checkComplete(ctx context.Context, own *leaderTermBackup, uploaded uint64) error {
+	if w.base.Index == 0 {
+		return nil
+	}
+	lost := func(affectsLatest bool, format string, args ...any) {
+		w.custodian.ReportLoss(fmt.Sprintf(format, args...))
+		w.replaceBase = w.replaceBase || affectsLatest
+	}
+
+	bases := own.baseSnapshots()
+	for _, s := range slices.Backward(bases) {
+		if s.archived {
+			lost(s.key() == w.base.key(), "%s is in an archive storage class", s.key())
+		} else if n := w.incomplete[s.key()]; n > 0 {
+			lost(s.key() == w.base.key(), "%d objects of %s are missing or in an archive storage class", n, s.key())
+		}
+	}
+	if !slices.ContainsFunc(bases, func(s snapshotObject) bool { return s.key() == w.base.key() }) {
+		lost(true, "%s is missing", w.base.key())
+	}
+
+	chunks, err := w.chunksAfter(ctx, own, w.base.Index)
+	if err != nil && !errors.Is(err, store.ErrCorrupt) {
+		return err
+	}
+	if err != nil || own.end().Index < uploaded || slices.ContainsFunc(chunks, func(c logChunk) bool { return c.archived }) {
+		lost(true, "log objects of %s are missing or in an archive storage class", w.id)
+	}
+	return nil
 }
 
 // A deletionTrackingBucket records whether any deletion has succeeded.

@@ -31,7 +31,7 @@ type storedParts struct {
 	bucket  Bucket
 	dir     string
 	objects []partObject
-	byName  map[string]partObject // the copy of the latest stream
+	byName  map[string]partObject // the copy of the latest stream, preferably not archived
 }
 
 type partObject struct {
@@ -49,7 +49,10 @@ func listParts(ctx context.Context, b Bucket, dir string) (*storedParts, error) 
 		}
 		if m := partKeyPattern.FindStringSubmatch(o.Key); m != nil {
 			p := partObject{o, m[1], m[2]}
-			stored.objects, stored.byName[p.name] = append(stored.objects, p), p
+			stored.objects = append(stored.objects, p)
+			if other, found := stored.byName[p.name]; !found || other.Archived || !p.Archived {
+				stored.byName[p.name] = p
+			}
 		}
 	}
 	return stored, nil
@@ -79,6 +82,17 @@ func (s *storedParts) List(context.Context) (map[string]int64, error) {
 		sizes[name] = p.Size
 	}
 	return sizes, nil
+}
+
+// readable returns the sizes of the parts that need no thawing, by name.
+func (s *storedParts) readable() map[string]int64 {
+	sizes := make(map[string]int64)
+	for name, p := range s.byName {
+		if !p.Archived {
+			sizes[name] = p.Size
+		}
+	}
+	return sizes
 }
 
 func (s *storedParts) Get(ctx context.Context, name string) ([]byte, error) {
@@ -131,7 +145,7 @@ func (s snapshotObject) readIndex(ctx context.Context, b Bucket) (*parts.Index, 
 }
 
 // readIndexes downloads the indexes of the incremental snapshots. It skips those that are
-// corrupt, and those deleted since they were listed, which outdated reports.
+// corrupt, and those archived or deleted since they were listed, which outdated reports.
 func readIndexes(ctx context.Context, b Bucket, snapshots []snapshotObject) (indexes map[snapshotObject]*parts.Index, outdated bool, _ error) {
 	snapshots = slices.DeleteFunc(slices.Clone(snapshots), func(s snapshotObject) bool { return !s.incremental })
 	read := func(ctx context.Context, s snapshotObject) (*parts.Index, error) { return s.readIndex(ctx, b) }
@@ -141,7 +155,7 @@ func readIndexes(ctx context.Context, b Bucket, snapshots []snapshotObject) (ind
 		switch {
 		case err == nil:
 			indexes[snapshots[next]] = index
-		case errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrArchived):
 			outdated = true
 		case !errors.Is(err, store.ErrCorrupt):
 			return nil, false, err
@@ -159,6 +173,39 @@ func partNames(indexes map[snapshotObject]*parts.Index) map[string]bool {
 		}
 	}
 	return names
+}
+
+// Measure implements [backup.RestoreSource]. It counts archived parts as missing.
+func (src RestoreSource) Measure(ctx context.Context, histories []backup.RestoreTimeline) error {
+	c, err := src.catalog(ctx)
+	if err != nil {
+		return err
+	}
+	indexes, _, err := readIndexes(ctx, src.Bucket, c.snapshots())
+	if err != nil {
+		return err
+	}
+
+	byKey, dirs := make(map[string]*parts.Index), make(map[string]map[string]int64)
+	for s, index := range indexes {
+		if byKey[s.key()] = index; dirs[index.Dir] != nil {
+			continue
+		}
+		stored, err := listParts(ctx, src.Bucket, index.Dir)
+		if err != nil {
+			return err
+		}
+		dirs[index.Dir] = stored.readable()
+	}
+	for _, h := range histories {
+		for i := range h.Snapshots {
+			if s, index := &h.Snapshots[i], byKey[h.Snapshots[i].Name]; index != nil {
+				s.Bytes = 0
+				s.AddParts(index, dirs[index.Dir])
+			}
+		}
+	}
+	return nil
 }
 
 // partChecks returns the checks of every part that a snapshot lists.

@@ -3,11 +3,11 @@ package objstore
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 )
 
@@ -35,7 +35,7 @@ func (w *leaderTermBackupWriter) reusableParts(ctx context.Context) (map[string]
 
 	listed, sizes := partNames(indexes), make(map[string]int64)
 	for _, p := range stored.objects {
-		if listed[p.name] || p.stream == w.id {
+		if !p.Archived && (listed[p.name] || p.stream == w.id) {
 			sizes[p.name] = p.Size
 		}
 	}
@@ -61,8 +61,8 @@ func (w *leaderTermBackupWriter) putIndex(ctx context.Context, s snapshotObject,
 	return putBytes(ctx, w.Bucket, s.key(), index.Encode())
 }
 
-// sweepParts deletes the parts that the snapshots of the lineage c no longer use, and requests a
-// snapshot if the newest one has lost a part.
+// sweepParts deletes the parts that the snapshots of the lineage c no longer use, and updates
+// w.incomplete.
 func (w *leaderTermBackupWriter) sweepParts(ctx context.Context, b Bucket, stored *storedParts, c backupCatalog) error {
 	listing := xxhash.Sum64(fmt.Append(nil, stored.objects, c.snapshots(), w.snapshotFailed))
 	if listing == w.swept {
@@ -72,17 +72,22 @@ func (w *leaderTermBackupWriter) sweepParts(ctx context.Context, b Bucket, store
 		if s.id == w.id {
 			return !w.snapshotFailed
 		}
-		return s.superseded
+		return s.branch.Superseded
 	})
 	if err != nil {
 		return err
 	}
 
-	w.swept = listing
-	isMissing := func(p parts.Part) bool { return stored.byName[p.Name].Key == "" }
-	if index := indexes[w.base]; w.base.incremental && (index == nil || slices.ContainsFunc(index.Parts, isMissing)) {
-		w.node.Logger.Warn("newest off-site snapshot is incomplete; uploading another", keyObject, w.base.key())
-		w.replaceBase = true
+	w.swept, w.incomplete = listing, make(map[string]int)
+	readable := stored.readable()
+	for _, s := range c.snapshots() {
+		var measured backup.Snapshot
+		if index := indexes[s]; index != nil {
+			measured.AddParts(index, readable)
+		} else if s.incremental {
+			measured.MissingParts = 1
+		}
+		w.incomplete[s.key()] = measured.MissingParts
 	}
 	return nil
 }

@@ -172,7 +172,6 @@ func TestUploader_CopiedDirectoryDoesNotSupersedeIdleInstance(t *testing.T) {
 		enqueue(t, b.start(dir), 1)
 		b.runOnce(apitest.CrashCopy(t, dir), 2)
 		time.Sleep(2 * time.Minute)
-		_, err := b.restore("", latest)
-		apitest.WantErr(t, "restore", err, scheduler.ErrInvalid)
+		b.wantRuns("", latest, 1)
 	})
 }

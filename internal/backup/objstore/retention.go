@@ -36,9 +36,7 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshotObject {
 	needed := make(map[*leaderTermBackup]snapshotObject)
 	for _, s := range c {
-		// However old a backup is, its latest state is kept unless a newer backup
-		// has replaced it and no hold marker protects it.
-		if s.superseded && !s.held && s.lastWrite() < cutoff {
+		if s.branch.Expired(cutoff) {
 			continue
 		}
 		var base snapshotObject
@@ -118,7 +116,7 @@ func (s *leaderTermBackup) deleteAll(ctx context.Context, b Bucket) error {
 	if err := s.deleteBefore(ctx, b, afterEverySnapshot); err != nil {
 		return err
 	}
-	if err := b.Delete(ctx, []string{s.id + heartbeatName, s.holdKey()}); err != nil {
+	if err := b.Delete(ctx, []string{s.id + heartbeatName, holdKey(s.id)}); err != nil {
 		return err
 	}
 	return b.Delete(ctx, []string{s.id + manifestName})

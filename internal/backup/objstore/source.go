@@ -15,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
-	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -48,7 +47,7 @@ func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 		continues := func(child *leaderTermBackup) bool {
 			return child.parent == s && (child.Start == s.head || child.started > s.lastWrite())
 		}
-		if !s.superseded || s.held || !slices.ContainsFunc(c, continues) {
+		if !s.branch.Superseded || s.branch.Held || !slices.ContainsFunc(c, continues) {
 			list = append(list, c.history(s))
 		}
 	}
@@ -57,7 +56,7 @@ func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 
 func (c backupCatalog) history(s *leaderTermBackup) backup.RestoreTimeline {
 	h := backup.RestoreTimeline{
-		ID: s.id, Current: s.restorable && !s.superseded, Held: s.held, Cluster: archive.DirName(s.Cluster),
+		ID: s.id, From: s.branch.From, To: s.branch.To, Current: s.branch.Current(), Held: s.branch.Held, Cluster: s.branch.Cluster,
 		Index: s.end().Index, Wall: s.end().Wall, Heartbeats: s.heartbeats(),
 	}
 	if h.Cluster != s.lineage {
@@ -69,12 +68,8 @@ func (c backupCatalog) history(s *leaderTermBackup) backup.RestoreTimeline {
 		}
 	}
 
-	bases := s.baseSnapshots()
-	for _, b := range slices.Backward(bases) {
+	for _, b := range slices.Backward(s.baseSnapshots()) {
 		h.Snapshots = append(h.Snapshots, backup.Snapshot{Name: b.key(), Time: utc(b.created), Index: b.Index, Bytes: b.size})
-	}
-	if len(bases) > 0 {
-		h.From, h.To = utc(bases[len(bases)-1].Wall), utc(h.Wall)
 	}
 	return h
 }
@@ -95,10 +90,12 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := c.choose(history)
+	survey := c.survey()
+	branch, err := survey.Choose(history)
 	if err != nil {
 		return nil, err
 	}
+	chosen := c.find(branch.ID)
 	until := int64(math.MaxInt64)
 	if !t.IsZero() {
 		until = int64(t.Sub(utc(0))) // saturates, unlike UnixNano
@@ -109,10 +106,10 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	candidates := backupCatalog{chosen}
 	if history == "" { // t may precede a restore or a gap
 		candidates = lineage[:slices.Index(lineage, chosen)+1]
-		if plan.Warnings, err = lineage.unrestorableChanges(until); err != nil {
+		if err := lineage.checkManifests(until); err != nil {
 			return nil, err
 		}
-		plan.Warnings = append(plan.Warnings, health.Reasons(lineage.describeHolds(src.Bucket))...)
+		plan.Warnings = survey.Omissions(src, branch, until)
 	}
 
 	for _, s := range slices.Backward(candidates) {
@@ -173,39 +170,15 @@ func (src RestoreSource) openSnapshots(ctx context.Context, plan *backup.Restore
 	return plan.OpenSnapshot(opens(bases[0], opener.Open))
 }
 
-// choose returns the backup with the given id. An empty id selects the backup that no
-// newer one has replaced, and is an error if there is more than one such backup.
-func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
-	current := c.current()
-	switch s := c.find(id); {
-	case len(current) == 0:
-		return nil, fmt.Errorf("the storage location has no backups: %w", store.ErrNotFound)
-	case s != nil && s.restorable:
-		return s, nil
-	case id != "":
-		return nil, fmt.Errorf("no restorable backup history has the ID %q; the available histories are %s: %w", id, c.describe(), store.ErrNotFound)
-	case len(current) > 1:
-		return nil, fmt.Errorf("this location has backups from several instances; choose one by passing its ID to `escapement restore --history`; available IDs: %s: %w", current.describe(), store.ErrInvalid)
-	}
-	return current[0], nil
-}
-
-// unrestorableChanges returns a warning for each backup that has no snapshot to apply
-// its log entries to. If such a backup's manifest is also unreadable, the call fails.
-// It ignores backups that a newer one has replaced, and those started after the
-// restore's target time, until (Unix ns).
-func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err error) {
+// checkManifests fails if a stream that started before until (Unix ns) and was not replaced
+// lacks a snapshot only because its manifest is unreadable.
+func (c backupCatalog) checkManifests(until int64) error {
 	for _, s := range c {
-		if s.restorable || s.superseded || s.started > until {
-			continue
+		if !s.branch.Restorable && !s.branch.Superseded && s.started <= until && s.manifestErr != nil {
+			return s.manifestErr
 		}
-		if s.manifestErr != nil {
-			return nil, s.manifestErr
-		}
-		warnings = append(warnings, fmt.Sprintf("changes from %s to %s are lost because no snapshot of them was uploaded",
-			utc(s.started).Format(time.RFC3339), utc(s.lastWrite()).Format(time.RFC3339)))
 	}
-	return warnings, nil
+	return nil
 }
 
 // issuedIDs returns upper bounds on the fencing tokens and session IDs issued so far.
@@ -245,7 +218,7 @@ func (src RestoreSource) entries(ctx context.Context, s *leaderTermBackup, at lo
 		case at.Index >= last:
 		case failure == nil:
 			yield(store.Entry{}, dataLossError(at.Wall, missingEntriesError(s, at.Index)))
-		case errors.Is(failure, store.ErrCorrupt):
+		case errors.Is(failure, store.ErrCorrupt) && !errors.Is(failure, ErrArchived):
 			yield(store.Entry{}, dataLossError(at.Wall, failure))
 		default:
 			yield(store.Entry{}, failure)

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -31,14 +30,18 @@ type leaderTermBackupWriter struct {
 	// Owned by the maintenance goroutine.
 	manifest       leaderTermBackupManifest
 	base           snapshotObject // the newest; zero if none
-	replaceBase    bool           // base has another key or none, or has lost parts
+	replaceBase    bool           // base has another key or none, or it or its log has lost objects
 	snapshotFailed bool           // the next attempt reuses the parts that the last one uploaded
 	swept          uint64         // hash of the snapshots and parts at the last sweep
+	incomplete     map[string]int // by key, the parts that each snapshot lacked then
 
-	firstAttempt    chan struct{} // closed once a snapshot exists or an attempt has failed
-	logBytes        atomic.Int64  // uploaded since base
-	objectsDeleted  atomic.Bool   // objects that the stream needs were deleted
-	stopMaintenance func()
+	firstAttempt      chan struct{} // closed once a snapshot exists or an attempt has failed
+	logBytes          atomic.Int64  // uploaded since base
+	objectsDeleted    atomic.Bool   // objects that the stream needs were deleted
+	headIndex         atomic.Uint64 // of head
+	heartbeats        atomic.Int64  // uploaded so far
+	uploadingSnapshot atomic.Bool
+	stopMaintenance   func()
 }
 
 // An encodedChunk is a range of Raft log entries, ready for upload. A retry must send
@@ -57,28 +60,26 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	if !u.leadsIn(term) {
 		return nil, nil
 	}
-	if u.refusal != nil {
-		return nil, u.refusal
+	if err := u.custodian.Refusal(); err != nil {
+		return nil, err
 	}
 	c, err := loadCatalog(ctx, u.Bucket)
+	if err != nil || !u.leadsIn(term) {
+		return nil, err
+	}
+
+	// Without locks, only its heartbeat shows that a copy of this node is running.
+	for _, s := range c {
+		h := s.heartbeat
+		s.branch.Busy = h != nil && h.Node == u.node.Raft.Status().ID && h.Recent(u.node.Clock.Now()) && s.id != u.lastStream
+	}
+	survey := c.survey()
+	admission, err := u.custodian.Admit(ctx, u.node.Raft, survey)
 	if err != nil {
 		return nil, err
 	}
-	var meta store.Meta
-	u.node.Raft.View(func(st *store.State) { meta = st.Meta() })
-	s := u.newStream(c, &meta)
-	if meta.Cluster == "" || !u.leadsIn(term) {
-		return nil, nil
-	}
 
-	if u.refusal = u.checkMayWrite(c, s, meta.Origin); u.refusal != nil {
-		return nil, u.refusal
-	}
-
-	// Protect diverged streams first: once the manifest supersedes them, they can expire.
-	if err := u.holdDivergedStreams(ctx, c.ofLineage(s.lineage), &meta); err != nil {
-		return nil, err
-	}
+	s := u.newStream(c, admission)
 	w := &leaderTermBackupWriter{Uploader: u, id: s.id, lineage: s.lineage, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
 	if err := w.putManifest(ctx, s.leaderTermBackupManifest); err != nil {
 		return nil, err
@@ -88,7 +89,8 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 		w.replaceBase = c.find(bases[0].stream).Key != s.Key
 	}
 	u.updateStatus(func(s *uploadStatus) { s.streaming = true })
-	u.reportOtherWriters(c, s)
+	u.lastStream, admission.Own.ID, admission.Own.Began = s.id, s.id, s.started
+	u.custodian.Begin(ctx, survey, admission)
 	w.startMaintenance(ctx)
 	return w, nil
 }
@@ -104,44 +106,21 @@ func (w *leaderTermBackupWriter) putManifest(ctx context.Context, m leaderTermBa
 	return err
 }
 
-// checkMayWrite fails if the stream s would put a copy's backups next to its source's,
-// or unencrypted backups after encrypted ones.
-func (u *Uploader) checkMayWrite(c backupCatalog, s *leaderTermBackup, origin *store.Origin) error {
-	isSource := func(other *leaderTermBackup) bool {
-		return other.Cluster == origin.Cluster || other.lineage == archive.DirName(origin.Cluster)
-	}
-	if archive.IsCopy(origin) && slices.ContainsFunc(c, isSource) {
-		return backup.CopyError(u.String(), origin)
-	}
-	if lineage := c.ofLineage(s.lineage); len(lineage) > 0 {
-		return u.Keys.CheckContinues(lineage[len(lineage)-1].Key)
-	}
-	return nil
-}
-
-// newStream prepares this leader term's backup, continuing an earlier one if possible.
-func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBackup {
+// newStream prepares this leader term's backup. Unless it continues an earlier one without a
+// gap, it starts with a snapshot.
+func (u *Uploader) newStream(c backupCatalog, a *backup.Admission) *leaderTermBackup {
+	var meta store.Meta
+	u.node.Raft.View(func(st *store.State) { meta = st.Meta() })
 	s := &leaderTermBackup{
-		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
+		lineage: a.Own.Lineage, started: a.Own.Began,
 		leaderTermBackupManifest: leaderTermBackupManifest{Version: plainVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
 	}
 	if s.Key = u.Keys.ID(); s.Key != "" {
 		s.Version = encryptedVersion
 	}
-	for _, earlier := range c {
-		if id := earlier.Cluster; id != "" && (id == meta.Cluster || meta.Origin != nil && id == meta.Origin.Cluster) {
-			s.lineage = earlier.lineage
-		}
-	}
-
-	for _, earlier := range slices.Backward(c.ofLineage(s.lineage)) {
-		s.started = max(s.started, earlier.lastWrite()+1) // this node's clock may be behind
-		if s.parent != nil || earlier.Cluster != meta.Cluster || !earlier.restorable {
-			continue
-		}
-		if found, _ := u.logContains(earlier.head); found { // otherwise, start with a snapshot
-			s.parent, s.Parent, s.Start = earlier, earlier.id, earlier.head
-		}
+	if a.Parent != nil && !a.Gap {
+		s.parent = c.find(a.Parent.ID)
+		s.Parent, s.Start = s.parent.id, s.parent.head
 	}
 
 	// The previous leader may still be uploading its last entries, which must not
@@ -152,21 +131,6 @@ func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBacku
 	}
 	s.id = fmt.Sprintf("%s-%d-%08x", s.lineage, s.started, rand.Uint32())
 	return s
-}
-
-// logContains reports whether the node's Raft log has p's index with the same
-// timestamp. It returns an error if that entry was compacted or is unreadable.
-func (u *Uploader) logContains(p logPosition) (bool, error) {
-	for index := p.Index; index > 0; index-- {
-		entries, err := u.node.Raft.Entries(index-1, 1)
-		if len(entries) == 0 {
-			return false, err
-		}
-		if e := entries[0]; len(e.Data) > 0 {
-			return e.Wall() == p.Wall, nil
-		}
-	}
-	return false, nil
 }
 
 // uploadLog uploads the applied Raft log entries, up to the end of w's leader term.
@@ -187,6 +151,7 @@ func (w *leaderTermBackupWriter) uploadLog(ctx context.Context) error {
 			return err
 		}
 		w.head, w.pending = w.pending.last, nil
+		w.headIndex.Store(w.head.Index)
 		w.logBytes.Add(size)
 	}
 	w.updateStatus(func(s *uploadStatus) { s.synced = started.UTC() })

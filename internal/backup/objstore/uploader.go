@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,14 +26,15 @@ type UploadPolicy struct{ SyncInterval, SnapshotInterval, Retention time.Duratio
 // compacted before they are uploaded, the backup starts over with a snapshot.
 type Uploader struct {
 	RestoreSource
-	policy UploadPolicy
-	node   backup.NodeToBackUp
+	policy    UploadPolicy
+	node      backup.NodeToBackUp
+	custodian *backup.Custodian // nil before Start; set under mu
 
-	abort   context.CancelFunc // nil before Start
-	closing chan struct{}
-	running sync.WaitGroup
-	writer  *leaderTermBackupWriter // nil unless leading; owned by run
-	refusal error                   // why this node must never write to the bucket, or nil; owned by run
+	abort      context.CancelFunc // nil before Start
+	closing    chan struct{}
+	running    sync.WaitGroup
+	writer     *leaderTermBackupWriter // nil unless leading; owned by run
+	lastStream string                  // ID of the latest that it wrote; owned by run
 
 	uploaded atomic.Uint64 // see Uploaded
 
@@ -46,7 +46,6 @@ type uploadStatus struct {
 	streaming        bool
 	snapshot, synced time.Time
 	errs             [numOperationKinds]error
-	otherWriters     []health.Problem
 }
 
 // A backupOperationKind is a backup activity whose failures are tracked separately.
@@ -71,6 +70,7 @@ func (u *Uploader) UseKeys(keys crypt.Keys) { u.Keys = keys }
 // Start implements [backup.OffsiteUploader].
 func (u *Uploader) Start(ctx context.Context, n backup.NodeToBackUp) {
 	u.node, u.closing = n, make(chan struct{})
+	u.updateStatus(func(*uploadStatus) { u.custodian = backup.NewCustodian(u.RestoreSource, u.Keys, n.Clock, n.Logger) })
 	ctx, u.abort = context.WithCancel(context.WithoutCancel(ctx))
 	u.running.Go(func() { u.run(ctx) })
 }
@@ -126,7 +126,7 @@ func (u *Uploader) sync(ctx context.Context) (err error) {
 		switch {
 		case errors.Is(err, cluster.ErrTruncated), errors.Is(err, errStreamLost):
 			u.node.Logger.Warn("off-site backup has a gap; starting over with a snapshot", keyError, err)
-		case leading:
+		case leading && (err != nil || w.heartbeats.Load() < maxHeartbeats || w.uploadingSnapshot.Load()):
 			return err
 		}
 		u.endStream(ctx, false) // the next stream covers what is left
@@ -149,6 +149,7 @@ func (u *Uploader) endStream(ctx context.Context, complete bool) {
 		u.writer.stopMaintenance()
 		u.writer.putLastHeartbeat(ctx, complete)
 		u.writer = nil
+		u.custodian.End()
 	}
 	u.updateStatus(func(s *uploadStatus) { *s = uploadStatus{} })
 }
@@ -160,7 +161,7 @@ func (u *Uploader) updateStatus(change func(*uploadStatus)) {
 }
 
 func (u *Uploader) recordResult(ctx context.Context, kind backupOperationKind, err error) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || errors.Is(err, backup.ErrUndecided) {
 		return
 	}
 	u.updateStatus(func(s *uploadStatus) {
@@ -170,31 +171,6 @@ func (u *Uploader) recordResult(ctx context.Context, kind backupOperationKind, e
 			u.node.Logger.Info("off-site backup uploads resumed")
 		}
 		s.errs[kind] = err
-	})
-}
-
-// reportOtherWriters records health warnings about backups that other instances left
-// in the bucket. These may hold changes this cluster lacks, or make a restore ambiguous.
-func (u *Uploader) reportOtherWriters(c backupCatalog, own *leaderTermBackup) {
-	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
-	problems := c.ofLineage(own.lineage).describeHolds(u.Bucket)
-	for _, s := range c.current() {
-		switch {
-		case s.id == own.id, s.lineage == own.lineage && s.lastWrite() < own.started:
-		case s.lastWrite() <= lineageStart:
-			problems = append(problems, health.BackupsIgnored.New(s.lineage, u, s.lineage, utc(s.lastWrite()).Format(time.RFC3339)))
-		default:
-			problems = append(problems, health.OffsiteShared.New(s.id, u, s.id))
-		}
-	}
-
-	u.updateStatus(func(s *uploadStatus) {
-		for _, problem := range problems {
-			if !slices.Contains(health.Reasons(s.otherWriters), problem.Reason) {
-				u.node.Logger.Error("off-site location holds another instance's backups", keyReason, problem.Reason)
-			}
-		}
-		s.otherWriters = problems
 	})
 }
 
@@ -213,11 +189,13 @@ func (u *Uploader) Status() (status backup.OffsiteUploadStatus, problems []healt
 	} else if s.streaming {
 		problems = append(problems, health.OffsiteNeedsSnapshot.New(""))
 	}
-	return status, append(problems, s.otherWriters...)
+	if u.custodian != nil {
+		problems = append(problems, u.custodian.Problems()...)
+	}
+	return status, problems
 }
 
 const (
 	keyError  = "error"
-	keyReason = "reason"
 	keyObject = "object"
 )

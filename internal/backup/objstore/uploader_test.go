@@ -141,7 +141,7 @@ func TestLongUploader_StartsOverAfterLogIsCompacted(t *testing.T) {
 }
 
 func TestLongUploader_TwoInstancesOnOnePrefix(t *testing.T) {
-	for _, kind := range []string{"copied", "restored", "unrelated"} {
+	for _, kind := range []string{"restored", "unrelated"} {
 		t.Run(kind, func(t *testing.T) {
 			withBucket(t, func(t *testing.T, b *memBucket) {
 				dir := t.TempDir()
@@ -149,8 +149,6 @@ func TestLongUploader_TwoInstancesOnOnePrefix(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				var second *scheduler.Scheduler
 				switch kind {
-				case "copied":
-					second = b.start(apitest.CrashCopy(t, dir))
 				case "restored":
 					second = b.start(b.restoreDir(latest, false))
 				default:
@@ -180,7 +178,7 @@ func TestLongUploader_TwoInstancesOnOnePrefix(t *testing.T) {
 					return
 				}
 				b.wantRuns("", latest, 5)
-				wantReason(t, first, "")
+				wantReason(t, first, list[1].ID+".hold")
 			})
 		})
 	}
@@ -260,5 +258,17 @@ func TestLongAutoRestore_PreservesEvictedInputs(t *testing.T) {
 				t.Errorf("run %v is %v with %d input bytes, want it canceled with its input", id, r.State, len(r.Input))
 			}
 		}
+	})
+}
+
+func TestLongUploader_LimitsVersionsOfHeartbeat(t *testing.T) {
+	withBucket(t, func(t *testing.T, b *memBucket) {
+		s := b.start(t.TempDir())
+		enqueue(t, s, 1)
+		first := b.keys("heartbeat.json")[0]
+		time.Sleep(4*time.Hour + 2*policy.Retention)
+		b.wantObjects(first, 0)
+		b.wantRuns("", latest, 1)
+		wantReason(t, s, "")
 	})
 }

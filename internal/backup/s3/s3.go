@@ -52,6 +52,7 @@ func New(rawURL string, creds *credentials.Credentials, transport http.RoundTrip
 		}
 		transport = b.ownTransport
 	}
+	transport = regionTransport{transport, loc.host, func() (credentials.Value, error) { return creds.GetWithContext(b.client.CredContext()) }}
 	b.client, err = minio.New(loc.host, &minio.Options{Creds: creds, Secure: loc.secure, Region: loc.region, Transport: transport, MaxRetries: 4, BucketLookup: loc.addressing})
 	if err != nil {
 		return nil, fmt.Errorf("endpoint: %v: %w", err, store.ErrInvalid)
@@ -104,7 +105,8 @@ func (b *Bucket) List(ctx context.Context, dir, after string, pageSize int) iter
 			if err = o.Err; err != nil {
 				break
 			}
-			if !yield(objstore.Object{Key: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size}, nil) {
+			archived := o.StorageClass == "GLACIER" || o.StorageClass == "DEEP_ARCHIVE" // GLACIER_IR is readable
+			if !yield(objstore.Object{Key: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size, Archived: archived}, nil) {
 				return
 			}
 		}
@@ -139,6 +141,8 @@ func classify(err error) error {
 	switch response := minio.ToErrorResponse(err); {
 	case response.Code == minio.NoSuchKey:
 		return fs.ErrNotExist
+	case response.Code == minio.InvalidObjectState:
+		return objstore.ErrArchived
 	case response.Code == minio.NoSuchBucket:
 		return serviceError{err, store.ErrNotFound}
 	case response.StatusCode == http.StatusUnauthorized, response.StatusCode == http.StatusForbidden:

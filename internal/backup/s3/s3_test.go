@@ -11,6 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/escapement-go/scheduler/internal/backup/objstore"
 	"github.com/escapement-go/scheduler/internal/backup/s3"
 )
 
@@ -65,5 +66,33 @@ func TestBucket_ReportsRejectedCredentials(t *testing.T) {
 	_, err := get(t, "endpoint=https://s3.example.com", 0, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 	if !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("got %v, want a permission error", err)
+	}
+}
+
+func TestBucket_ReachesRegionThatClientLacks(t *testing.T) {
+	service := fakeService(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(w, r.Host+" "+r.Header.Get("Authorization"))
+	})
+	b, err := s3.New("s3://jobs/p?endpoint=https://s3.ap-southeast-6.amazonaws.com", credentials.NewStaticV4("id", "secret", ""), service)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := b.Get(t.Context(), "key", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if got, _ := io.ReadAll(r); !strings.HasPrefix(string(got), "jobs.s3.ap-southeast-6.amazonaws.com ") || !strings.Contains(string(got), "/ap-southeast-6/s3/") {
+		t.Errorf("got host and signature %q, want the region in both", got)
+	}
+}
+
+func TestBucket_ReportsArchivedObject(t *testing.T) {
+	_, err := get(t, "endpoint=https://s3.example.com", 0, func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusForbidden)
+		_, _ = io.WriteString(w, "<Error><Code>InvalidObjectState</Code></Error>")
+	})
+	if !errors.Is(err, objstore.ErrArchived) {
+		t.Errorf("got %v, want ErrArchived", err)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/disk"
-	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
@@ -151,25 +150,6 @@ func checkUnfinishedRestore(ctx context.Context, cfg *Config, log *slog.Logger) 
 		return err
 	}
 	return os.Remove(marker)
-}
-
-// warnOfIgnoredBackups warns if the cluster started empty although this node's
-// backup directory holds another cluster's backups, which usually means that
-// disks were lost. Every new node checks, because the directories may differ.
-func (s *Service) warnOfIgnoredBackups(ctx context.Context, report func(health.Problem)) {
-	meta := s.replica.Meta()
-	if meta.Origin != nil { // it was restored
-		return
-	}
-
-	histories, _ := backup.DirSource{Dir: s.cfg.Backups.Dir}.Histories(ctx) // the backup service reports I/O errors
-	for _, h := range histories {
-		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
-			problem := health.BackupsIgnored.New(h.ID, s.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
-			s.log.Error("node started with an empty data directory although backups exist", keyReason, problem.Reason)
-			report(problem)
-		}
-	}
 }
 
 // DescribeHandover explains why a timeline that ends with a handover must not be used.

@@ -23,8 +23,6 @@ type backupSource struct {
 
 	runCtx  context.Context //nolint:containedctx // canceled at shutdown; set before the node is ready
 	writing sync.WaitGroup
-
-	startedEmpty bool // the data directory held no data at startup
 }
 
 func (s *backupSource) ID() string                { return s.replica.ID() }

@@ -77,7 +77,6 @@ func (s *Service) Open(ctx context.Context, opened func() error) error {
 		s.log.Warn("failed to record the backup locations in the data directory", keyError, err)
 	}
 	s.replica.SetStorage(id, db)
-	s.snapshots.startedEmpty = db.Configuration() == nil
 	return nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
@@ -76,13 +75,6 @@ func New(cfg Config, r *replica.Replica, peers Peers, lifecycle Lifecycle, log *
 
 // SetLifetime makes backups stop when ctx is done. Call it before the node is ready.
 func (s *Service) SetLifetime(ctx context.Context) { s.snapshots.runCtx = ctx }
-
-// CheckIgnoredBackups looks, in the background, for backups that an empty node has ignored.
-func (s *Service) CheckIgnoredBackups(ctx context.Context, report func(health.Problem)) {
-	if s.cfg.Backups.Dir != "" && s.snapshots.startedEmpty {
-		s.snapshots.writing.Go(func() { s.warnOfIgnoredBackups(ctx, report) })
-	}
-}
 
 // StartBackups starts the periodic backups, if they are configured.
 func (s *Service) StartBackups() {

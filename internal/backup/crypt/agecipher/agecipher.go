@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -50,7 +51,7 @@ func splitKeys(text string) (words []string) {
 
 type cipher struct {
 	recipient  age.Recipient
-	keyID      string
+	keyIDs     []string // of identities
 	signingKey []byte
 	identities []age.Identity
 }
@@ -76,15 +77,18 @@ func (c *cipher) add(key string) error {
 	default:
 		return errors.New("has an unsupported type")
 	}
-	if c.identities = append(c.identities, identities[0]); c.recipient == nil {
-		sum := sha256.Sum256([]byte(recipient.String())) // the public key would let others forge backups
-		c.recipient, c.keyID = recipient, hex.EncodeToString(sum[:8])
+	sum := sha256.Sum256([]byte(recipient.String())) // the public key would let others forge backups
+	c.identities, c.keyIDs = append(c.identities, identities[0]), append(c.keyIDs, hex.EncodeToString(sum[:8]))
+	if c.recipient == nil {
+		c.recipient = recipient
 		c.signingKey = []byte("escapement names " + recipient.String())
 	}
 	return nil
 }
 
-func (c *cipher) KeyID() string { return c.keyID }
+func (c *cipher) KeyID() string { return c.keyIDs[0] }
+
+func (c *cipher) HasKey(id string) bool { return slices.Contains(c.keyIDs, id) }
 
 func (c *cipher) Sign(data []byte) []byte {
 	mac := hmac.New(sha256.New, c.signingKey)

@@ -440,7 +440,7 @@ func TestLongWithBackups_VerifiesArchiveDaily(t *testing.T) {
 
 // A rolled-back log reuses archived indexes for different entries. Mixing the two
 // would produce a state that never existed.
-func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
+func TestWithBackups_SeparatesRolledBackDataDir(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups, dir, copied := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "copied")
 		runNode := func(dir string, runs int) (reasons string) {
@@ -458,12 +458,13 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 
 		runNode(dir, 1)
 		apitest.NoError(t, os.CopyFS(copied, os.DirFS(dir)))
-		const warning = "data directory was rolled back manually"
+		const warning = "an outdated data directory"
 		if got := runNode(dir, 3); strings.Contains(got, warning) {
 			t.Errorf("health after a restart = %s, want no rollback warning", got)
 		}
+		original := clusterDir(t, backups)
 		files := func() []string {
-			all, err := filepath.Glob(filepath.Join(backups, "*", "*.backup"))
+			all, err := filepath.Glob(filepath.Join(original, "*.backup"))
 			if err != nil || len(all) == 0 {
 				t.Fatalf("backups: %v, %v; want at least one", all, err)
 			}

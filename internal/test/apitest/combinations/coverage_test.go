@@ -115,7 +115,7 @@ var guarantees = map[string]guarantee{
 	"WithBackground": notDrawn("it only starts a goroutine"),
 	"WithLog":        notDrawn("the log stores share a conformance suite"),
 	"WithRetention":  checkedBy("debounce"),
-	"WithBackups":    notDrawn(backups), "WithAutoRestore": notDrawn(backups),
+	"WithBackups":    notDrawn(backups), "WithAutoRestore": notDrawn(backups), "WithSelfContainedBackups": notDrawn(backups),
 	"WithSchedule": notDrawn("schedules are created at run time instead"), "WithCron": notDrawn("it calls WithSchedule"),
 	"WithScheduleFile": notDrawn(onlyTicks), "WithScheduleSource": notDrawn(onlyTicks), "WithStrictScheduleFiles": notDrawn(onlyTicks),
 	"WithCalendar": notDrawn(onlyTicks), "WithTrigger": notDrawn(onlyTicks), "WithZone": notDrawn(onlyTicks),
