@@ -50,7 +50,7 @@ func newOrderBook(t *testing.T, dir string) *orderBook {
 func (b *orderBook) commit(fill func(f *store.Flush)) {
 	b.t.Helper()
 	b.index++
-	f := &store.Flush{Meta: store.Meta{Format: store.FormatLevel, Level: store.FormatLevel, Index: b.index}}
+	f := &store.Flush{Meta: store.Meta{Format: store.Level3, Level: store.Level3, Index: b.index}} // as in the frozen backup
 	fill(f)
 	noError(b.t, errors.Join(b.s.Commit(f, nil), b.ref.Commit(f, nil)))
 }
