@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -41,13 +40,13 @@ var historyPageBytes = threshold.New(1<<20, 512)
 // A historyRepairer replaces corrupt history files with the runs of a peer, or else with their
 // copies in the node's backups.
 type historyRepairer struct {
-	db        *boltstore.Store
-	replica   *replica.Replica
-	peers     Peers
-	backupDir string // empty without backups
-	keys      crypt.Keys
-	offsite   backup.HistoryFileSource // may be nil
-	log       *slog.Logger
+	db      *boltstore.Store
+	replica *replica.Replica
+	peers   Peers
+	backups *backup.Service // nil without a backup directory
+	keys    crypt.Keys
+	offsite backup.HistoryFileSource // may be nil
+	log     *slog.Logger
 
 	catchUp *historyCatchUp
 
@@ -195,13 +194,13 @@ func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *Histo
 	return runs, page.Next, r.replica.AwaitStored(ctx, page.Index)
 }
 
-// repairFromBackups searches the backups of this cluster, newest first. Only those that this
-// node wrote are likely to have its files.
+// repairFromBackups searches the backup history that this node writes, newest first. Only the
+// backups that it wrote are likely to have its files.
 func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error) {
-	if r.backupDir == "" || len(r.db.CorruptFiles()) == 0 {
+	if r.backups == nil || len(r.db.CorruptFiles()) == 0 {
 		return nil
 	}
-	a, err := archive.Open(filepath.Join(r.backupDir, archive.DirName(r.replica.Meta().Cluster)), r.keys)
+	a, err := archive.Open(r.backups.Dir(), r.keys)
 	if err != nil {
 		return err
 	}

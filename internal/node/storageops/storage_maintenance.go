@@ -18,7 +18,12 @@ func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
 	spawn(func(ctx context.Context) {
 		db.Maintain(ctx, func(err error) { s.log.Warn("storage maintenance failed; retrying later", keyError, err) })
 	})
-	spawn((&historyRepairer{db: db, replica: s.replica, peers: s.peers, backupDir: s.cfg.Backups.Dir, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log, catchUp: &s.catchUp}).run)
+
+	repairer := &historyRepairer{db: db, replica: s.replica, peers: s.peers, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log, catchUp: &s.catchUp}
+	if s.cfg.Backups.Dir != "" {
+		repairer.backups = s.Backups
+	}
+	spawn(repairer.run)
 }
 
 // CorruptHistory reports the history files that are missing or corrupt, and corruption

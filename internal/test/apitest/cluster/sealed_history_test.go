@@ -121,6 +121,32 @@ func TestLongSealedHistory_IsRepairedFromBackup(t *testing.T) {
 	})
 }
 
+func TestLongSealedHistory_IsRepairedFromLaterBackupHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, backups := t.TempDir(), t.TempDir()
+		start := func(dir string) *scheduler.Scheduler {
+			s := apitest.Start(t, echoHandler, scheduler.WithDataDir(dir), scheduler.WithBackups(backups, 10*time.Minute, 2))
+			time.Sleep(5 * time.Second)
+			return s
+		}
+		apitest.Shutdown(t, start(dir))
+
+		// A copy continues the first backup history, so the original begins another.
+		s := start(apitest.CrashCopy(t, dir))
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "only in the copy"))
+		apitest.Shutdown(t, s)
+		s = start(dir)
+		ids := finishAndSeal(t, s, 11*time.Minute)
+		apitest.Shutdown(t, s)
+		apitest.WantEqual(t, "backup histories", len(disk.Glob(backups, "*")), 2)
+
+		apitest.NoError(t, os.Truncate(historyFiles(dir)[0], 100))
+		s = start(dir)
+		time.Sleep(time.Minute)
+		wantSealedRuns(t, s, ids)
+	})
+}
+
 func TestSealedHistory_SurvivesRecovery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, recovered := t.TempDir(), t.TempDir()
