@@ -181,7 +181,8 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 //
 // Changes made after the backup are lost, so runs that finished since may execute
 // again. New fencing tokens exceed all earlier ones, provided that this machine's
-// clock is correct.
+// clock is correct. Runs that were deleted or purged since come back without a
+// warning; package recovery reports them.
 //
 // Errors: [ErrInvalid] for an invalid nodeID or the backup of an in-memory
 // scheduler; [ErrConflict] if dir is not empty; [ErrInUse] during another restore;
@@ -199,10 +200,10 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 //
 // Writes acknowledged after t are lost, and runs unfinished at t execute again. To
 // review them first, start with WithConcurrency([NoWorkers]) and cancel those that
-// must not repeat.
+// must not repeat. Runs that were deleted or purged after t come back.
 //
-// RestoreAt does not check that the old nodes have stopped. Package recovery does, and
-// can also create a paused copy of a running cluster.
+// RestoreAt neither warns of that nor checks that the old nodes have stopped. Package
+// recovery does both, and can also create a paused copy of a running cluster.
 //
 // Errors: those of Restore; [ErrNotFound], listing the available ranges, if t is
 // not archived.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/clock"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
@@ -105,7 +104,7 @@ func (s *stateRebuilder) compareWith(ctx context.Context, location string, given
 		return err
 	}
 	meta := img.Meta
-	own := timelineOf(&meta)
+	own := backup.TimelineOf(&meta)
 
 	source, err := s.opts.openLocation(location)
 	var histories []backup.RestoreTimeline
@@ -221,16 +220,7 @@ func (s *stateRebuilder) listHistories(ctx context.Context, source backup.Restor
 	if err != nil {
 		return nil, err
 	}
-	return []backup.RestoreTimeline{timelineOf(&img.Meta)}, nil
-}
-
-// timelineOf describes a state as a history that ends with it.
-func timelineOf(m *store.Meta) backup.RestoreTimeline {
-	h := backup.RestoreTimeline{Current: true, Cluster: archive.DirName(m.Cluster), Index: m.Index, Wall: m.Wall, To: time.Unix(0, m.Wall).UTC()}
-	if name := archive.ReplacedCluster(m.Origin); name != "" {
-		h.Earlier = []string{name}
-	}
-	return h
+	return []backup.RestoreTimeline{backup.TimelineOf(&img.Meta)}, nil
 }
 
 func isSameFile(a, b string) bool {

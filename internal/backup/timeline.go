@@ -4,7 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A RestoreTimeline is one sequence of snapshots and log entries in a [RestoreSource].
@@ -24,6 +26,15 @@ type RestoreTimeline struct {
 	Wall  int64  // timestamp of the last entry that has one, in Unix ns; 0 if unknown
 
 	Heartbeats []Heartbeat // newest first
+}
+
+// TimelineOf describes a state as a history that ends with it.
+func TimelineOf(m *store.Meta) RestoreTimeline {
+	h := RestoreTimeline{Current: true, Cluster: archive.DirName(m.Cluster), Index: m.Index, Wall: m.Wall, To: time.Unix(0, m.Wall).UTC()}
+	if name := archive.ReplacedCluster(m.Origin); name != "" {
+		h.Earlier = []string{name}
+	}
+	return h
 }
 
 // A Snapshot describes a backup of the whole state.

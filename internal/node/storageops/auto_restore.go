@@ -118,13 +118,17 @@ func (s *Service) restoreInPlace(ctx context.Context, source backup.RestoreSourc
 	if err := disk.WriteFile(marker, strings.NewReader(autoRestoreMarker)); err != nil {
 		return errors.Join(err, plan.Snapshot.Close())
 	}
-	if err := RestoreInto(ctx, s.replica.Storage(), log, plan, s.replica.ID()); err != nil {
+	restored, err := RestoreInto(ctx, s.replica.Storage(), log, plan, s.replica.ID())
+	if err != nil {
 		return err
 	}
 
 	s.log.Warn("data directory was empty; restored the latest backup", keyLocation, source.String())
 	for _, warning := range plan.Warnings {
 		s.log.Error("restored backup is incomplete", keyReason, warning)
+	}
+	if warning := backup.ErasureWarning(ctx, source, &restored); warning != "" {
+		s.log.Error("restored backup may hold deleted data", keyReason, warning)
 	}
 	return errors.Join(os.Remove(marker), disk.SyncDir(s.cfg.Dir))
 }

@@ -31,13 +31,18 @@ func Restore(ctx context.Context, dir string, plan *backup.RestorePlan, id strin
 	return err
 }
 
-// RestoreInto is like [Restore] for an open, empty storage and log.
-func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, plan *backup.RestorePlan, id string) error {
+// RestoreInto is like [Restore] for an open, empty storage and log. It returns the metadata
+// of the restored state, from before it became a new cluster.
+func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, plan *backup.RestorePlan, id string) (store.Meta, error) {
 	if _, err := plan.Apply(ctx, db, nil); err != nil {
-		return err
+		return store.Meta{}, err
 	}
-	_, err := initCluster(db, id, Provenance{Issued: plan.Issued}, func(at store.Meta, id string) ([]byte, error) { return cluster.RestoredLog(log, at, id) })
-	return err
+	img, err := db.Image()
+	if err != nil {
+		return store.Meta{}, err
+	}
+	_, err = initCluster(db, id, Provenance{Issued: plan.Issued}, func(at store.Meta, id string) ([]byte, error) { return cluster.RestoredLog(log, at, id) })
+	return img.Meta, err
 }
 
 // A StorageInitFunc writes the state of a new data directory to db.

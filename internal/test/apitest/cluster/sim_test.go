@@ -56,7 +56,7 @@ func simulate(t *testing.T, o sim.Options) sim.Report {
 		if err != nil {
 			return err
 		}
-		return storageops.RestoreInto(t.Context(), to.OpenStorage(nil), log, plan, id)
+		return apitest.ErrOf(storageops.RestoreInto(t.Context(), to.OpenStorage(nil), log, plan, id))
 	}
 	r := sim.Run(t, o)
 	faults := 0
