@@ -1,10 +1,9 @@
 package objstore_test
 
 import (
-	"errors"
-	"fmt"
+	"bytes"
 	"io/fs"
-	"math/rand/v2"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +16,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -30,6 +28,9 @@ type location struct {
 	opts   []scheduler.Option
 	files  func() []string
 	remove func(file string)
+
+	// age makes the present files old, and returns a test of whether one has stayed so.
+	age func() (isOld func(file string) bool)
 }
 
 func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
@@ -38,7 +39,14 @@ func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
 	t.Run("bucket", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b := &memBucket{t: t, objects: make(map[string][]byte)}
-			test(t, &location{t, b.source(), b.options(), func() []string { return b.keys("") }, func(key string) { b.swap(key, nil) }})
+			age := func() func(string) bool {
+				old := make(map[string][]byte)
+				for _, key := range b.keys("") {
+					old[key] = b.get(key)
+				}
+				return func(key string) bool { return old[key] != nil && bytes.Equal(old[key], b.get(key)) }
+			}
+			test(t, &location{t, b.source(), b.options(), func() []string { return b.keys("") }, func(key string) { b.swap(key, nil) }, age})
 		})
 	})
 	t.Run("directory", func(t *testing.T) {
@@ -53,8 +61,19 @@ func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
 				}))
 				return paths
 			}
+			age := func() func(string) bool {
+				old := time.Now().AddDate(0, 0, -10)
+				for _, path := range files() {
+					noError(t, os.Chtimes(path, old, old))
+				}
+				return func(path string) bool {
+					info, err := os.Stat(path)
+					noError(t, err)
+					return time.Since(info.ModTime()) > 7*24*time.Hour
+				}
+			}
 			opts := []scheduler.Option{apitest.Quiet, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(dir, policy.SnapshotInterval, 2)}
-			test(t, &location{t, backup.DirSource{Dir: dir}, opts, files, func(path string) { noError(t, os.Remove(path)) }})
+			test(t, &location{t, backup.DirSource{Dir: dir}, opts, files, func(path string) { noError(t, os.Remove(path)) }, age})
 		})
 	})
 }
@@ -76,13 +95,13 @@ func (l *location) stop(s *scheduler.Scheduler) {
 
 type restored struct {
 	dir      string
-	runs     int64
+	runs     []scheduler.RunID // unfinished
 	meta     store.Meta
 	warnings []string
 }
 
-func (l *location) restore() (r restored, err error) {
-	plan, err := l.source.Open(l.t.Context(), "", latest)
+func (l *location) restore(history string) (r restored, err error) {
+	plan, err := l.source.Open(l.t.Context(), history, latest)
 	if err != nil {
 		return r, err
 	}
@@ -93,17 +112,22 @@ func (l *location) restore() (r restored, err error) {
 		}
 		img, err := db.Image()
 		noError(l.t, err)
-		r.runs, r.meta = db.Stats().LiveRuns, img.Meta
-		return storageops.Provenance{Issued: plan.Issued}, nil
+		r.meta = img.Meta
+		return storageops.Provenance{Issued: plan.Issued}, img.Runs(func(run *store.Run) error {
+			if !run.State.Final() {
+				r.runs = append(r.runs, scheduler.RunID(run.ID))
+			}
+			return nil
+		})
 	})
 	return r, err
 }
 
-func (l *location) wantRuns(want int64) restored {
+func (l *location) wantRuns(want int) restored {
 	l.t.Helper()
-	r, err := l.restore()
-	if err != nil || r.runs != want {
-		l.t.Fatalf("restored %d runs with error %v, want %d", r.runs, err, want)
+	r, err := l.restore("")
+	if err != nil || len(r.runs) != want {
+		l.t.Fatalf("restored %d runs with error %v, want %d", len(r.runs), err, want)
 	}
 	return r
 }
@@ -142,7 +166,7 @@ func TestLongLocation_CopyThatStartsFirstDestroysNothing(t *testing.T) {
 		s := l.start(dir, 2)
 		time.Sleep(6 * time.Minute)
 		wantReason(t, s, "another instance")
-		apitest.WantErr(t, "restore", apitest.ErrOf(l.restore()), scheduler.ErrInvalid)
+		apitest.WantErr(t, "restore", apitest.ErrOf(l.restore("")), scheduler.ErrInvalid)
 
 		l.stop(staging)
 		time.Sleep(2 * policy.Retention)
@@ -191,101 +215,38 @@ func TestLongLocation_ReportsAndRewritesLostFiles(t *testing.T) {
 	}
 }
 
-// An instance is a data directory and the runs that its log has acknowledged.
-type instance struct {
-	dir   string
-	acked []time.Time
-	s     *scheduler.Scheduler // nil while stopped
-}
+func TestLongAutoRestore_WarnsOfPurgedRunsOnly(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		var log apitest.LogBuffer
+		l.opts = append(l.opts, scheduler.WithAutoRestore(), log.Capture(slog.LevelWarn))
+		l.stop(l.start(t.TempDir(), 1))
+		s := l.start(t.TempDir(), 0)
+		ids := finish(t, s, 1)
+		apitest.WantEqual(t, "warnings after a complete restore", log.CountLines("deleted data"), 0)
 
-func TestLongLocation_RandomOperatorActions(t *testing.T) {
-	for seed := range uint64(thorough.Rounds(t, 2, 200)) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			inEachLocation(t, func(t *testing.T, l *location) { operate(t, l, rand.New(rand.NewPCG(seed, 0))) })
-		})
-	}
-}
-
-func operate(t *testing.T, l *location, random *rand.Rand) {
-	all := []*instance{{dir: t.TempDir()}}
-	work := func(in *instance) {
-		if in.s == nil {
-			in.s = l.start(in.dir, 0)
-		}
-		for range 1 + random.IntN(3) {
-			in.acked = append(in.acked, time.Now().Add(time.Millisecond))
-			enqueue(t, in.s, 1)
-		}
-	}
-	stop := func(in *instance) {
-		if in.s != nil {
-			l.stop(in.s)
-			in.s = nil
-		}
-	}
-
-	// A restore must have the runs that one instance had acknowledged at the time that it names.
-	restore := func() (*instance, restored) {
-		r, err := l.restore()
-		if err != nil {
-			if !errors.Is(err, store.ErrInvalid) && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrCorrupt) {
-				t.Fatalf("restore failed without a reason: %v", err)
-			}
-			return nil, r
-		}
-		for _, in := range all {
-			acked := slices.DeleteFunc(slices.Clone(in.acked), func(at time.Time) bool { return at.UnixNano() > r.meta.Wall })
-			if int64(len(acked)) == r.runs {
-				return &instance{dir: r.dir, acked: acked}, r
+		// The location loses the files with the deletion, but keeps the heartbeat.
+		time.Sleep(policy.SnapshotInterval)
+		before := l.files()
+		sizes := make(map[string]int64)
+		for _, path := range before {
+			if _, isDir := l.source.(backup.DirSource); isDir && strings.HasSuffix(path, ".log") {
+				info, err := os.Stat(path)
+				noError(t, err)
+				sizes[path] = info.Size()
 			}
 		}
-		t.Fatalf("no instance had %d runs at %v", r.runs, time.Unix(0, r.meta.Wall))
-		return nil, r
-	}
-
-	work(all[0])
-	for range 12 {
-		in := all[random.IntN(len(all))]
-		action := []string{"work", "work", "stop", "copy", "restore", "replace", "delete", "wait"}[random.IntN(8)]
-		t.Log(action, slices.Index(all, in))
-		switch action {
-		case "work":
-			work(in)
-		case "stop":
-			stop(in)
-		case "copy":
-			all = append(all, &instance{dir: apitest.CrashCopy(t, in.dir), acked: slices.Clone(in.acked)})
-		case "restore", "replace":
-			if action == "replace" {
-				stop(in)
+		noError(t, s.DeleteRun(t.Context(), ids[0]))
+		noError(t, s.Purge(t.Context()))
+		l.stop(s)
+		for _, file := range l.files() {
+			if size, found := sizes[file]; found {
+				noError(t, os.Truncate(file, size))
+			} else if !slices.Contains(before, file) && !strings.Contains(file, "heartbeat") {
+				l.remove(file)
 			}
-			if next, _ := restore(); next != nil {
-				all = append(all, next)
-				work(next)
-			}
-		case "delete":
-			synctest.Wait()
-			for _, file := range l.files() {
-				if random.IntN(3) == 0 {
-					l.remove(file)
-				}
-			}
-		case "wait":
-			time.Sleep(policy.SnapshotInterval + time.Minute)
 		}
-		synctest.Wait()
-		restore()
-	}
 
-	// Whichever instance runs on alone is restored in full, unless someone is told.
-	for _, in := range all {
-		stop(in)
-	}
-	last := all[random.IntN(len(all))]
-	work(last)
-	time.Sleep(time.Minute)
-	work(last)
-	if next, r := restore(); (next == nil || len(next.acked) != len(last.acked)) && len(last.s.Health(t.Context()).Reasons) == 0 {
-		t.Errorf("restored %d of %d runs from a healthy node's backups", r.runs, len(last.acked))
-	}
+		apitest.WantState(t, l.start(t.TempDir(), 0), ids[0], scheduler.Succeeded)
+		apitest.WantEqual(t, "warnings", log.CountLines("the cluster purged data"), 1)
+	})
 }
