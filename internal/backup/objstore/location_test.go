@@ -96,6 +96,8 @@ func (l *location) stop(s *scheduler.Scheduler) {
 type restored struct {
 	dir      string
 	runs     []scheduler.RunID // unfinished
+	finished int               // readable ones
+	damaged  bool              // it names history files that it lacks
 	meta     store.Meta
 	warnings []string
 }
@@ -113,6 +115,12 @@ func (l *location) restore(history string) (r restored, err error) {
 		img, err := db.Image()
 		noError(l.t, err)
 		r.meta = img.Meta
+		for run, err := range db.Runs(l.t.Context(), &store.Query{}) {
+			if err == nil && run.State.Final() {
+				r.finished++
+			}
+		}
+		r.damaged = len(db.CorruptFiles()) > 0
 		return storageops.Provenance{Issued: plan.Issued}, img.Runs(func(run *store.Run) error {
 			if !run.State.Final() {
 				r.runs = append(r.runs, scheduler.RunID(run.ID))

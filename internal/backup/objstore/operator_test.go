@@ -28,6 +28,9 @@ func TestLongLocation_RandomOperatorActions(t *testing.T) {
 	}
 }
 
+// finishedRuns precede every backup, and fill a history file that the backups share.
+const finishedRuns = 5
+
 // An instance is a data directory and the runs that its log has acknowledged.
 type instance struct {
 	dir   string
@@ -60,6 +63,10 @@ type operator struct {
 // run applies each action once if eachOnce is true, and otherwise draws them independently.
 func (o *operator) run(eachOnce bool) {
 	o.all = []*instance{{dir: o.t.TempDir()}}
+	s := apitest.Start(o.t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithDataDir(o.all[0].dir))
+	finish(o.t, s, finishedRuns)
+	o.stop(s)
+
 	o.work(o.all[0])
 	actions := []string{"work", "work", "stop", "copy", "restore", "stop and restore", "replace", "delete", "age", "wait"}
 	for _, i := range o.random.Perm(len(actions)) {
@@ -205,7 +212,7 @@ func (o *operator) restoreAny() *instance {
 func (o *operator) restoresAllOf(in *instance) bool {
 	next, r := o.checkedRestore("")
 	_, ok := in.matches(r, time.Now())
-	return next != nil && ok
+	return next != nil && ok && !r.damaged
 }
 
 // checkedRestore returns a restored instance, or nil if the restore refuses and gives a reason.
@@ -220,6 +227,9 @@ func (o *operator) checkedRestore(history string) (*instance, restored) {
 		return nil, r
 	}
 
+	if r.finished != finishedRuns && !r.damaged {
+		o.t.Fatalf("restored %d of %d finished runs, and named no lost file", r.finished, finishedRuns)
+	}
 	named := time.Unix(0, r.meta.Wall)
 	for _, in := range o.all {
 		if acked, ok := in.matches(r, named); ok {
