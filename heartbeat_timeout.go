@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -34,7 +33,7 @@ func HeartbeatTimeout(d time.Duration) RunOption {
 		if d < 0 {
 			s.check(fmt.Errorf("HeartbeatTimeout must not be negative, got %v: %w", d, ErrInvalid))
 		}
-		s.spec.HeartbeatTimeout, s.own = int64(d), s.own|runspec.OwnHeartbeatTimeout
+		s.spec.HeartbeatTimeout = int64(d)
 	})
 }
 

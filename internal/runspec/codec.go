@@ -84,27 +84,25 @@ func delayCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return c
 }
 
-// durationCodec returns the codec of a duration option where null means the task's default.
+// durationCodec returns the codec of a duration option where 0 means the task's default.
 func durationCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
 
 // countCodec returns the codec for a run option that is a non-negative integer. If
-// the value is null, the task's default for the option applies.
+// the value is 0, the task's default for the option applies.
 func countCodec(field func(*RunTemplate) *uint32) runOptionCodec {
 	c := scalarCodec("integer", field, func(d OptionValueDecoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"] = 0
 	return withTaskDefault(c, field)
 }
 
-// withTaskDefault returns a codec like c that replaces null with the task's default. An
-// explicit zero overrides that default.
+// withTaskDefault returns a codec like c that replaces a zero option value with the
+// task's default.
 func withTaskDefault[T comparable](c runOptionCodec, field func(*RunTemplate) *T) runOptionCodec {
 	c.apply = func(t, defaults *RunTemplate, value any) error {
-		own, set := value.(T)
-		if *field(t) = own; !set {
-			*field(t) = *field(defaults)
-		}
+		own, _ := value.(T)
+		*field(t) = cmp.Or(own, *field(defaults))
 		return nil
 	}
 	return c
@@ -145,17 +143,9 @@ func withKeyword[T comparable](base runOptionCodec, field func(*RunTemplate) *T,
 	return c
 }
 
-// timeoutCodec returns the codec for the "timeout" option. Released schedule files use 0
-// to select the default, so only "none" disables it.
 func timeoutCodec() runOptionCodec {
 	field := func(t *RunTemplate) *int64 { return &t.Timeout }
-	c := delayCodec(field)
-	c.apply = func(t, defaults *RunTemplate, value any) error {
-		own, _ := value.(int64)
-		t.Timeout = cmp.Or(own, defaults.Timeout)
-		return nil
-	}
-	return withKeyword(c, field, "none", store.NoTimeout)
+	return withKeyword(durationCodec(field), field, "none", store.NoTimeout)
 }
 
 func attemptsCodec() runOptionCodec {
