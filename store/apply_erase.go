@@ -97,6 +97,7 @@ func (s *stateMachineContext) noteDeletion() {
 // purge records the request. Each node then purges its own files.
 func (s *State) purge(p *Purge) Result {
 	s.meta.Purge, s.meta.PurgeDue, s.meta.Unpurged = s.meta.Index, s.after(p.Delay), 0
+	s.meta.PurgeRedacts = format.AuditRedaction.Open(s)
 	s.emit(Event{Kind: EventPruned})
 	return Result{N: s.meta.Index}
 }

@@ -123,6 +123,8 @@ type Meta struct {
 	Purge    uint64 `msg:"pi,omitempty"` // log index of the last purge
 	PurgeDue int64  `msg:"pd,omitempty"` // ns elapsed at which the nodes perform it
 
+	PurgeRedacts bool `msg:"pr,omitempty"` // the last purge was requested at level 4, so it covers the audit log
+
 	Omitted []OmittedStep `msg:"om,omitempty"` // oldest first; immutable; level 3
 
 	Crashing []TaskCrashes `msg:"cr,omitempty"` // sorted by task; immutable; level 4

@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(26)
-	var zb0001Mask uint32 /* 26 bits */
+	zb0001Len := uint32(27)
+	var zb0001Mask uint32 /* 27 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -310,29 +310,33 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Omitted == nil {
+	if z.PurgeRedacts == false {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Crashing == nil {
+	if z.Omitted == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Cluster == "" {
+	if z.Crashing == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -446,6 +450,11 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.PurgeDue)
 		}
 		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+			// string "pr"
+			o = append(o, 0xa2, 0x70, 0x72)
+			o = msgp.AppendBool(o, z.PurgeRedacts)
+		}
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "om"
 			o = append(o, 0xa2, 0x6f, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Omitted)))
@@ -457,7 +466,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "cr"
 			o = append(o, 0xa2, 0x63, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
@@ -469,12 +478,12 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
@@ -486,7 +495,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -501,7 +510,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -689,6 +698,12 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "PurgeDue")
 				return
 			}
+		case "pr":
+			z.PurgeRedacts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "PurgeRedacts")
+				return
+			}
 		case "om":
 			var zb0002 uint32
 			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -847,7 +862,7 @@ func (z *Meta) Msgsize() (s int) {
 	} else {
 		s += z.Correction.Msgsize()
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 3 + msgp.ArrayHeaderSize
+	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
 	for za0001 := range z.Omitted {
 		s += z.Omitted[za0001].Msgsize()
 	}

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/auditfilter"
-	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -25,7 +24,7 @@ var redactCommandRuns = threshold.New(65_536, 1)
 // those of all filters, and of the signals to runs that are gone. The state machine cannot
 // tell which runs have expired, so each node looks for them before it purges its files.
 func (n *Node) redactAudit(ctx context.Context, through uint64) error {
-	if err := n.redactOperations(ctx); err != nil || !format.AuditRedaction.Open(n.Replica) {
+	if err := n.redactOperations(ctx); err != nil || !n.Replica.Meta().PurgeRedacts {
 		return err
 	}
 
