@@ -201,7 +201,8 @@ const backlogAlertAge = time.Minute
 
 func queueAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, q := range in.queues {
-		if q.Oldest == nil || in.now.Sub(q.Oldest.Due) < backlogAlertAge || slices.ContainsFunc(in.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
+		held := q.Gates["crash_hold"] > 0 && len(q.Gates) == 1 // the task has its own alert
+		if held || q.Oldest == nil || in.now.Sub(q.Oldest.Due) < backlogAlertAge || slices.ContainsFunc(in.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
 			continue
 		}
 

@@ -36,6 +36,7 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 var blameTitles = map[string]string{
 	health.ScheduleRetrying.Kind(): "is failing", health.ScheduleStarved.Kind(): "cannot start", health.TaskFailing.Kind(): "keeps failing",
 	health.SlotsHeld.Kind(): "is holding a worker's slots", health.WorkflowOversized.Kind(): "keeps adding steps", health.TaskCrashing.Kind(): "crashes its process",
+	health.TaskCrashHold.Kind(): "is held",
 }
 
 func newHealthAlert(node string, p health.Problem) Need {

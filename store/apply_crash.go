@@ -31,7 +31,7 @@ func (s *stateMachineContext) chargeCrash(r, n *Run, e *EndLease) (exhausted boo
 	}
 	n.setSuspicion(next)
 	if e.Blame != 0 {
-		s.blameTask(r, e.Blame)
+		s.blameTask(r, e.Blame, next.Window)
 	}
 	return n.Crashes-next.Shared >= r.Spec.CrashBudget()
 }
@@ -47,18 +47,20 @@ func (r *Run) setSuspicion(s Suspicion) {
 	}
 }
 
-// blameTask adds the lost attempt of r to the evidence against its task.
-func (s *stateMachineContext) blameTask(r *Run, blame Blame) {
+// blameTask adds the lost attempt of r to the evidence against its task. window is how long
+// a trial must last to cover such a crash, or 0.
+func (s *stateMachineContext) blameTask(r *Run, blame Blame, window int64) {
 	c, _ := s.taskCrashes(r.Spec.Task)
 	if c.Pause == 0 && c.BlamedUntil() <= s.meta.Elapsed {
-		c.Crashes, c.Run = 0, RunID{}
+		c.Crashes, c.Run, c.LastPause = 0, RunID{}, 0
 	}
+	c.Window = max(c.Window, window)
 	c.Task, c.Queue, c.Fence, c.At = r.Spec.Task, r.Spec.Queue, s.meta.Fence, s.meta.Elapsed
 
 	// A single bad input is stopped by its run's crash budget, and need not delay the others.
 	another := blame == BlameRun && !c.Run.IsZero() && c.Run != r.ID
 	if c.Pause > 0 || blame != BlamePossible && (another || c.Probing()) {
-		c.Pause = min(max(2*c.Pause, firstCrashPause), lastCrashPause)
+		c.Pause = min(max(2*c.Pause, 2*c.LastPause, firstCrashPause), lastCrashPause)
 	}
 	c.Until = s.after(c.Pause)
 
@@ -83,11 +85,11 @@ func (s *stateMachineContext) beginTrial(n *Run) {
 	if !suspicion.Suspect && !c.Probing() {
 		return
 	}
-	suspicion.Fence, suspicion.Since = n.Fence, s.meta.Elapsed
+	suspicion.Fence, suspicion.Since, suspicion.Window = n.Fence, s.meta.Elapsed, max(suspicion.Window, c.Window)
 	n.setSuspicion(suspicion)
 
-	if c.Probing() { // between long probes, other tasks get the worker for at least as long
-		c.Until = s.after(2*MinTrialWindow + c.Pause)
+	if c.Probing() { // between long probes, other tasks get the worker
+		c.Until = s.after(max(suspicion.Window, MinTrialWindow) + MinTrialWindow + c.Pause)
 		s.putTaskCrashes(c)
 	}
 }
@@ -109,7 +111,7 @@ func (s *stateMachineContext) recordSurvival(n *Run, outcome Outcome) {
 	case c.BlamedUntil() <= s.meta.Elapsed, c.Run == n.ID && outcome == OutcomeSucceeded:
 		s.deleteTaskCrashes(func(other TaskCrashes) bool { return other.Task == c.Task })
 	case c.Lost > 0 || c.Pause > 0:
-		c.Lost, c.Pause, c.Until = 0, 0, 0
+		c.Lost, c.Pause, c.Until, c.LastPause = 0, 0, 0, max(c.Pause, c.LastPause)
 		s.putTaskCrashes(c)
 	}
 }

@@ -15,9 +15,10 @@ func format4Records() map[string]record {
 	meta.Format, meta.Level = store.Level4, store.Level4
 
 	suspicion := &store.Suspicion{Shared: 1, Suspect: true, Group: 2, Struck: true, Window: 3, Confined: 4, Fence: 5, Since: 6}
+	records["purge-meta"] = &store.Meta{PurgeRedacts: true}
 	records["crash-run"] = &store.RunMore{Suspicion: suspicion}
 	records["crash-end-lease"] = &store.EndLease{Run: id(1), Fence: 2, Suspicion: suspicion, Blame: store.BlameRun}
-	records["crash-meta"] = &store.Meta{Crashing: []store.TaskCrashes{{Task: "t", Queue: "q", Fence: 1, At: 2, Lost: 3, Crashes: 4, Run: id(5), Pause: 6, Until: 7}}}
+	records["crash-meta"] = &store.Meta{Crashing: []store.TaskCrashes{{Task: "t", Queue: "q", Fence: 1, At: 2, Lost: 3, Crashes: 4, Run: id(5), Pause: 6, Until: 7, Window: 8, LastPause: 9}}}
 
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level4

@@ -43,7 +43,7 @@ func (r *Run) Suspicion() Suspicion {
 	}
 	s := *r.More.Suspicion
 	if r.Crashes == 0 { // it made progress or was retried
-		return Suspicion{Fence: s.Fence, Since: s.Since}
+		return Suspicion{Window: s.Window, Fence: s.Fence, Since: s.Since}
 	}
 	return s
 }
@@ -63,6 +63,9 @@ type TaskCrashes struct {
 
 	Pause int64 `msg:"p,omitempty"` // ns between probes; 0 unless the task is held
 	Until int64 `msg:"u,omitempty"` // ns elapsed before which no probe starts
+
+	Window    int64 `msg:"w,omitempty"`  // of its trials, if its crashes come late; see [Suspicion]
+	LastPause int64 `msg:"lp,omitempty"` // Pause when a recent hold ended
 }
 
 // Probing reports whether the task's runs start one at a time, each as a trial.

@@ -28,7 +28,7 @@ func TestLongRecovery_BackupRestoreAndRecover(t *testing.T) {
 	}, scheduler.WithDataDir("data"), scheduler.WithBackups("backups", time.Hour, 2))
 
 	sh := newShell(t)
-	sh.run("restore jobs.backup restored --node b", 0, `node: +b`, `unfinished_runs: +6`, `warnings: .*lost`)
+	sh.run("restore jobs.backup restored --node b", 0, `node: +b`, `unfinished_runs: +6`, `any writes acknowledged .*lost`)
 	sh.run("restore jobs.backup restored", 4)
 	sh.run("restore missing.backup other", 3)
 	sh.run("restore backups earlier --at 2000-01-01T00:01:30Z --json", 0, `"unfinished_runs": 3`)

@@ -357,6 +357,19 @@ func TestCrash_TaskIsHeldUntilAProbeSucceeds(t *testing.T) {
 	}
 }
 
+// The first probe's window is too short, so single-attempt runs are beside it when it crashes.
+func TestCrash_LateCrashOfSingleAttemptTaskIsBlamed(t *testing.T) {
+	w := newCrashWorld(t, 1, 0)
+	for i := range 60 {
+		if i%8 == 0 {
+			w.add("resize", 1, 35*time.Second, true)
+		}
+		w.add("payment", 1, 6*time.Second, false)
+		w.run(5 * time.Second)
+	}
+	w.wantBlamed("resize")
+}
+
 func TestCrash_ResumingTheQueueReleasesItsTask(t *testing.T) {
 	w := newCrashWorld(t, 1, 0)
 	for range 4 {

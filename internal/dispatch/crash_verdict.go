@@ -85,6 +85,8 @@ func (p *processLoss) judge(now int64) map[uint64]crashVerdict {
 		blamed[r.Spec.Task] = blamed[r.Spec.Task] || v.blame != 0
 
 		switch {
+		case fragile(r.Spec) && onTrial(r): // the run fails, and its task inherits the window
+			v.suspicion = &store.Suspicion{Window: p.suspect(r, 0, true).Window}
 		case fragile(r.Spec):
 		case r.Crashes > 0 || onTrial(r):
 			v.suspicion = p.suspect(r, groups[r.ID], charged)

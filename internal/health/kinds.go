@@ -79,7 +79,7 @@ var (
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)
 	TaskCrashing             = define("task_crashing", Warning, Task, message.TaskCrashing)
-	TaskCrashHold            = define("task_crashing/held", Warning, Task, message.TaskCrashHold)
+	TaskCrashHold            = define("task_held", Warning, Task, message.TaskCrashHold)
 	CanaryStopped            = define("canary_stopped", Warning, Task, message.CanaryStopped)
 	WorkerFailing            = define("worker_failing", Warning, Peer, message.WorkerFailing)
 	HandlerStuck             = define("handler_stuck", Warning, Task, message.HandlerStuck)
@@ -104,7 +104,7 @@ var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, Slot
 
 // urgent lists the kinds for which [Problem.Urgent] is true. Such a problem must derive
 // from the replicated state, so that it neither flickers nor ends with a restart.
-var urgent = []*Definition{TaskCrashing, WorkflowOversized}
+var urgent = []*Definition{TaskCrashing, TaskCrashHold, WorkflowOversized}
 
 // The node's other components.
 var (

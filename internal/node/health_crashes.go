@@ -15,13 +15,13 @@ func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Proble
 			continue
 		}
 		p := health.TaskCrashing.New(c.Task, c.Task, c.Crashes)
-		if c.Pause > 0 {
-			p = health.TaskCrashHold.New(c.Task, c.Task, c.Crashes, time.Duration(c.Pause), c.Queue)
-		}
 		if !c.Run.IsZero() {
 			p.Run = c.Run.String()
 		}
 		problems = append(problems, p)
+		if c.Pause > 0 { // a problem of its own, so that it is notified too
+			problems = append(problems, health.TaskCrashHold.New(c.Task, c.Task, c.Crashes, time.Duration(c.Pause), c.Queue))
+		}
 	}
 	return health.Summarize(problems, health.MoreCrashingTasks)
 }

@@ -176,7 +176,7 @@ func (d *troubleDetector) starvedBy(sc *store.Schedule, run *store.Run) string {
 		return ""
 	}
 	switch gates[at].Name {
-	case "worker":
+	case "worker", "isolation":
 		return gates[at].Reason
 	case "queue_limit", "tenant_limit", "key_limit", "queue_active", "key_active", "queue_rate", "tenant_rate", "key_rate":
 		if tickedSince(sc, run) { // waiting one's turn under a limit is intended, but falling behind is not

@@ -55,7 +55,7 @@ func (c *stepCache) CatchUp(ctx context.Context) error {
 		}
 		cursor = page.Next
 	}
-	return nil
+	return nil //nolint:nilerr // single reads take over
 }
 
 // addPage reports whether to read another page.

@@ -52,7 +52,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'input_undecodable': 'InputUndecodable',
   'task_unschedulable': 'TaskUnschedulable',
   'task_crashing': 'TaskCrashing',
-  'task_crashing/held': 'TaskCrashHold',
+  'task_held': 'TaskCrashHold',
   'canary_stopped': 'CanaryStopped',
   'worker_failing': 'WorkerFailing',
   'handler_stuck': 'HandlerStuck',

@@ -114,7 +114,7 @@ func backupFor(t *testing.T, dir string, at time.Time) (archive.File, archive.Cu
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, _ := all[0].Covering(at)
+	a, _ := all[len(all)-1].Covering(at) // the latest restore
 	return a.BackupFor(at)
 }
 

@@ -267,6 +267,12 @@ func mutations() []mutation {
 		{"crashes", "has 3 crashes", func(s *sim.Trace) {
 			changeRun(s, store.EventLeased, 1, func(r *store.Run) { r.Crashes = 3 })
 		}},
+		{"neighbors", "healthy run", func(s *sim.Trace) {
+			for i, kind := range []sim.HandlerBehavior{sim.Fatal, sim.Plain} {
+				r := &store.Run{ID: store.RunID{byte(i)}, Spec: &store.Spec{Retry: store.Retry{Attempts: 25}}, Input: input(sim.HandlerInput{Kind: kind})}
+				s.Applied[0].Events = append(s.Applied[0].Events, store.Event{Kind: store.EventFinished, Outcome: store.OutcomeCrashed, Run: r})
+			}
+		}},
 		{"results", "is unfinished", func(s *sim.Trace) {
 			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.HandlerInput{Kind: sim.Plain})}
 		}},

@@ -25,7 +25,8 @@ func (w *world) breakWorker() {
 		w.must("SetQueue", w.client().SetQueue(w.context(), queue, routing))
 		w.must("SetTenant", w.client().SetTenant(w.context(), tenant, scheduler.Tenant{Weight: 1}))
 	})
-	defer w.startBrokenWorker(name)()
+	stopBroken := w.startBrokenWorker(name)
+	defer stopBroken()
 
 	c := &call{task: workTask.Name(), opts: options{"queue": queue, "tenant": tenant}, script: []act{{work: 300 * time.Millisecond, outcome: succeeds}}}
 	w.locked(func() { c.n, w.calls = len(w.calls), append(w.calls, c) })
