@@ -161,6 +161,9 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 
 func (p *process) setUpWorker(opts []scheduler.Option) (run func(context.Context) error, _ error) {
 	cfg := remote.Config{Name: p.ID, Dir: pick(p.rnd, "", p.Dir), Patience: pick(p.rnd, 10*time.Second, time.Minute)}
+	if p.ID == faultyWorker { // each of its crashes takes this long to be noticed
+		cfg.Patience = 10 * time.Second
+	}
 	for _, i := range p.rnd.Perm(len(nodeIDs)) {
 		cfg.Addresses = append(cfg.Addresses, p.GRPC[nodeIDs[i]])
 	}

@@ -23,7 +23,8 @@ func (w *world) breakWorker() {
 	routing := []scheduler.Queue{{}, {}, {Routing: scheduler.RoundRobin}, {Routing: scheduler.Weighted}}[w.choices.IntN(4)]
 	w.changeSettings(func() {
 		w.must("SetQueue", w.client().SetQueue(w.context(), queue, routing))
-		w.must("SetTenant", w.client().SetTenant(w.context(), tenant, scheduler.Tenant{Weight: 1}))
+		ample := scheduler.Tenant{Weight: 1, Calls: scheduler.Rate{N: 1000, Per: time.Second}} // zero would inherit the seed's limit
+		w.must("SetTenant", w.client().SetTenant(w.context(), tenant, ample))
 	})
 	stopBroken := w.startBrokenWorker(name)
 	defer stopBroken()
