@@ -30,18 +30,19 @@ var internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call
 // tableValues replaces the examples of the run option table where they are too slow
 // or too uniform for the soak. Any other option, also a new one, uses its example.
 var tableValues = map[string][]any{
-	"timeout":       {"100ms", "2s", "30s", "none"},
-	"total_timeout": {"300ms", "5s", "1m"},
-	"expire_after":  {"100ms", "3s", "1m"},
-	"attempts":      {1, 2, 5},
-	"backoff":       {"10ms", "200ms"},
-	"max_backoff":   {"200ms", "1s"},
-	"priority":      {"low", "normal", "high", "critical"},
-	"cost":          {2, 5},
-	"unique_for":    {"1s", "5s"},
-	"queue":         {}, // chosen by the caller
-	"tenant":        {"acme", "globex", "initech"},
-	"key":           {"k1", "k2", "k3"},
+	"timeout":          {"100ms", "2s", "30s", "none"},
+	"total_timeout":    {"300ms", "5s", "1m"},
+	"expire_after":     {"100ms", "3s", "1m"},
+	"attempts":         {1, 2, 5},
+	"backoff":          {"10ms", "200ms"},
+	"max_backoff":      {"200ms", "1s"},
+	"priority":         {"low", "normal", "high", "critical"},
+	"cost":             {2, 5},
+	"unique_for":       {"1s", "5s"},
+	"pause_on_failure": {"300ms", "5s"},
+	"queue":            {}, // chosen by the caller
+	"tenant":           {"acme", "globex", "initech"},
+	"key":              {"k1", "k2", "k3"},
 }
 
 // rareFields gives the odds of options that are drawn less often than the others. After
