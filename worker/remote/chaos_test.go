@@ -82,7 +82,7 @@ func (w *chaosRun) run(t *testing.T) {
 	w.net.Heal()
 	for _, f := range runs {
 		run, err := client.Await(w.Timeout(time.Hour), f.ID())
-		lost := run.State == scheduler.Failed && run.Crashes == 3 // these faults can exhaust the crash limit
+		lost := run.State == scheduler.Failed && run.Crashes >= 3 // these faults can exhaust the crash limit; shared crashes are extra
 		if err != nil || run.State != scheduler.Succeeded && !lost {
 			t.Errorf("run %v: %+v, %v", f.ID(), run, err)
 		}
