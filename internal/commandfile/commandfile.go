@@ -17,14 +17,17 @@ import (
 
 // A File is the content of a commands file.
 type File struct {
-	Commands []Command `yaml:"commands"`
+	Variables map[Text]VariableSet `yaml:"variables,omitempty"`
+	Commands  []Command            `yaml:"commands"`
 }
 
 // A Command declares one task. It sends a request if HTTP is set, and otherwise runs a
 // program, in a container if Container is set. docs/reference/commands-file.md describes
 // the fields.
 type Command struct {
-	Task Text `yaml:"task"`
+	Task        Text       `yaml:"task"`
+	Description Text       `yaml:"description,omitempty"`
+	MailTo      Recipients `yaml:"mail_to,omitempty"`
 
 	// Defaults for the task's runs.
 	Queue      Text  `yaml:"queue,omitempty"`
@@ -52,6 +55,7 @@ type Program struct {
 	User        Text          `yaml:"user,omitempty"`
 	Login       bool          `yaml:"login,omitempty"`
 	Stdin       bool          `yaml:"stdin,omitempty"`
+	Variables   []Text        `yaml:"variables,omitempty,flow"` // keys of [File].Variables
 	Env         map[Text]Text `yaml:"env,omitempty"`
 	Grace       Text          `yaml:"grace,omitempty"`
 	Memory      Count         `yaml:"memory_bytes,omitempty"`
@@ -77,10 +81,11 @@ type Request struct {
 	Allow  []Text        `yaml:"allow,omitempty"` // networks
 }
 
-// A Secret names the environment variable or the file that holds a value.
+// A Secret holds a value, or names the environment variable or the file that does.
 type Secret struct {
 	Env      Text `yaml:"env,omitempty"`
 	File     Text `yaml:"file,omitempty"`
+	Value    Text `yaml:"value,omitempty"`
 	Optional bool `yaml:"optional,omitempty"`
 }
 
@@ -148,7 +153,8 @@ func rewordTypeError(reason string) string {
 }
 
 // Parse reads a commands file from UTF-8 text in YAML or JSON. It rejects unknown fields.
-// Errors name the line.
+// Errors name the line. The Env and Secrets of each command in the result include its
+// shared variables.
 func Parse(text []byte) (*File, error) {
 	if err := textparse.CheckCodeFence(text); err != nil {
 		return nil, err
@@ -179,6 +185,9 @@ func Parse(text []byte) (*File, error) {
 	}
 	for i := range min(len(f.Commands), len(entries.Commands)) {
 		f.Commands[i].line = entries.Commands[i].Line
+	}
+	if err := f.expandVariables(); err != nil {
+		return nil, err
 	}
 	return &f, nil
 }

@@ -83,18 +83,23 @@ func TestOptions_SendRequests(t *testing.T) {
 
 func TestParse_RejectsMistakes(t *testing.T) {
 	for entry, want := range map[string]string{
-		"{task: a, shel: ls}":                          `line 2: unknown field "shel"`,
-		"{task: a, shell: [ls]}":                       "line 2: unexpected seq",
-		"{task: a, path: ls, args: [~]}":               "line 2: missing value",
-		"{task: a, shell: !ls x}":                      `line 2: the YAML tag "!ls"`,
-		"{task: a, shell: ls, shell: rm}":              `"shell" already defined`,
-		"{task: ü,\r\n shell: ! grep x}":               "line 3: YAML drops a leading !",
-		"{task: a, shell: ls, attempts: 0}":            `line 2: want a whole number of at least 1, got "0"`,
-		"{task: a, shell: ls, attempts: 1.5}":          "want a whole number",
-		"{task: a, shell: ls, attempts: 4294967297}":   "attempts must be at most",
-		"{task: a, shell: ls, memory_bytes: 512M}":     "want a whole number",
-		"{task: a, path: ls, args: -l}":                "want a list",
-		"{task: a, shell: ls, login: maybe}":           "want true or false",
+		"{task: a, shel: ls}":                                    `line 2: unknown field "shel"`,
+		"{task: a, shell: [ls]}":                                 "line 2: unexpected seq",
+		"{task: a, path: ls, args: [~]}":                         "line 2: missing value",
+		"{task: a, shell: !ls x}":                                `line 2: the YAML tag "!ls"`,
+		"{task: a, shell: ls, shell: rm}":                        `"shell" already defined`,
+		"{task: ü,\r\n shell: ! grep x}":                         "line 3: YAML drops a leading !",
+		"{task: a, shell: ls, attempts: 0}":                      `line 2: want a whole number of at least 1, got "0"`,
+		"{task: a, shell: ls, attempts: 1.5}":                    "want a whole number",
+		"{task: a, shell: ls, attempts: 4294967297}":             "attempts must be at most",
+		"{task: a, shell: ls, memory_bytes: 512M}":               "want a whole number",
+		"{task: a, path: ls, args: -l}":                          "want a list",
+		"{task: a, shell: ls, login: maybe}":                     "want true or false",
+		"{task: a, shell: ls, variables: [b]}":                   `line 2: task "a": the file's variables have no set named "b"`,
+		"{task: a, shell: ls, mail_to: root}":                    `line 2: want an email address such as ops@example.com, got "root"`,
+		`{task: a, shell: ls, mail_to: ["a@b.c\nBcc: d@e.f"]}`:   "want an email address",
+		"{task: a, shell: ls, mail_to: {a: b}}":                  "want text",
+		"{task: a, shell: ls, secrets: {B: {env: C, value: d}}}": "secret B needs either",
 		"{shell: ls}":                                  "task is required",
 		"{task: a}":                                    `line 2: task "a": one of shell, path`,
 		"{task: a, shell: ls, args: [b]}":              "shell cannot be combined with args",
@@ -136,6 +141,7 @@ func TestCheckSecrets_ReportsRequiredOnes(t *testing.T) {
 func FuzzParse_SurvivesRoundTrip(f *testing.F) {
 	f.Add("commands:\n  - {task: a, shell: \"\\tb\\nc\", env: {'null': '', '<<': '1e3'}}\n  - {task: 'true', container: {image: x}, args: ['~', '-']}")
 	f.Add(`{"commands": [{"task": "a", "shell": "! \/x", "attempts": 3}]}`)
+	f.Add("variables: {v: {env: {A: b}}}\ncommands: [{task: a, shell: \"x -p'\", variables: [v], mail_to: ''}]")
 	f.Fuzz(func(t *testing.T, text string) {
 		first, err := commandfile.Parse([]byte(strings.ToValidUTF8(text, "")))
 		if err != nil || strings.Contains(text, "binary") { // the tag !!binary can produce invalid UTF-8

@@ -176,7 +176,8 @@ func (c *converter) params() exec.Params {
 func (c *converter) secrets() map[string]exec.Secret {
 	secrets, getenv := make(map[string]exec.Secret), c.getenv
 	for name, s := range c.Secrets {
-		c.require((s.Env == "") != (s.File == ""), "secret %s needs either env or file", name)
+		sources := slices.DeleteFunc([]Text{s.Env, s.File, s.Value}, func(t Text) bool { return t == "" })
+		c.require(len(sources) == 1, "secret %s needs either env or file, or else a value", name)
 		if _, err := s.read(getenv); s.Optional && errors.Is(err, os.ErrNotExist) {
 			continue
 		}
@@ -187,6 +188,9 @@ func (c *converter) secrets() map[string]exec.Secret {
 
 // read returns the secret's current value. A missing one is an [os.ErrNotExist].
 func (s Secret) read(getenv func(string) string) (string, error) {
+	if s.Value != "" {
+		return string(s.Value), nil
+	}
 	if s.File != "" {
 		data, err := os.ReadFile(string(s.File))
 		return strings.TrimSuffix(strings.TrimSuffix(string(data), "\n"), "\r"), err
