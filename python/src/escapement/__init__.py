@@ -10,7 +10,7 @@ from ._errors import (
     Stopped,
 )
 from ._execution import Execution, current
-from ._options import RunOptions
+from ._options import RunOptions, ScheduleOptions
 from ._payload import Codec
 from ._worker import Worker
 
@@ -24,6 +24,7 @@ __all__ = [
     "PermanentError",
     "RunError",
     "RunOptions",
+    "ScheduleOptions",
     "Stopped",
     "Worker",
     "current",

@@ -13,7 +13,7 @@ import uuid
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
-from . import _payload
+from . import _payload, _types
 from . import _pb as pb
 from ._attempt import Attempt, Unreadable, Unstarted
 from ._blocking import Check
@@ -93,7 +93,7 @@ class Executor:
             data = a.input
             if a.input_from:
                 data = await_result(self._connection, a.input_from, attempt.check)
-            value = _payload.loads(_payload.unseal(self._codec, data))
+            value = _types.argument(handler, _payload.loads(_payload.unseal(self._codec, data)))
             execution = Execution(attempt, log, self._connection, self._codec, self.max_payload)
         except Exception as error:
             raise Unreadable(f"read input or checkpoint: {error}") from error

@@ -5,9 +5,14 @@ import json
 from typing import Any, Protocol
 
 from ._errors import Error
+from ._types import to_json
 
 # Marks codec output. JSON encoders never escape "$", so user data cannot match.
 _SEALED = rb'"\u0024codec:'
+
+_ENCODER = json.JSONEncoder(
+    separators=(",", ":"), allow_nan=False, ensure_ascii=False, default=to_json
+)
 
 
 class Codec(Protocol):
@@ -23,8 +28,7 @@ class Codec(Protocol):
 
 def dumps(value: object) -> bytes:
     """Return value as strict JSON, which has no NaN or infinity."""
-    text = json.dumps(value, separators=(",", ":"), allow_nan=False, ensure_ascii=False)
-    return text.encode()
+    return _ENCODER.encode(value).encode()
 
 
 def loads(plain: bytes) -> Any:

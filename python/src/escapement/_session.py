@@ -17,6 +17,7 @@ from ._connection import MAX_MESSAGE, Backoff, Connection, error_of, logger
 from ._errors import Error
 from ._executor import Executor
 from ._pool import Closed, Pool
+from ._schedules import Schedules
 
 # In seconds.
 _PING_INTERVAL = 1.0
@@ -70,9 +71,14 @@ class Session:
     """Keeps a pool connected to the leader, following the rules in workers.proto."""
 
     def __init__(
-        self, connection: Connection, request: pb.OpenRequest, pool: Pool, executor: Executor
+        self,
+        connection: Connection,
+        request: pb.OpenRequest,
+        schedules: Schedules,
+        pool: Pool,
+        executor: Executor,
     ) -> None:
-        self._connection, self._request = connection, request
+        self._connection, self._request, self._schedules = connection, request, schedules
         self._pool, self._executor = pool, executor
         self.id = 0
         self.failure: Error | None = None
@@ -103,6 +109,8 @@ class Session:
         if not opened.defaults_stored:
             logger.warning("task defaults do not apply until every node is upgraded")
             spawn("defaults", lambda: self._store_defaults(opened.session))
+        if not self._schedules.declare(opened, check, self.check):
+            self.open(check)
 
     def start(self) -> None:
         self._threads = [spawn("session", self._maintain), spawn("heartbeat", self._heartbeat)]

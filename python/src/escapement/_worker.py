@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import grpc
 
-from . import _options
+from . import _options, _types
 from . import _pb as pb
 from ._attempt import Reason
 from ._blocking import POLL, in_thread, spawn, until
@@ -27,9 +27,10 @@ from ._errors import Error
 from ._execution import GRACE
 from ._executor import Executor, Handler
 from ._logs import LogSender
-from ._options import Duration, RunOptions
+from ._options import Duration, RunOptions, ScheduleOptions
 from ._payload import Codec
 from ._pool import Closed, Pool
+from ._schedules import Schedules
 from ._session import Session
 
 if TYPE_CHECKING:
@@ -57,6 +58,7 @@ class Worker:
         drain_timeout: How long handlers may continue at shutdown before they are stopped.
         app: The application's name.
         generation: The application's release. The highest one's task defaults apply.
+        prune: Delete the schedules that app declared earlier and this worker does not.
     """
 
     def __init__(
@@ -74,6 +76,7 @@ class Worker:
         drain_timeout: Duration = 5,
         app: str = "",
         generation: int = 0,
+        prune: bool = False,
     ) -> None:
         self._connection = Connection(addresses, token, tls)
         self._codec = codec
@@ -88,6 +91,7 @@ class Worker:
             raise ValueError(f"patience must be between 10 s and 24 h, got {patience!r}")
         self._drain_timeout = _options.seconds("drain_timeout", drain_timeout)
         self._app, self._generation = app, generation
+        self._schedules = Schedules(self._connection, app, prune)
 
         self._handlers: dict[str, Handler] = {}
         self._defaults: dict[str, str] = {}
@@ -98,11 +102,14 @@ class Worker:
     def name(self) -> str:
         return self._name
 
-    def task(self, name: str, /, **defaults: Unpack[RunOptions]) -> Callable[[H], H]:
+    def task(
+        self, name: str, /, *, typed: bool | None = None, **defaults: Unpack[RunOptions]
+    ) -> Callable[[H], H]:
         """Return a decorator that registers a sync or async function as a task's handler.
 
         The handler takes the run's decoded JSON input and returns its result. The
-        defaults apply to runs that are enqueued or scheduled by name.
+        defaults apply to runs that are enqueued or scheduled by name. With typed=True, the
+        input is converted to the type in the argument's annotation, such as a dataclass.
         """
         if not isinstance(name, str):
             raise TypeError('task requires a name, as in @worker.task("image.resize")')
@@ -114,10 +121,22 @@ class Worker:
             if name in self._handlers:
                 raise ValueError(f"task {name!r} already has a handler")
             _check_handler(name, handler)
-            self._handlers[name], self._defaults[name] = handler, encoded
+            self._handlers[name], self._defaults[name] = _types.bind(name, handler, typed), encoded
             return handler
 
         return register
+
+    def schedule(
+        self, name: str, task: str, value: object = None, /, **options: Unpack[ScheduleOptions]
+    ) -> None:
+        """Declare the schedule with the ID name, which enqueues task with value as its input.
+
+        It requires the worker's app, and one of the options cron, every and after. The
+        cluster stores it when the worker starts; if it is invalid, run raises Error.
+        """
+        if self._started:
+            raise RuntimeError(f"schedule {name!r} was declared after the worker started")
+        self._schedules.add(name, task, value, options)
 
     def run(self) -> None:
         """Execute runs until stop is called, then shut down gracefully.
@@ -174,7 +193,7 @@ class Worker:
         logs = LogSender(self._connection)
         executor = Executor(self._handlers, self._connection, logs, self._codec, loop)
         pool = Pool(executor, self._concurrency, self._resources, self._patience)
-        session = Session(self._connection, self._open_request(), pool, executor)
+        session = Session(self._connection, self._open_request(), self._schedules, pool, executor)
 
         def check() -> None:
             if self._stopping:
