@@ -49,13 +49,27 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 //
 // The zone is stored with each schedule, so a change affects only schedules that
 // are declared again. Nodes that declare the same schedules must use the same zone.
+//
+// "Local" stands for this machine's zone, whose name is read from the TZ variable or the
+// link /etc/localtime, and stored. If it has no IANA name, as on Windows, [New] returns
+// [ErrInvalid].
 func WithZone(name string) Option {
 	return optionFunc(func(c *schedulerConfig) {
-		if _, err := cron.Parse("* * * * *", cron.WithZone(name)); err != nil {
-			c.addError(fmt.Errorf("%w: %w", ErrInvalid, err))
-			return
+		zone, err := name, error(nil)
+		if name == "Local" {
+			zone, err = localZoneName()
 		}
-		c.zone = name
+		if err == nil {
+			_, err = cron.Parse("* * * * *", cron.WithZone(zone))
+		}
+		switch {
+		case err == nil:
+			c.zone = zone
+		case name == "Local":
+			c.addError(fmt.Errorf(`WithZone("Local"): cannot name this machine's time zone: %w; pass a name such as "Europe/Berlin", or set TZ to one: %w`, err, ErrInvalid))
+		default:
+			c.addError(fmt.Errorf("%w: %w", ErrInvalid, err))
+		}
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -33,6 +34,60 @@ func TestCrons(t *testing.T) {
 		s.Advance(10 * time.Minute)
 		s.WantRuns(t, "poll", 6)
 	}, crons()...)
+}
+
+func optionalCrons(digest bool, release uint64) []scheduler.Option {
+	opts := []scheduler.Option{scheduler.WithApp("shop", release), scheduler.WithPrune()}
+	if digest {
+		opts = append(opts, scheduler.WithCron("digest", "0 9 * * *", sendDigest))
+	}
+	return opts
+}
+
+func TestOptionalCrons(t *testing.T) {
+	dir := scheduler.WithDataDir(t.TempDir())
+	for _, digest := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			s, err := scheduler.New(append(optionalCrons(digest, 1), dir)...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := s.Start(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			defer s.Shutdown(t.Context())
+			time.Sleep(time.Minute)
+			stored := false
+			for _, err := range s.Schedules(t.Context()) {
+				stored = err == nil
+			}
+			if stored != digest {
+				t.Errorf("schedule exists = %t, want %t", stored, digest)
+			}
+		})
+	}
+}
+
+var Refresh = scheduler.NewJob[scheduler.None]("totals.refresh")
+
+func refreshSoon(ctx context.Context, s *scheduler.Scheduler) error {
+	_, err := Refresh.Enqueue(ctx, s, scheduler.None{}, scheduler.In(time.Minute), scheduler.Unique("startup"))
+	if _, pending := errors.AsType[*scheduler.UniqueError](err); pending {
+		return nil // from an earlier start, or another node
+	}
+	return err
+}
+
+func TestRefreshSoon(t *testing.T) {
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		for range 2 {
+			if err := refreshSoon(t.Context(), s.Scheduler); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.Advance(2 * time.Minute)
+		s.WantRuns(t, "totals.refresh", 1)
+	}, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
 }
 
 var Backup = exec.Command("backup", scheduler.Timeout(2*time.Hour))

@@ -91,7 +91,7 @@ func TestWithZone_PreservesStoredTriggerZone(t *testing.T) {
 }
 
 func TestWithZone_RejectsUnknownZone(t *testing.T) {
-	for _, zone := range []string{"Atlantis/Town", "Local"} {
+	for _, zone := range []string{"Atlantis/Town", "localtime"} {
 		_, err := scheduler.New(scheduler.WithZone(zone))
 		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), zone) {
 			t.Errorf("zone %q: got error %v, want ErrInvalid naming the zone", zone, err)
