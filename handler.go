@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -238,13 +239,15 @@ func (x *Execution) Client() Client {
 // callerContext returns the context for a call of c. If c is the client of a run in a
 // batch, the context belongs to that run.
 func callerContext(ctx context.Context, c Client) context.Context {
-	switch c := c.(type) {
-	case *Scheduler:
-		if c != nil {
-			return componentsOf(c).member.BatchContext(ctx)
+	for layer := range bridge.Layers(c) {
+		switch layer := layer.(type) {
+		case *Scheduler:
+			if layer != nil {
+				return componentsOf(layer).member.BatchContext(ctx)
+			}
+		case remoteWorkflowClient:
+			return layer.BatchMember().BatchContext(ctx)
 		}
-	case remoteWorkflowClient:
-		return c.BatchMember().BatchContext(ctx)
 	}
 	return ctx
 }

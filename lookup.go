@@ -31,7 +31,7 @@ import (
 // In a workflow, call Find inside a [Step], so that a replay gets the same run.
 //
 // Errors: ErrNotFound; [ErrNoLeader]; [ErrInvalid] for an invalid key or option, or if c
-// neither is nor embeds a [Scheduler] or a client of package remote or schedulertest.
+// neither is nor wraps a [Scheduler] or a client of package remote or schedulertest.
 func (t Task[In, Out]) Find(ctx context.Context, c Client, key string, opts ...RunOption) (Future[Out], error) {
 	id, err := findByKey(ctx, c, t.base, key, opts)
 	if err != nil {
@@ -54,7 +54,7 @@ func findByKey(ctx context.Context, c Client, task *runSettings, key string, opt
 	}
 	lookup := extensionsOf(c).Lookup
 	if lookup == nil {
-		return RunID{}, fmt.Errorf("client %T does not support Find; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid)
+		return RunID{}, unsupportedError(c, "Find")
 	}
 
 	ctx = callerContext(ctx, c)
@@ -75,7 +75,7 @@ func findByKey(ctx context.Context, c Client, task *runSettings, key string, opt
 // An error also ends the iteration.
 //
 // Watch is woken by changes and survives a change of leader. Only if c neither is nor
-// embeds a [Scheduler] or a remote client does it poll c.Get, once a second. A handler
+// wraps a [Scheduler] or a remote client does it poll c.Get, once a second. A handler
 // that calls Watch gives up its concurrency slot while it waits, as in Future.Wait, but
 // the values are not recorded for replay.
 //
@@ -162,13 +162,24 @@ func nextStateYielding(ctx context.Context, next func(context.Context, workflowo
 	return change, cmp.Or(err, resume(ctx))
 }
 
-// extensionsOf returns c's implementations of Find, Watch, Read and Call, where it has them.
-func extensionsOf(c Client) bridge.Extensions[SignalRequest, RunID, Run] {
-	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
-		s := local.embedded()
-		return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendUpdate: s.sendUpdate}
+// extensionsOf returns c's implementations of Find, Watch, Read and Call, where it or a
+// client that it wraps has them.
+func extensionsOf(c Client) (none bridge.Extensions[SignalRequest, RunID, Run]) {
+	for layer := range bridge.Layers(c) {
+		if local, ok := layer.(interface{ embedded() *Scheduler }); ok {
+			s := local.embedded()
+			return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendUpdate: s.sendUpdate}
+		}
+		if e, ok := bridge.ExtensionsOf[SignalRequest, RunID, Run](layer); ok {
+			return e
+		}
 	}
-	return bridge.ExtensionsOf[SignalRequest, RunID, Run](c)
+	return none
+}
+
+// unsupportedError reports that neither c nor a client that it wraps has a feature.
+func unsupportedError(c Client, feature string) error {
+	return fmt.Errorf("client %T does not support %s; a wrapper needs the method Unwrap() scheduler.Client: %w", c, feature, ErrInvalid)
 }
 
 // embedded returns s, also when it is called through a type that embeds s.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -193,11 +194,11 @@ func marshalSignal[T any](ctx context.Context, c Client, v T) ([]byte, error) {
 
 func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
 	ctx = callerContext(ctx, c)
-	sender, ok := c.(SignalSender)
+	sender, ok := bridge.As[SignalSender](c)
 	if ok {
 		err = req.seal(ctx, c)
 	} else {
-		err = fmt.Errorf("client %T does not implement SignalSender: %w", c, ErrInvalid)
+		err = unsupportedError(c, "SignalSender")
 	}
 	if err != nil {
 		return RunID{}, opError(err, "signal %q", sig.name)

@@ -118,7 +118,7 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 // [Stream.Follow]. A stream to which nothing was appended is empty.
 //
 // An error ends the iteration. To resume, on any node, pass the last item's Offset plus
-// one. c must be, or embed, a [*Scheduler] or a remote client. A remote client fails over
+// one. c must be, or wrap, a [*Scheduler] or a remote client. A remote client fails over
 // automatically.
 //
 // Errors: [ErrNotFound]; [ErrInvalid] if run is a step, or an item does not decode as T.
@@ -127,7 +127,7 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 		fail := func(err error) { yield(StreamItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
 		source := extensionsOf(c).ReadStream
 		if source == nil {
-			fail(fmt.Errorf("client %T does not support streams; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid))
+			fail(unsupportedError(c, "streams"))
 			return
 		}
 

@@ -140,6 +140,11 @@ func (c Call) Task() string {
 	return c.settings.spec.Task
 }
 
+// With returns a copy of c with further options, which override its own. A wrapper of a
+// [Client] can use it to add [ForTenant] or [Meta]. If an option is invalid, using the Call
+// returns [ErrInvalid].
+func (c Call) With(opts ...RunOption) Call { return c.with(opts) }
+
 func (c Call) with(opts []RunOption) Call {
 	if c.err != nil || c.settings == nil || len(opts) == 0 {
 		return c
@@ -204,6 +209,16 @@ func hasMarshaler(t reflect.Type) bool {
 }
 
 // A Client enqueues and queries runs. [*Scheduler] and remote clients implement it.
+//
+// To wrap a Client, embed it, override methods, and add the method
+//
+//	Unwrap() scheduler.Client
+//
+// [Task.Find], [Watch], [Stream.Read], [Update.Call], [Update.CallOrStart] and
+// [SignalSender] need more than this interface, and use Unwrap to reach a client that
+// has it. They bypass the wrapper's methods, except that a wrapper may implement
+// SignalSender. One that adds options in Enqueue therefore does not add them to Find or
+// CallOrStart.
 type Client interface {
 	Enqueue(ctx context.Context, call Call) (RunID, error)
 	EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error)

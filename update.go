@@ -92,7 +92,7 @@ func (u Update[In, Out]) WithKey(key string) Update[In, Out] {
 // is not recorded, so a workflow should make it inside a [Step] and with a key.
 //
 // Errors: [ErrRejected]; [ErrRunEnded]; [ErrNotFound]; [ErrInvalid] if the workflow
-// cannot decode in or is the caller, or if c neither is nor embeds a [Scheduler] or a
+// cannot decode in or is the caller, or if c neither is nor wraps a [Scheduler] or a
 // client of package remote or schedulertest; [ErrConflict] if 1,000 requests are waiting for
 // a reply; [ErrFormatLevel]; the common write errors listed in the package documentation.
 func (u Update[In, Out]) Call(ctx context.Context, c Client, run RunID, in In) (Out, error) {
@@ -116,7 +116,7 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 	switch x := worker.Current(ctx); {
 	case err != nil:
 	case sender == nil:
-		err = fmt.Errorf("client %T does not support updates; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid)
+		err = unsupportedError(c, "updates")
 	case x != nil && RunID(x.ID()) == req.Run:
 		err = fmt.Errorf("a handler cannot wait for its own reply: %w", ErrInvalid)
 	default:

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -57,7 +58,7 @@ type relay struct {
 // [scheduler.WithDataDir], or the scheduler loses those runs when it exits.
 //
 // Relay polls every 20 ms while busy, every second while idle, and on [Box.Wake].
-// Database and scheduler errors are logged and retried every second. If to is a
+// Database and scheduler errors are logged and retried every second. If to is or wraps a
 // [*scheduler.Scheduler], its Health also reports them, along with rejected rows.
 //
 // A rejected row stays in the table and never blocks others. Temporary rejections,
@@ -72,7 +73,7 @@ type relay struct {
 //
 // Relay returns [scheduler.ErrInvalid] for invalid arguments.
 func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error {
-	s, local := to.(*scheduler.Scheduler)
+	s, local := bridge.As[*scheduler.Scheduler](to)
 	switch {
 	case b.err != nil:
 		return b.err

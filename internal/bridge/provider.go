@@ -46,11 +46,43 @@ func Provide[Request, RunID, Run any](e Extensions[Request, RunID, Run]) Provide
 func (p Provider) providedExtensions() any { return p.extensions }
 
 // ExtensionsOf returns the Extensions of a client that embeds a [Provider], or else none.
-func ExtensionsOf[Request, RunID, Run any](client any) (none Extensions[Request, RunID, Run]) {
+// It does not unwrap the client; see [Layers].
+func ExtensionsOf[Request, RunID, Run any](client any) (none Extensions[Request, RunID, Run], ok bool) {
 	if p, ok := client.(interface{ providedExtensions() any }); ok {
 		if e, ok := p.providedExtensions().(*Extensions[Request, RunID, Run]); ok {
-			return *e
+			return *e, true
 		}
 	}
-	return none
+	return none, false
+}
+
+// maxLayers ends the search through a client that wraps itself.
+const maxLayers = 100
+
+// Layers yields client and then the clients that it wraps, as returned by a method
+// "Unwrap() Client". Client is scheduler.Client.
+func Layers[Client any](client Client) iter.Seq[Client] {
+	return func(yield func(Client) bool) {
+		layer := client
+		for range maxLayers {
+			if any(layer) == nil || !yield(layer) {
+				return
+			}
+			wrapper, ok := any(layer).(interface{ Unwrap() Client })
+			if !ok {
+				return
+			}
+			layer = wrapper.Unwrap()
+		}
+	}
+}
+
+// As returns the outermost of the [Layers] of client that is a T.
+func As[T, Client any](client Client) (none T, ok bool) {
+	for layer := range Layers(client) {
+		if t, ok := any(layer).(T); ok {
+			return t, true
+		}
+	}
+	return none, false
 }

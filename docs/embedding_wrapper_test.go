@@ -1,0 +1,33 @@
+package docs_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/schedulertest"
+)
+
+type tenantClient struct {
+	scheduler.Client
+	tenant string
+}
+
+func (c tenantClient) Unwrap() scheduler.Client { return c.Client }
+
+func (c tenantClient) Enqueue(ctx context.Context, call scheduler.Call) (scheduler.RunID, error) {
+	return c.Client.Enqueue(ctx, call.With(scheduler.ForTenant(c.tenant)))
+}
+
+func TestWrappedClient(t *testing.T) {
+	job := scheduler.NewJob[int]("sync")
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		c := tenantClient{s, "acme"}
+		if _, err := job.Enqueue(t.Context(), c, 1, scheduler.Unique("k")); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := job.Find(t.Context(), c, "k", scheduler.ForTenant("acme")); err != nil {
+			t.Error(err)
+		}
+	}, scheduler.WithTasks("sync"))
+}
