@@ -14,6 +14,7 @@ var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 // The handler is called again only after a [Snooze], a manual retry of the run or its
 // workflow, or a restore of a backup taken before the run started. To retry a workflow
 // step that succeeded or whose outcome is unknown, pass its ID to [Scheduler.RetrySteps].
+// If the side effects did happen, record the result with [Scheduler.Resolve] instead.
 //
 // AtMostOnce overrides a task's default [Retry]. It requires format level 2; see
 // [ErrFormatLevel]. Combining it with [Preemptible], [Broadcast] or a Retry of several

@@ -65,7 +65,7 @@
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
 //     [Scheduler.Lint], [WithMeterProvider], [WithTracerProvider], [SharedTrace]
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
-//     [Scheduler.PlanRetry], [Scheduler.RetrySteps]
+//     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany],
 //     [Scheduler.Purge], [WithCodec]
 //   - Clustering: [WithCluster], [WithApp], [Scheduler.Nodes], [Linearizable],

@@ -20,14 +20,15 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An inputChecker compares inputs with the type that a handler takes.
+// An inputChecker compares inputs and resolved results with the types of a handler.
 type inputChecker struct {
 	decodes       func(input []byte) error
 	unknownFields func(input []byte) []string
+	checkResult   func(result []byte) error
 }
 
-func newInputChecker[In any]() inputChecker {
-	return inputChecker{func(input []byte) error { return json.Unmarshal(input, new(In)) }, fastjson.Unknown[In]}
+func newInputChecker[In, Out any]() inputChecker {
+	return inputChecker{func(input []byte) error { return json.Unmarshal(input, new(In)) }, fastjson.Unknown[In], checkResult[Out]}
 }
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {

@@ -207,6 +207,9 @@ type Run struct {
 	DebouncedCalls int    `json:"debounced_calls,omitzero"` // calls merged into the run, including the first
 	OutcomeUnknown bool   `json:"outcome_unknown,omitzero"` // an at-most-once run ended without an answer from its handler
 
+	// Resolution is set if the run succeeded through [Scheduler.Resolve].
+	Resolution *Resolution `json:"resolution,omitempty"`
+
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`
 	Input     json.RawMessage   `json:"input,omitempty"`   // read-only
@@ -351,7 +354,7 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 		v.ErrorTypes, v.ErrorPayloads = slices.Clone(m.Typed.Names), m.Typed.Payloads
 	}
 	v.Meta = metaMap(m.Meta)
-	v.OutcomeUnknown = r.OutcomeUnknown()
+	v.OutcomeUnknown, v.Resolution = r.OutcomeUnknown(), resolutionOf(r)
 	if d := m.Debounce; d != nil {
 		if v.DebounceKey, v.DebouncedCalls = d.Key, int(d.Calls); !d.Behind.IsZero() {
 			v.Due = time.Time{}

@@ -22,6 +22,7 @@ import (
 // would make any other step repeat in its place; [Scheduler.PlanRetry] shows which.
 //
 // With [StrictRetry], RetrySteps continues although steps ran because of the failure.
+// For that, it also accepts a step that was resolved ([Scheduler.Resolve]), and keeps it.
 //
 // Errors: those of RetryNow, [ErrFormatLevel], and:
 //   - [ErrInvalid] for no steps, more than 10,000 steps, or a step of another run.

@@ -50,6 +50,7 @@ type PlannedStep struct {
 	// Reason explains Action. A step is kept for one of these reasons:
 	//
 	//   - "succeeded"
+	//   - "resolved": [Scheduler.Resolve] recorded its result.
 	//   - "handled": the handler recovered from its failure, or canceled it.
 	//   - "abandoned": it is a signal wait that the handler gave up.
 	//   - "at_most_once": it has [AtMostOnce], or else it would repeat.

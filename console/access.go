@@ -19,6 +19,9 @@ func (c *Config) authorize(r *http.Request, action Action, target Target) error 
 	if action == Delete && !c.AllowDelete {
 		return errDeleteDisabled
 	}
+	if action == Resolve && !c.AllowResolve {
+		return errResolveDisabled
+	}
 	if c.localOnly() {
 		if err := checkLocal(r); err != nil {
 			return fmt.Errorf("%w: %v; remote access requires Password, Token or Authorize in console.Config", errForbidden, err)

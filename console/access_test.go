@@ -38,7 +38,7 @@ func TestRoutes_AuthorizeTheirAction(t *testing.T) {
 		asked = append(asked, a)
 		return errors.New("on-call only")
 	}
-	withConsole(t, console.Config{Authorize: refuse, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
+	withConsole(t, console.Config{Authorize: refuse, AllowResolve: true, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			time.Sleep(time.Second) // stay below the write rate limit
@@ -79,7 +79,7 @@ func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
 		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/reschedule": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
-		"POST runs/{id}/updates/{name}": http.StatusConflict, "POST updates/{name}": http.StatusConflict,
+		"POST runs/{id}/updates/{name}": http.StatusConflict, "POST updates/{name}": http.StatusConflict, "POST runs/{id}/resolve": http.StatusConflict,
 		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
@@ -88,7 +88,7 @@ func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 		"GET export":    http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }
-	withConsole(t, console.Config{Authorize: all, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
+	withConsole(t, console.Config{Authorize: all, AllowResolve: true, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
 		routes := console.Routes()
 		slices.SortStableFunc(routes, func(a, b console.Route) int { // run deletes last
 			return strings.Compare(strings.TrimPrefix(a.Method, "DELETE"), strings.TrimPrefix(b.Method, "DELETE"))
@@ -138,7 +138,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 	acme := func(*http.Request) console.Scope {
 		return console.Scope{Tenants: []string{"acme"}, Queues: []string{"mail"}}
 	}
-	withConsole(t, console.Config{Scope: acme, AllowDelete: true}, func(w *fixture) {
+	withConsole(t, console.Config{Scope: acme, AllowResolve: true, AllowDelete: true}, func(w *fixture) {
 		run := w.greet("Mei") // no tenant, default queue
 		for _, r := range console.Routes() {
 			if !strings.Contains(r.Path, "{") || strings.HasPrefix(r.Path, "calendars") || strings.HasPrefix(r.Path, "nodes") || strings.HasPrefix(r.Path, "updates") {

@@ -67,6 +67,10 @@ type Config struct {
 	// AllowDelete enables the action [Delete], which permanently deletes finished runs.
 	// It is off by default, for the same reason as AllowBackup.
 	AllowDelete bool
+
+	// AllowResolve enables the action [Resolve], which makes a failed run succeed with a
+	// result that the user supplies. It is off by default, for the same reason.
+	AllowResolve bool
 }
 
 // An Action is a permission checked by [Config.Authorize].
@@ -87,11 +91,12 @@ const (
 	ChangeCluster  Action = "change_cluster"  // remove nodes
 	Backup         Action = "backup"          // download a backup; requires [Config.AllowBackup]
 	Delete         Action = "delete"          // delete finished runs and purge their data; requires [Config.AllowDelete]
+	Resolve        Action = "resolve"         // record the result of a failed run, and continue its workflow; requires [Config.AllowResolve]
 )
 
 // actions lists every action, in the order of [Meta.Allowed].
 var actions = []Action{
-	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster, Backup, Delete,
+	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster, Backup, Delete, Resolve,
 }
 
 // isWrite reports whether [Config.ReadOnly] rejects the action.

@@ -106,6 +106,7 @@ func (h *metadataHTTPHandler) settings(q *apiRequest, _ noContent) (Settings, er
 		{"ReadOnly", h.config.ReadOnly},
 		{"AllowBackup", h.config.AllowBackup},
 		{"AllowDelete", h.config.AllowDelete},
+		{"AllowResolve", h.config.AllowResolve},
 		{"Path", h.config.Path != ""},
 	} {
 		s := bridge.Setting{Name: "console.Config." + option.name, Usual: !option.set}

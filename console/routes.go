@@ -56,6 +56,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET runs/{id}/retry-plan", Read, "Show what a retry would do with each step of a workflow.", h.runs.planRetry),
 		newRoute("POST runs/{id}/retry", Retry, "Retry a run now, resetting its attempts.", h.runs.retry),
 		newRoute("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", h.runs.retrySteps),
+		newRoute("POST runs/{id}/resolve", Resolve, "Record the result of a failed run or step, and continue its workflow. Requires Config.AllowResolve.", h.runs.resolve),
 		newRoute("POST runs/{id}/reschedule", Retry, "Change a pending run's due time, priority or queue.", h.runs.reschedule),
 		newRoute("POST runs/{id}/cancel", Cancel, "Cancel a run.", h.runs.cancel),
 		newRoute("DELETE runs/{id}", Delete, "Delete a finished run with its steps and logs. Requires Config.AllowDelete.", h.runs.delete),

@@ -60,7 +60,7 @@ func TestLongRoutes_RejectMalformedRequests(t *testing.T) {
 }
 
 func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
-	withConsole(t, console.Config{AllowDelete: true}, func(w *fixture) {
+	withConsole(t, console.Config{AllowDelete: true, AllowResolve: true}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			if r.Method == http.MethodGet || r.Path == "schedules" || strings.HasSuffix(r.Path, "bring-back") {

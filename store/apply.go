@@ -103,6 +103,8 @@ func (s *State) execute(c *Command) Result {
 		return s.finalizer.cancelRun(c.Run, c.By)
 	case KindRetryNow:
 		return s.enqueuer.retryNow(c.Run)
+	case KindResolve:
+		return s.finalizer.resolve(c.Resolve, c.By)
 	case KindReschedule:
 		return s.enqueuer.reschedule(c.Reschedule)
 	case KindExpire:

@@ -79,6 +79,7 @@ const (
 	KindPurge
 	KindSetDefaults
 	KindAppendItems
+	KindResolve
 	kindEnd
 )
 
@@ -130,6 +131,7 @@ type Command struct {
 	Purge      *Purge          `msg:"pg,omitempty"`
 	Defaults   *SetDefaults    `msg:"td,omitempty"`
 	Append     *AppendItems    `msg:"ai,omitempty"`
+	Resolve    *Resolve        `msg:"rv,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -330,6 +332,21 @@ type RunCommand struct {
 	Segment SegmentKey `msg:"s,omitzero"`  // where Row was found
 	AsOf    uint64     `msg:"a,omitempty"` // log index at which Row was read
 	Dropped bool       `msg:"d,omitempty"` // cancels a step that the handler no longer declares
+}
+
+// Resolve makes a finished, unsuccessful run succeed without executing it. It requires
+// format level 4.
+type Resolve struct {
+	Run    RunCommand `msg:"r"`
+	Result []byte     `msg:"v,omitempty"`
+
+	// For a step, these identify the enclosing workflows, up to the first that is paused
+	// on failure. If one has been retried since Run.AsOf, the result is [CodeOutdated].
+	Finished    []RunID `msg:"f,omitempty"`
+	Paused      RunID   `msg:"p,omitzero"`
+	PausedFence uint64  `msg:"g,omitempty"`
+
+	Generation uint32 `msg:"n,omitempty"` // see [Resolution]
 }
 
 // Expire finishes runs that missed their start or completion deadline.
@@ -611,7 +628,7 @@ func (c *Command) hasBody() bool {
 		KindEnqueue: c.Enqueue != nil, KindLease: c.Lease != nil, KindComplete: c.Complete != nil, KindEndLease: c.EndLease != nil,
 		KindCheckpoint: c.Checkpoint != nil, KindYield: c.Yield != nil, KindExpire: c.Expire != nil,
 		KindCancel: c.Run != nil, KindRetryNow: c.Run != nil, KindPauseRun: c.Run != nil, KindResumeRun: c.Run != nil,
-		KindAddSteps: c.Steps != nil, KindSignal: c.Signal != nil, KindReschedule: c.Reschedule != nil,
+		KindAddSteps: c.Steps != nil, KindSignal: c.Signal != nil, KindReschedule: c.Reschedule != nil, KindResolve: c.Resolve != nil,
 
 		KindPutSchedule: c.Schedule != nil && c.Schedule.Schedule.Spec != nil, KindPauseSchedule: c.Pause != nil, KindDeleteSchedule: c.Delete != nil,
 		KindTick: c.Tick != nil, KindRearm: c.Rearm != nil, KindStart: c.Start != nil, KindRunNow: c.RunNow != nil, KindBackfill: c.Backfill != nil,

@@ -434,8 +434,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(39)
-	var zb0001Mask uint64 /* 39 bits */
+	zb0001Len := uint32(40)
+	var zb0001Mask uint64 /* 40 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -588,6 +588,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Append == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
+	}
+	if z.Resolve == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1212,6 +1216,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Append.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Append")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+			// string "rv"
+			o = append(o, 0xa2, 0x72, 0x76)
+			if z.Resolve == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Resolve.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Resolve")
 					return
 				}
 			}
@@ -2249,6 +2266,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "rv":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Resolve = nil
+			} else {
+				if z.Resolve == nil {
+					z.Resolve = new(Resolve)
+				}
+				bts, err = z.Resolve.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Resolve")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2473,6 +2507,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Append.Msgsize()
+	}
+	s += 3
+	if z.Resolve == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Resolve.Msgsize()
 	}
 	return
 }
@@ -5852,6 +5892,174 @@ func (z *Reschedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Reschedule) Msgsize() (s int) {
 	s = 1 + 2 + z.ID.Msgsize() + 3 + msgp.BoolSize + 2 + z.Clock.Msgsize() + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 2 + z.Priority.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Queue)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Resolve) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
+	_ = zb0001Mask
+	if z.Result == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Finished == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Paused.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.PausedFence == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.Generation == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			o = msgp.AppendBytes(o, z.Result)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Finished)))
+			for za0001 := range z.Finished {
+				o, err = z.Finished[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Finished", za0001)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o, err = z.Paused.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Paused")
+				return
+			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendUint64(o, z.PausedFence)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendUint32(o, z.Generation)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Resolve) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "r":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "v":
+			z.Result, bts, err = msgp.ReadBytesBytes(bts, z.Result)
+			if err != nil {
+				err = msgp.WrapError(err, "Result")
+				return
+			}
+		case "f":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Finished")
+				return
+			}
+			if cap(z.Finished) >= int(zb0002) {
+				z.Finished = (z.Finished)[:zb0002]
+			} else {
+				z.Finished = make([]RunID, zb0002)
+			}
+			for za0001 := range z.Finished {
+				bts, err = z.Finished[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Finished", za0001)
+					return
+				}
+			}
+		case "p":
+			bts, err = z.Paused.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Paused")
+				return
+			}
+		case "g":
+			z.PausedFence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "PausedFence")
+				return
+			}
+		case "n":
+			z.Generation, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Generation")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Resolve) Msgsize() (s int) {
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Finished {
+		s += z.Finished[za0001].Msgsize()
+	}
+	s += 2 + z.Paused.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size
 	return
 }
 

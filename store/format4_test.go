@@ -28,6 +28,12 @@ func format4Records() map[string]record {
 	records["overdue-attempts"] = &store.Expire{Overdue: []store.RunID{{1}}}
 	records["retried-canary"] = &store.Canary{Version: 1, Spec: goldenSpec, Retried: 2}
 
+	run := records["run"].(*store.Run)
+	run.More.Resolution = &store.Resolution{By: "mei", Note: "confirmed", At: 7, Was: store.Failed, Generation: 2}
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindResolve, Resolve: &store.Resolve{
+		Run: store.RunCommand{ID: run.ID, AsOf: 3}, Result: []byte(`"paid"`), Finished: []store.RunID{run.ID}, Paused: run.ID, PausedFence: 5, Generation: 2,
+	}})
+
 	return records
 }
 

@@ -132,6 +132,8 @@ func (c *Command) auditEntry() Change {
 		set("cancel", c.Run.ID.String(), "")
 	case KindRetryNow:
 		set("retry", c.Run.ID.String(), "")
+	case KindResolve:
+		set("resolve", c.Resolve.Run.ID.String(), "") // without the result, so that deleting the run erases it
 	case KindReschedule:
 		set("reschedule", c.Reschedule.ID.String(), c.Reschedule.describe())
 	case KindPauseRun, KindResumeRun:

@@ -163,7 +163,8 @@ type RunMore struct {
 
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
 
-	Suspicion *Suspicion `msg:"su,omitempty"` // level 4; see [Run.Suspicion]
+	Suspicion  *Suspicion  `msg:"su,omitempty"` // level 4; see [Run.Suspicion]
+	Resolution *Resolution `msg:"rv,omitempty"` // level 4
 
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
@@ -177,6 +178,16 @@ type RunMore struct {
 type TypedErrors struct {
 	Names    []string `msg:"n"`           // sorted
 	Payloads []byte   `msg:"p,omitempty"` // JSON object by name, encoded like a result
+}
+
+// A Resolution marks a run that a [Resolve] command made succeed. It is immutable.
+type Resolution struct {
+	By   string   `msg:"b,omitempty"`
+	Note string   `msg:"t,omitempty"`
+	At   int64    `msg:"w"` // ns wall
+	Was  RunState `msg:"s"` // the state that it replaced
+
+	Generation uint32 `msg:"n,omitempty"` // of a step: its parent's [RunMore].Revived at the time
 }
 
 // Effects specifies whether the side effects of an at-most-once run's last started
@@ -334,6 +345,9 @@ func (r *Run) storedSize() int64 {
 		}
 		evicted, resident := m.historyBytes()
 		n += evicted + resident
+		if m.Resolution != nil {
+			n += 24 + len(m.Resolution.By) + len(m.Resolution.Note)
+		}
 		for i := range m.Meta {
 			n += len(m.Meta[i].Key) + len(m.Meta[i].Value)
 		}

@@ -489,6 +489,125 @@ func (z Outcome) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Resolution) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.By == "" {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Note == "" {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Generation == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			o = msgp.AppendString(o, z.By)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendString(o, z.Note)
+		}
+		// string "w"
+		o = append(o, 0xa1, 0x77)
+		o = msgp.AppendInt64(o, z.At)
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o = msgp.AppendUint8(o, uint8(z.Was))
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendUint32(o, z.Generation)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Resolution) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "b":
+			z.By, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "By")
+				return
+			}
+		case "t":
+			z.Note, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Note")
+				return
+			}
+		case "w":
+			z.At, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "At")
+				return
+			}
+		case "s":
+			{
+				var zb0002 uint8
+				zb0002, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Was")
+					return
+				}
+				z.Was = RunState(zb0002)
+			}
+		case "n":
+			z.Generation, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Generation")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Resolution) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.Int64Size + 2 + msgp.Uint8Size + 2 + msgp.Uint32Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -955,8 +1074,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(35)
-	var zb0001Mask uint64 /* 35 bits */
+	zb0001Len := uint32(36)
+	var zb0001Mask uint64 /* 36 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1086,17 +1205,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Attempts == nil {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1323,6 +1446,19 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+			// string "rv"
+			o = append(o, 0xa2, 0x72, 0x76)
+			if z.Resolution == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Resolution.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Resolution")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1334,7 +1470,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1347,7 +1483,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -1677,6 +1813,23 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "rv":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Resolution = nil
+			} else {
+				if z.Resolution == nil {
+					z.Resolution = new(Resolution)
+				}
+				bts, err = z.Resolution.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Resolution")
+					return
+				}
+			}
 		case "a":
 			var zb0006 uint32
 			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1775,6 +1928,12 @@ func (z *RunMore) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Suspicion.Msgsize()
+	}
+	s += 3
+	if z.Resolution == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Resolution.Msgsize()
 	}
 	s += 2 + msgp.ArrayHeaderSize
 	for za0003 := range z.Attempts {

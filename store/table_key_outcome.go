@@ -77,6 +77,13 @@ func (t *keyOutcomeTable) forget(r *Run) {
 	}
 }
 
+// resolve removes r, which now counts as a success, if it is the latest run of its key.
+func (t *keyOutcomeTable) resolve(r *Run) {
+	if r.hasOutcomeKey() && t.byKey[r.keyDigest()].run == r.ID {
+		t.forget(r)
+	}
+}
+
 func (t *keyOutcomeTable) remove(key keyDigest) {
 	if _, listed := t.byKey[key]; listed {
 		delete(t.byKey, key)

@@ -70,7 +70,7 @@ func withServer(t *testing.T, f func(sh *shell), opts ...scheduler.Option) {
 		defer s.Shutdown(t.Context())
 
 		mux := http.NewServeMux()
-		mux.Handle("/jobs/", console.New(s, console.Config{Token: "token", Password: "password", AllowBackup: true, AllowDelete: true}))
+		mux.Handle("/jobs/", console.New(s, console.Config{Token: "token", Password: "password", AllowBackup: true, AllowDelete: true, AllowResolve: true}))
 		sh := newShell(t)
 		sh.sched, sh.handler = s, mux
 		sh.env["ESCAPEMENT_URL"], sh.env["ESCAPEMENT_TOKEN"] = "http://localhost/jobs/", "token"

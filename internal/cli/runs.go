@@ -65,6 +65,7 @@ func (a *app) runsCommand() *cobra.Command {
 		}),
 		a.bulkCommand("Retry"),
 		a.retryStepsCommand(),
+		a.resolveCommand(),
 		a.bulkCommand("Cancel", "first"),
 		a.bulkCommand("Delete", "first"),
 		a.purgeCommand(),

@@ -103,6 +103,10 @@ const StepKeepsCheckpoint Gate = 3
 // repeats no step that succeeded, and continues the others with their deadlines.
 const StrictRetry Gate = 3
 
+// Resolve adds the command that records the result of an unsuccessful run by hand, and the
+// run's mark of that. Before, only a handler could make a run succeed.
+const Resolve Gate = 4
+
 // Updates adds signals that expect a reply, the steps that hold the replies, and a run's
 // record of both. Before, a sender could only poll the run's published state.
 const Updates Gate = 3

@@ -7,6 +7,7 @@ const (
 	AuditEnqueue          = "enqueue"
 	AuditCancel           = "cancel"
 	AuditRetry            = "retry"
+	AuditResolve          = "resolve"
 	AuditPauseRun         = "pause run"
 	AuditResumeRun        = "resume run"
 	AuditSignal           = "signal"

@@ -74,10 +74,11 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 		tasks:           splitList(env.get("TASKS")),
 		retention:       loadRetention(env),
 		Console: console.Config{
-			Password:    env.get("CONSOLE_PASSWORD"),
-			Token:       env.get("CONSOLE_TOKEN"),
-			AllowBackup: env.flag("CONSOLE_ALLOW_BACKUP"),
-			AllowDelete: env.flag("CONSOLE_ALLOW_DELETE"),
+			Password:     env.get("CONSOLE_PASSWORD"),
+			Token:        env.get("CONSOLE_TOKEN"),
+			AllowBackup:  env.flag("CONSOLE_ALLOW_BACKUP"),
+			AllowDelete:  env.flag("CONSOLE_ALLOW_DELETE"),
+			AllowResolve: env.flag("CONSOLE_ALLOW_RESOLVE"),
 		},
 		cluster: cluster.Config{
 			Bind:          env.get("CLUSTER_ADDR"),

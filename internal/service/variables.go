@@ -23,6 +23,7 @@ var Variables = []Variable{
 	{"NODE_ID", "permanent `ID` of this node (default generated)"},
 	{"CONSOLE_ALLOW_BACKUP", "let console users download backups"},
 	{"CONSOLE_ALLOW_DELETE", "let console users delete finished runs and purge their data"},
+	{"CONSOLE_ALLOW_RESOLVE", "let console users record the result of a failed run"},
 	{"CONSOLE_URL", "`URL` of the console, for links in notifications"},
 	{"CLUSTER_ADDR", "Raft listen `address`; without it, this is a single node"},
 	{"CLUSTER_ADVERTISE", "Raft `address` that peers dial"},

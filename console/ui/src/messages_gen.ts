@@ -569,6 +569,7 @@ export const patterns = [
   { id: 'AuditChange', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?): (?<b>(?:[^;]|;\S)+?) → (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'AuditEnqueue', stored: false, pattern: /^enqueue$/ },
   { id: 'AuditOrdered', stored: false, pattern: /^ordered$/ },
+  { id: 'AuditResolve', stored: false, pattern: /^resolve$/ },
   { id: 'NamedSignal', stored: false, pattern: /^signal (?<a>"(?:[^"\\]|\\.)*"|'.+?')$/ },
   { id: 'NamedUpdate', stored: false, pattern: /^update (?<a>"(?:[^"\\]|\\.)*"|'.+?')$/ },
   { id: 'WithProgress', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?), (?<b>[\d.]+)% done$/ },

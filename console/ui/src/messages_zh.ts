@@ -501,6 +501,7 @@ export const messagesZh: Record<MessageID, string> = {
   AuditEnqueue: '入队',
   AuditCancel: '取消',
   AuditRetry: '重试',
+  AuditResolve: '手动完成',
   AuditPauseRun: '暂停运行',
   AuditResumeRun: '恢复运行',
   AuditSignal: '发送信号',

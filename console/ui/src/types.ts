@@ -668,6 +668,22 @@ export type RescheduleRequest = {
   queue?: string;
 };
 
+export type Resolution = {
+  at: string;
+  by?: string;
+  note?: string;
+  was: string;
+};
+
+export type ResolveRequest = {
+  result?: unknown;
+};
+
+export type ResolvedRun = {
+  continued: boolean;
+  run: Run;
+};
+
 export type RetryOutcomes = {
   failed: number;
   pending: number;
@@ -733,6 +749,7 @@ export type Run = {
   published?: unknown;
   queue?: string;
   rejected?: boolean;
+  resolution?: Resolution;
   result?: unknown;
   retrying?: boolean;
   schedule?: string;
@@ -888,6 +905,7 @@ export type Step = {
   published?: unknown;
   queue?: string;
   rejected?: boolean;
+  resolution?: Resolution;
   result?: unknown;
   retrying?: boolean;
   schedule?: string;

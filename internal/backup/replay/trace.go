@@ -157,7 +157,7 @@ func (t *Trace) observe(leases map[uint64]*recordedAttempt, durations map[string
 // command sent by a running attempt.
 func isExternal(c *store.Command) bool {
 	switch c.Kind {
-	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun, store.KindReschedule, store.KindSignal,
+	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindResolve, store.KindPauseRun, store.KindResumeRun, store.KindReschedule, store.KindSignal,
 		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
 		store.KindPutCalendar, store.KindOpenSession, store.KindSetDefaults, store.KindStopSession:
 		return true

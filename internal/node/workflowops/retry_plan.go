@@ -155,7 +155,7 @@ func (r *Service) planSteps(ctx context.Context, run *store.Run, forced []store.
 		}
 		if step, err := r.runs.Find(id); err != nil {
 			return nil, fmt.Errorf("step %v: %w", id, err)
-		} else if retryplan.SucceededAtMostOnce(step) {
+		} else if retryplan.SucceededAtMostOnce(step) && step.Resolution() == nil {
 			return steps, succeededStepError(step)
 		}
 	}
@@ -197,7 +197,7 @@ func refusal(run *store.Run, plan []retryplan.Step) error {
 		return fmt.Errorf("%s would start over, which StrictRetry does not allow; start over with RunAgain: %w", nameSteps(steps), nodeerr.ErrNotResumable)
 	}
 	if steps := objecting(retryplan.UnknownOutcome); len(steps) > 0 {
-		return unknownOutcomeError(steps[0], nameIt)
+		return unknownOutcomeError(steps[0], "record its result with Resolve or, to repeat it, "+nameIt)
 	}
 	if steps := objecting(retryplan.RepeatsAtMostOnce); len(steps) > 0 {
 		return fmt.Errorf("at-most-once step %q (%v) has succeeded and would run again; to allow that, %s: %w", steps[0].Step.Name, steps[0].ID, nameIt, nodeerr.ErrNotResumable)

@@ -89,7 +89,7 @@ func (r *Service) withAncestors(root store.RunID, steps []store.RunID) (all []st
 				atMostOnce = true
 			case step.Step == nil || step.Step.When != store.StepNow:
 				return nil, fmt.Errorf("cannot retry run %v: it must be a regular (non-cleanup) step of the workflow being retried or of one of its child workflows: %w", first, store.ErrInvalid)
-			case step.State == store.Succeeded:
+			case step.State == store.Succeeded && step.Resolution() == nil: // naming a resolved step confirms the retry
 				return nil, succeededStepError(step)
 			}
 			all, id = append(all, id), step.Step.Parent

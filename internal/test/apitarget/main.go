@@ -69,7 +69,7 @@ func run(program string, args []string) (err error) {
 	// Changing the user keeps the requests below the write rate limit.
 	var requests atomic.Int64
 	user := func(*http.Request) string { return "user" + strconv.FormatInt(requests.Add(1)%100, 10) }
-	server := httptest.NewServer(endStreams(console.New(s, console.Config{User: user, AllowBackup: true, AllowDelete: true})))
+	server := httptest.NewServer(endStreams(console.New(s, console.Config{User: user, AllowBackup: true, AllowDelete: true, AllowResolve: true})))
 	defer server.Close()
 
 	cmd := exec.CommandContext(ctx, program, args...)

@@ -18,6 +18,7 @@ type Reason string
 // The reasons for [Keep]. Their values are part of the public API.
 const (
 	Succeeded  Reason = "succeeded"
+	Resolved   Reason = "resolved"     // an operator recorded its result
 	Handled    Reason = "handled"      // the handler recovered from its failure, or canceled it
 	Abandoned  Reason = "abandoned"    // a signal wait that the handler gave up
 	AtMostOnce Reason = "at_most_once" // any other step would repeat in its place

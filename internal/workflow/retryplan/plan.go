@@ -15,6 +15,12 @@ type Step struct {
 	Objection    Objection
 }
 
+// NeedsConfirmation reports whether s ran because of the failure, or succeeded and would
+// run again.
+func (s Step) NeedsConfirmation() bool {
+	return s.AfterFailure || s.Record.State == store.Succeeded && s.Action != Keep
+}
+
 // An Objection is a reason to reject a retry.
 type Objection uint8
 
@@ -182,8 +188,8 @@ func (x *Restart) decide(r *store.Run) (Decision, error) {
 		return d, err
 	case kept.State != store.Succeeded:
 		return keep(Handled), nil
-	case kept.Spec.AtMostOnce:
-		return keep(AtMostOnce), nil
+	case isProtected(kept):
+		return keep(protectedReason(kept)), nil
 	}
 	return keep(Succeeded), nil
 }
@@ -258,8 +264,19 @@ func (t *tree) addAdoptedUndo(owner, child *store.Run) error {
 }
 
 func keptReason(r *store.Run) Reason {
-	if r.State == store.Succeeded {
+	switch {
+	case r.Resolution() != nil:
+		return Resolved
+	case r.State == store.Succeeded:
 		return Succeeded
 	}
 	return Handled
+}
+
+// protectedReason explains why r is kept where another successful step would repeat.
+func protectedReason(r *store.Run) Reason {
+	if r.Resolution() != nil {
+		return Resolved
+	}
+	return AtMostOnce
 }

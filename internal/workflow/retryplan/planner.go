@@ -84,6 +84,9 @@ func (p *Planner) noteReverted(r *store.Run, policy Policy, cleanable bool) {
 
 // isPermanent reports whether r's work is kept, even after cleanup.
 func (p *Planner) isPermanent(r *store.Run) bool {
+	if r.Resolution() != nil { // it remains among the causes, because it had failed
+		return IsStrict(p.run, r) || r.Spec.AtMostOnce || !p.tidied[r.ID]
+	}
 	return IsStrict(p.run, r) || SucceededAtMostOnce(r) && !p.causes[r.ID]
 }
 
@@ -123,14 +126,14 @@ func (p *Planner) decideSucceeded(r *store.Run, policy Policy) Decision {
 		return p.runAgain(r, policy, Failed)
 	}
 	if IsStrict(p.run, r) || p.cleanupReason(r, policy) == "" && !p.reverted.hasNeedOf(r) {
-		return keep(Succeeded)
+		return keep(keptReason(r))
 	}
 
 	// Keeping a Finally step would leak the resource that its dependency acquires again. The retry is
 	// rejected instead, until the operator names the step.
 	leaks := r.Step.When == store.StepFinally && p.stale.hasNeedOf(r)
 	if p.isPermanent(r) && !leaks {
-		return keep(AtMostOnce)
+		return keep(protectedReason(r))
 	}
 	return p.runAgain(r, policy, DependencyCleanedUp)
 }

@@ -102,6 +102,15 @@ func IsWorkflow(r *store.Run) bool { return r.Steps() != nil && r.Steps().Added 
 // SucceededAtMostOnce reports whether r has had an effect that must not happen twice.
 func SucceededAtMostOnce(r *store.Run) bool { return r.Spec.AtMostOnce && r.State == store.Succeeded }
 
+// isProtected reports whether r succeeded, and a restart of its workflow keeps its result.
+func isProtected(r *store.Run) bool { return SucceededAtMostOnce(r) || r.Resolution() != nil }
+
+// newlyResolved reports whether step r was resolved after owner's handler last executed,
+// so that the handler has seen only its failure.
+func newlyResolved(owner, r *store.Run) bool {
+	return r.Resolution() != nil && r.Resolution().Generation == Generation(owner)
+}
+
 func containsAtMostOnce(r *store.Run) bool { return r.Steps() != nil && r.Steps().AtMostOnce }
 func wasCompensated(r *store.Run) bool     { return r.Steps() != nil && r.Steps().Undone }
 func idempotencyKey(r *store.Run) store.RunID {

@@ -92,7 +92,7 @@ func (x *Restart) Outcome(name string) (Outcome, error) {
 		cleanedUp, err := x.cleanedUpBefore(owner, r)
 		return Outcome{r, cleanedUp}, err
 	case r.State == store.Succeeded:
-		if !isMarker(r) && !r.Spec.AtMostOnce {
+		if !isMarker(r) && !isProtected(r) {
 			return Outcome{}, nil
 		}
 	case r.Step.Inherited() == nil:
@@ -129,7 +129,7 @@ func Inherits(r *store.Run, declared Policy, cleanedUp []Policy) bool {
 	switch {
 	case r.Step.When != store.StepNow:
 		return false
-	case SucceededAtMostOnce(r):
+	case isProtected(r):
 		return true
 	case guardWithNeeds(declared, r, r.OutcomeUnknown() || containsAtMostOnce(r)):
 		return false
@@ -148,13 +148,14 @@ func MissedInheritance(r *store.Run) bool {
 	return r.State != outcome.State || isLegacy(r) && legacyMissedInheritance(r)
 }
 
-// isBlamed reports whether step r made an execution fail, or the operator named it.
+// isBlamed reports whether step r made an execution fail, or the operator named it. A
+// resolution settles that.
 func (x *Restart) isBlamed(r *store.Run) bool {
 	blames := func(workflow *store.Run) bool {
 		w := workflow.Waits()
 		return slices.Contains(w.Causes, r.ID) || slices.Contains(w.Repeat, r.ID) || slices.Contains(w.Forced, r.ID)
 	}
-	return slices.ContainsFunc(x.lineage, blames) || slices.ContainsFunc(x.executions, blames)
+	return r.Resolution() == nil && (slices.ContainsFunc(x.lineage, blames) || slices.ContainsFunc(x.executions, blames))
 }
 
 func (x *Restart) cleanedUpBefore(owner, wait *store.Run) (steps []*store.Run, _ error) {

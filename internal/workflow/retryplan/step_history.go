@@ -80,11 +80,11 @@ func firstReaction(run *store.Run, histories []*stepHistory) uint32 {
 	for _, h := range histories {
 		r := h.latest()
 		switch {
-		case h.decision.Action == Keep || r.Step.When != store.StepNow:
+		case h.decision.Action == Keep && !newlyResolved(run, r) || r.Step.When != store.StepNow:
 		case isMarker(r) && !slices.Contains(run.Waits().Causes, r.ID): // the wait has succeeded since
 		case r.Step.Kind == store.StepValue: // numbered at the moment that the handler received it
 			first = min(first, h.position()+1)
-		case r.State != store.Succeeded:
+		case r.State != store.Succeeded || newlyResolved(run, r):
 			for _, record := range h.records {
 				failures[record.Step.Number] = true
 			}

@@ -5,8 +5,9 @@ import { get } from '../api';
 import { dialog, dialogBody, dialogFoot } from '../floats';
 import { h, type Kids } from '../h';
 import { state } from '../marks';
-import { button, failed, note } from '../parts';
+import { button, failed, link, note } from '../parts';
 import { sentence } from '../reasons';
+import { to } from '../router';
 import { can } from '../session';
 import type { PlannedStep, RetryPlan, Run } from '../types';
 import { type Key, t, tn } from '../words';
@@ -15,6 +16,7 @@ const actions: Record<string, Key> = { keep: 'Keep', resume: 'Continue', repeat:
 
 const reasons: Record<string, Key> = {
   succeeded: 'Its result is reused.',
+  resolved: 'It was resolved manually, and that result is used.',
   handled: 'The workflow handled its outcome.',
   abandoned: 'The workflow no longer waits for it.',
   at_most_once: 'It runs at most once, and has succeeded.',
@@ -135,7 +137,7 @@ function row(step: PlannedStep, path: string | undefined): Kids {
       'div.stack.none.grow',
       h(
         'div.row.wrap',
-        h('span.id.break', path),
+        step.blocking ? link(to('runs', step.run), path, 'id break') : h('span.id.break', path),
         state(step.state),
         step.blocking && h('span.chip.c-ruby', t('prevents the retry')),
         step.after_failure && h('span.chip', t('ran because of the failure')),

@@ -59,12 +59,13 @@ async function findRetryable(workflow: Run, signal: AbortSignal, unknownOnly = f
   return found;
 }
 
-// findProtected returns the successful at-most-once steps that a retry repeats only if they are selected.
+// findProtected returns the successful at-most-once steps that a retry repeats only if they are selected,
+// and the resolved steps whose selection confirms the retry of a strict workflow.
 async function findProtected(workflow: Run, signal: AbortSignal): Promise<RetryableStep[]> {
   const plan = await fetchPlan(workflow.id, [], signal);
   const paths = stepPaths(plan);
   return plan.steps
-    .filter((step) => step.reason === 'at_most_once' || (!plan.strict && step.blocking && step.state === 'succeeded'))
+    .filter((step) => step.reason === 'at_most_once' || (plan.strict && step.reason === 'resolved') || (!plan.strict && step.blocking && step.state === 'succeeded'))
     .map((step) => ({ step: { id: step.run, state: step.state }, path: paths.get(step.run) ?? step.step }));
 }
 

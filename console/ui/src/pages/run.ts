@@ -19,6 +19,7 @@ import { deleteButton } from './deletion';
 import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Log } from './log';
 import { rescheduleButton } from './reschedule';
+import { resolutionNote, resolveButton } from './resolve';
 import { retryPlanButton, retryWithPlan } from './retryplan';
 import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
@@ -59,6 +60,7 @@ export function Run({ id }: { id: string }) {
       h('div.row.wrap', acts(r, data)),
     ),
     r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r }) : ' '),
+    resolutionNote(r),
     error && h('div.stack.loose.run-error', error, advice),
     continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
@@ -101,7 +103,7 @@ function startOf(r: Answer): number {
 // attemptsOf has all attempts that are known. The run lists those that have failed, and is itself the one that runs or has succeeded.
 function attemptsOf(r: Answer): Attempt[] {
   const list = (r.attempts ?? []).map(a => (a.started ? a : { ...a, started: a.finished }));
-  if (!r.attempt || !['running', 'succeeded'].includes(r.state) || list.at(-1)?.number === r.attempt) return list;
+  if (!r.attempt || r.resolution || !['running', 'succeeded'].includes(r.state) || list.at(-1)?.number === r.attempt) return list;
   return [...list, { number: r.attempt, started: new Date(startOf(r)).toISOString(), finished: r.finished, worker: r.worker }];
 }
 
@@ -143,6 +145,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
     retryButton(r, data.reload),
     retryStepsButton(r, data.reload),
     retryPlanButton(r, data.reload),
+    resolveButton(r, data.reload),
     startCleanupButton(r, data.reload),
     rescheduleButton(r, data.reload),
     !isFinal(r) &&

@@ -37,7 +37,8 @@ export function updateBanners(workflowID: string, steps: Run[], reload: () => un
   );
 }
 
-function parseInput(text: string): { value?: unknown; error?: string } {
+// parseInput parses the JSON that a user typed. Empty text has no value.
+export function parseInput(text: string): { value?: unknown; error?: string } {
   try {
     return { value: text.trim() ? parse(text) : undefined };
   } catch (err) {

@@ -65,7 +65,7 @@ func withCluster(t *testing.T, test func(f *fixture)) {
 		time.Sleep(10 * time.Second) // the format level rises
 		f := &fixture{SimCluster: w, leaderID: w.Leader(), followerID: w.Followers()[0]}
 		f.leader, f.follower = w.Nodes[f.leaderID], w.Nodes[f.followerID]
-		f.api = console.New(f.follower, console.Config{AllowDelete: true, Token: apitest.Secret})
+		f.api = console.New(f.follower, console.Config{AllowDelete: true, AllowResolve: true, Token: apitest.Secret})
 		f.client, _ = remotetest.NewClient(w.T, f.follower)
 		test(f)
 	})

@@ -271,7 +271,7 @@ func (w *world) checkOutcomes() {
 		lifetime := span{instantOf(v.Created), instantOf(v.Finished)}
 		switch v.State {
 		case scheduler.Succeeded:
-			ok = count(succeeds) > 0
+			ok = count(succeeds) > 0 || v.Resolution != nil
 		case scheduler.Expired:
 			ok = v.Options["expire_after"] != nil && (len(r.executions) == 0 || len(r.changesOf()) > 0 || w.disturbed(lifetime))
 		case scheduler.Canceled:

@@ -155,6 +155,7 @@ func newPlan(seed uint64) *plan {
 	p.rivals = p.drawContest()
 	p.drawUpdates()
 	p.drawDeletions(seed)
+	p.drawResolutions()
 	return p
 }
 

@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/spf13/cobra"
+)
+
+func (a *app) resolveCommand() *cobra.Command {
+	return a.buildCommand(apiCommand{
+		use: "resolve RUN [RESULT]", route: "POST runs/{id}/resolve", hidden: []string{"result"}, run: a.resolveRun,
+		confirm: "Permanently record that run %s succeeded?",
+		example: `  escapement runs resolve 178f35 '{"reference": "TX-4711"}'`,
+	})
+}
+
+func (a *app) resolveRun(ctx context.Context, r *apiRequest, args []string) (err error) {
+	if fields := r.fields(); len(args) > 0 {
+		if fields["result"], err = parseJSON(args[0], a.Stdin); err != nil {
+			return exitErrorf(exitUsage, "invalid result: %w", err)
+		}
+	}
+	var response json.RawMessage
+	if err := a.client.call(ctx, r, &response); err != nil {
+		return err
+	}
+
+	run := jsonField(response, "run")
+	switch parent := jsonField(run, "parent"); {
+	case parent == nil || a.json:
+	case string(jsonField(response, "continued")) == "true":
+		defer a.notef("The workflow continues.")
+	default:
+		defer a.notef("The workflow was not retried. See: escapement runs retry %s --dry-run", formatCell(parent))
+	}
+	return a.print(response, func(json.RawMessage) [][]string { return table("", "id", "task", "state")(run) })
+}

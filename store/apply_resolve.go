@@ -1,0 +1,74 @@
+package store
+
+// Resolution returns the record of how an operator made r succeed, or nil.
+func (r *Run) Resolution() *Resolution {
+	if r.More == nil {
+		return nil
+	}
+	return r.More.Resolution
+}
+
+// Resolvable reports whether r's own state allows a [Resolve] command: it is a run or
+// task step that failed, expired or was canceled, and it was not compensated.
+func (r *Run) Resolvable() bool {
+	unsuccessful := r.State == Failed || r.State == Canceled || r.State == Expired
+	return unsuccessful && (r.Step == nil || r.Step.Kind == StepTask) && (r.Steps() == nil || !r.Steps().Undone)
+}
+
+// resolve replaces the history row of an unsuccessful run with a successful one. The run
+// does not finish again: it keeps its finish time and log index, by which a replay orders
+// steps, and its schedule and keys are not affected.
+func (f *runFinalizer) resolve(c *Resolve, by *Author) Result {
+	if res := f.checkResolve(c); res.Code != OK {
+		return res
+	}
+	old, from := c.Run.Row, c.Run.Segment
+
+	n := old.mutableCopy()
+	n.Spec, n.State = f.specs.internSpec(n.Spec), Succeeded
+	m := n.More
+	m.Result, m.Home = nilIfEmpty(c.Result), from.Part+1
+	m.Error, m.Typed, m.Panicked, m.TimedOut, m.EndedWithParent, m.Failing = "", nil, false, false, false, 0
+	m.Resolution = &Resolution{At: f.meta.Wall, Was: old.State, Generation: c.Generation}
+	if by != nil {
+		m.Resolution.By, m.Resolution.Note = by.Name, by.Note
+	}
+
+	retention := f.runs.retentionOf(&n)
+	if n.Step != nil { // it depends on the workflow's options, which may be on disk
+		retention = f.history.segments[from].retention()
+	}
+	f.uniques.outcomes.resolve(old)
+	f.history.removeRun(from, old)
+	f.runs.rearchive(&n, f.history.addRun(&n, retention))
+	f.emit(Event{Kind: EventSteps, Run: &n})
+	return Result{}
+}
+
+func (f *runFinalizer) checkResolve(c *Resolve) Result {
+	id, row := c.Run.ID, c.Run.Row
+	if row == nil || row.ID != id || row.Spec == nil || !row.Resolvable() {
+		return Result{Code: CodeInvalid, Run: id, Text: "the run cannot be resolved"}
+	}
+
+	outdated := Result{Code: CodeOutdated, Run: id}
+	changed := func(id RunID) bool { return f.runs.LiveRun(id) != nil || f.runs.recent.addedAfter(id, c.Run.AsOf) }
+	if seg := f.history.segments[c.Run.Segment]; seg == nil || seg.Opened > c.Run.AsOf || c.Run.AsOf < f.meta.Forgotten || changed(id) {
+		return outdated
+	}
+	for _, ancestor := range c.Finished {
+		if changed(ancestor) {
+			return outdated
+		}
+	}
+	if !c.Paused.IsZero() {
+		if r := f.runs.LiveRun(c.Paused); r == nil || r.FailurePause() == nil || r.Fence != c.PausedFence {
+			return outdated
+		}
+	}
+
+	if f.stepIndex.LateSteps(id) > 0 {
+		return Result{Code: CodeConflict, Run: id, Text: "its cleanup is being retried"}
+	}
+	return Result{}
+}
