@@ -112,7 +112,7 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	g.index = index
 	for i := range events {
 		e := &events[i]
-		if e.Kind == store.EventFinished {
+		if e.Kind == store.EventFinished || e.Kind == store.EventSteps && e.Run.Resolution() != nil {
 			g.rows[e.Run.ID] = finishedRunRow{e.Run, index}
 		}
 		if e.Kind == store.EventScheduleSet && !slices.Contains(g.schedules, e.Schedule.ID) {
@@ -205,6 +205,9 @@ func (g *Generator) command(s *store.State) store.Command {
 	}
 	if format.Erasure.Open(s) && g.Prune && g.oneIn(30) {
 		return g.deleteOrPurge(s)
+	}
+	if format.Resolve.Open(s) && g.oneIn(40) {
+		return store.Command{Kind: store.KindResolve, Resolve: &store.Resolve{Run: *g.runCommand(store.KindResolve).Run, Result: []byte("1")}}
 	}
 	if format.Streams.Open(s) && g.oneIn(30) {
 		return g.appendItems(s)
