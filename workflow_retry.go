@@ -57,14 +57,15 @@ func stepIDs(steps []RunID) ([]store.RunID, error) {
 //
 //  1. A step that succeeded never runs again.
 //  2. Every other step continues as it was, with its idempotency key, checkpoint,
-//     deadlines and signal address. A race is reopened if its winner continues.
-//  3. If anything ran because of the failure, RetryNow returns [ErrConflict] and names it.
+//     signal address and deadlines, except that those of the step that failed the workflow
+//     start over. A race is reopened if its winner continues.
+//  3. If anything ran after the failure, RetryNow returns [ErrConflict] and names it.
 //     That is an [Undo] step, a [Finally] step, or a step that the handler declared after it
 //     had received the error. [Scheduler.RetrySteps] and [Scheduler.RunAgain] remain.
 //
 // A failure that the handler recovered from, as with a fallback, is an outcome like a
-// result and is kept. A deadline that passed before the retry takes effect at once, unless
-// it had ended the step: then it starts over, as does the workflow's own [TotalTimeout].
+// result and is kept. Any other deadline that passed before the retry takes effect at
+// once. The workflow's own [TotalTimeout] starts over.
 // [KeepDependents] and [RepeatWithNeeds] have no effect.
 //
 // Child workflows inherit the option. A retry of a parent that lacks it keeps or resumes

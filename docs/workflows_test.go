@@ -21,7 +21,7 @@ type CardCharge struct{ Card, Key string }
 
 // The guide's first workflow and its steps.
 var (
-	Fulfill = scheduler.NewTask[Order, string]("fulfill")
+	Fulfill = scheduler.NewTask[Order, string]("fulfill", scheduler.StrictRetry())
 	Pay     = scheduler.NewTask[string, string]("pay")    // takes a card, returns a payment ID
 	Refund  = scheduler.NewTask[string, string]("refund") // takes a payment ID
 	Ship    = scheduler.NewTask[Order, string]("ship")
