@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -33,7 +34,7 @@ func HeartbeatTimeout(d time.Duration) RunOption {
 		if d < 0 {
 			s.check(fmt.Errorf("HeartbeatTimeout must not be negative, got %v: %w", d, ErrInvalid))
 		}
-		s.spec.HeartbeatTimeout = int64(d)
+		s.spec.HeartbeatTimeout, s.own = int64(d), s.own|runspec.OwnHeartbeatTimeout
 	})
 }
 

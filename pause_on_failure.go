@@ -3,6 +3,8 @@ package scheduler
 import (
 	"fmt"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // PauseOnFailure makes a failing workflow wait up to d before its cleanup, so that an
@@ -28,6 +30,6 @@ func PauseOnFailure(d time.Duration) RunOption {
 		if d < 0 {
 			s.check(fmt.Errorf("PauseOnFailure must not be negative, got %v: %w", d, ErrInvalid))
 		}
-		s.spec.PauseOnFailure = int64(d)
+		s.spec.PauseOnFailure, s.own = int64(d), s.own|runspec.OwnPauseOnFailure
 	})
 }

@@ -96,7 +96,7 @@ type enqueueRequest struct {
 
 	At        time.Time         `json:"at,omitzero"`            // earliest start time; default now
 	In        string            `json:"in,omitempty"`           // delay, such as 90s; excludes at
-	Timeout   string            `json:"timeout,omitempty"`      // time limit per attempt, such as 30s
+	Timeout   string            `json:"timeout,omitempty"`      // time limit per attempt, such as 30s, or none
 	ExpireIn  string            `json:"expire_after,omitempty"` // expire the run if it has not started within this duration
 	Queue     string            `json:"queue,omitempty"`        // overrides the task's queue
 	Tenant    string            `json:"tenant,omitempty"`       // overrides the task's tenant

@@ -174,15 +174,16 @@ func (req *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	for _, d := range []struct {
 		field, text string
 		option      func(time.Duration) scheduler.RunOption
+		limit       bool // it accepts noLimit, which parseTableOptions handles
 	}{
-		{"in", req.In, scheduler.In},
-		{"timeout", req.Timeout, scheduler.Timeout},
-		{"expire_after", req.ExpireIn, scheduler.ExpireAfter},
-		{"unique_for", req.UniqueFor, scheduler.UniqueFor},
-		{"debounce_delay", req.DebounceDelay, func(d time.Duration) scheduler.RunOption { return scheduler.Debounce(req.Debounce, d) }},
-		{"debounce_max_delay", req.DebounceMaxDelay, scheduler.DebounceMaxDelay},
+		{"in", req.In, scheduler.In, false},
+		{"timeout", req.Timeout, scheduler.Timeout, true},
+		{"expire_after", req.ExpireIn, scheduler.ExpireAfter, true},
+		{"unique_for", req.UniqueFor, scheduler.UniqueFor, true},
+		{"debounce_delay", req.DebounceDelay, func(d time.Duration) scheduler.RunOption { return scheduler.Debounce(req.Debounce, d) }, false},
+		{"debounce_max_delay", req.DebounceMaxDelay, scheduler.DebounceMaxDelay, false},
 	} {
-		if d.text == "" {
+		if d.text == "" || d.limit && d.text == noLimit {
 			continue
 		}
 		v, err := parseDuration(d.field, d.text)

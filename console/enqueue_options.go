@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -20,6 +21,9 @@ var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(optio
 	})
 })
 
+// noLimit is the value that removes a task's time limit.
+const noLimit = "none"
+
 // AcceptsField implements httpbind.ExtraFieldsUnmarshaler.
 func (*enqueueRequest) AcceptsField(name string) bool {
 	return slices.ContainsFunc(tableOptions, func(f runspec.RunOptionField) bool { return f.Name == name })
@@ -31,13 +35,17 @@ func (req *enqueueRequest) UnmarshalJSON(data []byte) error {
 	return errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(req)), json.Unmarshal(data, &req.fields))
 }
 
-// parseTableOptions parses the request's values for [tableOptions]. A JSON null or
-// false keeps the task's default. prefix is prepended to field names in errors.
+// parseTableOptions parses the request's values for [tableOptions], and the limits that it
+// removes. A JSON null or false keeps the task's default. prefix is prepended to field
+// names in errors.
 func (req *enqueueRequest) parseTableOptions(prefix string) (runspec.OptionValues, error) {
 	values := runspec.OptionValues{}
-	for _, f := range tableOptions {
+	limits := map[string]string{"timeout": req.Timeout, "expire_after": req.ExpireIn, "unique_for": req.UniqueFor}
+	for _, f := range runspec.AllFields {
 		data := req.fields[f.Name]
-		if data == nil || string(data) == "null" {
+		if limits[f.Name] == noLimit {
+			data = []byte(strconv.Quote(noLimit))
+		} else if data == nil || string(data) == "null" || !req.AcceptsField(f.Name) {
 			continue
 		}
 		value, err := schedfile.ParseOption(f, data)

@@ -89,6 +89,31 @@ func durationCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
 
+// noLimit is the parsed form of "none" for a [limitCodec].
+type noLimit struct{}
+
+// limitCodec returns the codec of a duration option that "none" turns off, even if the
+// task has a default. Zero has that meaning too if zeroIsNone is set, which it is for the
+// options that accept zero in Go. For the others, zero selects the task's default.
+func limitCodec(zeroIsNone bool, field func(*RunTemplate) *int64) runOptionCodec {
+	base := durationCodec(field)
+	c := base
+	c.parse = func(d OptionValueDecoder) any {
+		if d.Is("none") {
+			return noLimit{}
+		}
+		return base.parse(d)
+	}
+	c.apply = func(t, defaults *RunTemplate, value any) error {
+		if value == (noLimit{}) || zeroIsNone && value == int64(0) {
+			*field(t) = 0
+			return nil
+		}
+		return base.apply(t, defaults, value)
+	}
+	return c
+}
+
 // countCodec returns the codec for a run option that is a non-negative integer. If
 // the value is 0, the task's default for the option applies.
 func countCodec(field func(*RunTemplate) *uint32) runOptionCodec {

@@ -41,12 +41,12 @@ var Fields = []RunOptionField{
 		`Time limit per attempt, or "none". By default, a scheduled run times out at the third tick after it starts, but not before an hour.`,
 	},
 	{
-		"total_timeout", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.EndAfter }),
-		"Time limit for the whole run, including retries. Unlimited by default.",
+		"total_timeout", "6h", limitCodec(false, func(t *RunTemplate) *int64 { return &t.EndAfter }),
+		`Time limit for the whole run, including retries, or "none". Unlimited by default.`,
 	},
 	{
-		"expire_after", "90s", durationCodec(func(t *RunTemplate) *int64 { return &t.ExpireAfter }),
-		"A run expires if it has not started within this duration.",
+		"expire_after", "90s", limitCodec(false, func(t *RunTemplate) *int64 { return &t.ExpireAfter }),
+		`A run expires if it has not started within this duration. "none" overrides the task's setting.`,
 	},
 	{
 		"exclusive", true, boolCodec(func(t *RunTemplate) *bool { return &t.Exclusive }),
@@ -91,7 +91,7 @@ var Fields = []RunOptionField{
 		"Runs the task once on every matching worker. The value specifies what happens to the shard of a lost worker.",
 	},
 	{
-		"pause_on_failure", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.PauseOnFailure }),
+		"pause_on_failure", "6h", limitCodec(true, func(t *RunTemplate) *int64 { return &t.PauseOnFailure }),
 		"How long a failing workflow waits for a retry before its cleanup starts. Defaults to the task's setting.",
 	},
 	{
@@ -104,21 +104,21 @@ var Fields = []RunOptionField{
 	},
 	{
 		"strict_retry", true, boolCodec(func(t *RunTemplate) *bool { return &t.StrictRetry }),
-		"A retry of the workflow repeats no step that succeeded, and is refused if any step ran because of the failure.",
+		"A retry of the workflow repeats no step that succeeded, and is refused if any step ran after the failure.",
 	},
 	{
 		"shared_trace", true, boolCodec(func(t *RunTemplate) *bool { return &t.SharedTrace }),
 		"The run's attempts and steps share one trace, which is the caller's if it has one.",
 	},
 	{
-		"heartbeat_timeout", "2m", durationCodec(func(t *RunTemplate) *int64 { return &t.HeartbeatTimeout }),
+		"heartbeat_timeout", "2m", limitCodec(true, func(t *RunTemplate) *int64 { return &t.HeartbeatTimeout }),
 		"Time after which an attempt that reports no progress fails. Only Go workers enforce it. Defaults to the task's setting.",
 	},
 }
 
 var enqueueOnlyFields = []RunOptionField{
 	{
-		"unique_for", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.UniqueFor }),
+		"unique_for", "6h", limitCodec(false, func(t *RunTemplate) *int64 { return &t.UniqueFor }),
 		"Minimum time to hold the unique key.",
 	},
 	{

@@ -7,6 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// These flags of [store.ByName] mark options whose zero is a setting of its own. They
+// count down from the highest bit, and are stored in outboxes, so their values never change.
+const (
+	OwnHeartbeatTimeout store.ByName = 1 << (15 - iota)
+	OwnPauseOnFailure
+)
+
 // TemplateOf returns the run options in d, as a copy that may be modified.
 func TemplateOf(d *store.TaskDefaults) RunTemplate {
 	if d.Spec == nil {
@@ -26,6 +33,13 @@ func Inherit(own *store.Spec, set store.ByName, d *store.TaskDefaults) (*store.S
 			if inherit := AllFields[i].inherit; inherit != nil {
 				inherit(&t, &from)
 			}
+		}
+
+		if set&OwnHeartbeatTimeout != 0 {
+			t.HeartbeatTimeout = own.HeartbeatTimeout
+		}
+		if set&OwnPauseOnFailure != 0 {
+			t.PauseOnFailure = own.PauseOnFailure
 		}
 
 		// For these options, zero is not the built-in default.

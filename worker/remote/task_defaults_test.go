@@ -99,6 +99,42 @@ func (w *fixture) rawConn() *grpc.ClientConn {
 	return conn
 }
 
+func TestTaskDefaults_ExplicitZeroOverrides(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		declared := scheduler.NewJob[int]("job", scheduler.In(time.Hour), scheduler.HeartbeatTimeout(time.Minute), scheduler.PauseOnFailure(time.Minute),
+			scheduler.TotalTimeout(time.Minute), scheduler.ExpireAfter(time.Minute))
+		s := apitest.Start(t, scheduler.WithFunc(declared, func(context.Context, int) error { return nil }))
+		byName := func(opts ...scheduler.RunOption) scheduler.Run {
+			future, err := scheduler.NewJob[int]("job").Enqueue(t.Context(), s, 1, opts...)
+			apitest.NoError(t, err)
+			return apitest.Get(t, s, future.ID())
+		}
+		overHTTP := func(options string) scheduler.Run {
+			return enqueueOverHTTP(t, s, `{"task": "job", "input": 1, `+options+`}`)
+		}
+
+		for i, c := range []struct {
+			run     scheduler.Run
+			removed string
+		}{
+			{byName(), ""},
+			{byName(scheduler.HeartbeatTimeout(0)), "heartbeat_timeout"},
+			{byName(scheduler.PauseOnFailure(0)), "pause_on_failure"},
+			{overHTTP(`"heartbeat_timeout": "0s"`), "heartbeat_timeout"},
+			{overHTTP(`"pause_on_failure": "0s"`), "pause_on_failure"},
+			{overHTTP(`"total_timeout": "none"`), "total_timeout"},
+			{overHTTP(`"expire_after": "none"`), "expire_after"},
+			{overHTTP(`"total_timeout": "0s", "heartbeat_timeout": null`), ""},
+		} {
+			for _, option := range []string{"heartbeat_timeout", "pause_on_failure", "total_timeout", "expire_after"} {
+				if _, set := c.run.Options[option]; set == (option == c.removed) {
+					t.Errorf("case %d: options = %v; want all defaults except %q", i, c.run.Options, c.removed)
+				}
+			}
+		}
+	})
+}
+
 func TestLongTaskDefaults_ApplyOnEveryPath(t *testing.T) {
 	const once = `"every": "1m", "max_runs": 1`
 	flow := scheduler.NewJob[int]("flow")

@@ -97,9 +97,9 @@ func (p *parser) warnIfMisleading(field string, n *yaml.Node, option any) {
 		if option == uint32(0) {
 			p.warn(n, `attempts: 0 selects the default: write 1 for no retries, or "unlimited"`)
 		}
-	case "timeout":
+	case "timeout", "total_timeout", "expire_after":
 		if option == int64(0) {
-			p.warn(n, `timeout: 0 selects the default: write "none" for no timeout`)
+			p.warn(n, `%s: 0 selects the default: write "none" for no timeout`, field)
 		}
 	case "id", "task", "queue", "tenant", "key":
 		if strings.TrimSpace(n.Value) != n.Value {
