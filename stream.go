@@ -10,6 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -94,7 +95,10 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 		if len(item.Value) > limit {
 			return runspec.PayloadTooLarge("item", len(item.Value), limit)
 		}
-		return workerbridge.AppendItem(ctx, x, item)
+		if err = workerbridge.AppendItem(ctx, x, item); err == nil && item.Step == "" {
+			workflow.CheckAppend(ctx, x, stream, value)
+		}
+		return err
 	}
 	f, isWorkflow := x.Flow(nil).(*workflowAttempt)
 	if !isWorkflow {
@@ -102,6 +106,10 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 	}
 	if item.Step = f.InlineStepName(ctx); item.Step != "" {
 		return add(ctx)
+	}
+
+	if err := f.SaveOrder(ctx); err != nil {
+		return err
 	}
 
 	// A replay counts the calls, so one must not fail in only some executions.

@@ -230,17 +230,18 @@ func (r Request[In, Out]) Reply(ctx context.Context, out Out, err error) (failed
 	if r.reply.Rejected = err != nil; err != nil {
 		result = newRejection(err)
 	}
-	value, failed := json.Marshal(result)
+	plain, failed := json.Marshal(result)
 	if failed != nil {
 		return fmt.Errorf("encode value: %w: %w", ErrInvalid, failed)
 	}
-	if value, failed = f.EncodeResult(ctx, value); failed != nil {
+	value, failed := f.EncodeResult(ctx, plain)
+	if failed != nil {
 		return f.Check(ctx, failed)
 	}
 	if len(value) > f.maxPayload {
 		return runspec.PayloadTooLarge("reply", len(value), f.maxPayload)
 	}
-	return f.Reply(ctx, r.reply, value)
+	return f.Reply(ctx, r.reply, plain, value)
 }
 
 // MarshalJSON implements [json.Marshaler].

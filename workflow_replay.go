@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"time"
@@ -53,6 +54,12 @@ func (sig Signal[T]) Step(ctx context.Context, name string, run RunID, v T) erro
 		defer cancel()
 		return None{}, f.Check(ctx, sig.Send(sending, f.client, run, v))
 	})
+	if err == nil {
+		f.CheckMessage(ctx, name, func() string {
+			value, _ := json.Marshal(v) // a value that does not encode differs from the one sent
+			return fmt.Sprintf("signal %q to run %v with %s", sig.name, run, value)
+		})
+	}
 	return err
 }
 

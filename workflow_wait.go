@@ -198,7 +198,8 @@ type AnyFuture interface {
 // WaitAny waits until one of the given futures has finished, successfully or not,
 // and returns its index. Each must be a step, signal wait or timer of the calling
 // handler, or a [Value], which wins immediately. If several have finished, the
-// earliest wins. Call Wait on the winner for its outcome.
+// earliest wins, and a signal or update counts from when it arrived. Call Wait on the
+// winner for its outcome.
 //
 // The winner is recorded as a step of the given name, so a replay or retry gets
 // the same one. The losers continue and may be awaited again:

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -68,4 +70,70 @@ func TestCart_RepliesToUpdates(t *testing.T) {
 			t.Errorf("got error %v, want ErrRunEnded", err)
 		}
 	}, scheduler.WithHandler(Shopping, fillCart))
+}
+
+var (
+	EmptyCart    = scheduler.NewSignal[scheduler.None]("empty")
+	CheckOutCart = scheduler.NewSignal[scheduler.None]("checkout")
+)
+
+func serveCart(ctx context.Context, cart Cart) (Cart, error) {
+	add := AddItem.Receive(ctx, "add")
+	empty := EmptyCart.Receive(ctx, "empty")
+	checkout := CheckOutCart.Receive(ctx, "checkout")
+	for i := range 100 {
+		first, err := scheduler.WaitAny(ctx, fmt.Sprint("message ", i), add, empty, checkout)
+		if err != nil {
+			return cart, err
+		}
+		switch first {
+		case 0:
+			req, err := add.Wait(ctx)
+			if err != nil {
+				return cart, err
+			}
+			cart.Items = append(cart.Items, req.Value)
+			if err := req.Reply(ctx, cart, nil); err != nil {
+				return cart, err
+			}
+			add = AddItem.Receive(ctx, fmt.Sprint("add ", i))
+		case 1:
+			cart.Items = nil
+			empty = EmptyCart.Receive(ctx, fmt.Sprint("empty ", i))
+		case 2:
+			return cart, nil
+		}
+	}
+	return cart, Shopping.ContinueAsNew(ctx, cart)
+}
+
+// All messages are buffered at one instant, and they span two runs.
+func TestLongCart_HandlesMessagesInArrivalOrder(t *testing.T) {
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		ctx := t.Context()
+		run, err := Shopping.Enqueue(ctx, s, Cart{}, scheduler.In(time.Minute))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var callers sync.WaitGroup
+		defer callers.Wait()
+		for i := range 105 {
+			if i%3 == 0 {
+				err = errors.Join(err, EmptyCart.Send(ctx, s, run.ID(), scheduler.None{}))
+				continue
+			}
+			callers.Go(func() {
+				if cart, err := AddItem.Call(ctx, s, run.ID(), CartItem{"tea", i}); len(cart.Items) != i%3 || err != nil {
+					t.Errorf("message %d: Call = %v, %v; want %d items", i, cart, err, i%3)
+				}
+			})
+			synctest.Wait()
+		}
+		if err := errors.Join(err, CheckOutCart.Send(ctx, s, run.ID(), scheduler.None{})); err != nil {
+			t.Fatal(err)
+		}
+		if cart, err := run.Wait(ctx); len(cart.Items) != 2 || cart.Items[1].Quantity != 104 || err != nil {
+			t.Errorf("result = %v, %v; want the last two items", cart, err)
+		}
+	}, scheduler.WithHandler(Shopping, serveCart), schedulertest.CheckInputs(t))
 }

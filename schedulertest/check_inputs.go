@@ -14,6 +14,9 @@ import (
 // Typical causes are a random ID or the time taken outside of a step, and steps named
 // by a counter while ranging over a map.
 //
+// Replies to updates, signals sent with [scheduler.Signal.Step] and stream items appended
+// outside of steps are compared too, since a replay does not send them again.
+//
 // It also fails the test if a step is dropped as invalid, as for a duplicate name. A
 // handler that never waits for the step, such as an Undo, would not notice.
 //

@@ -131,3 +131,34 @@ func TestCheckInputs_ReportsChangedInputs(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckInputs_ReportsChangedMessages(t *testing.T) {
+	ask, note, lines := scheduler.NewUpdate[int, string]("ask"), scheduler.NewSignal[string]("note"), scheduler.NewStream[string]("lines")
+	for want, send := range map[string]func(context.Context, scheduler.Request[int, string], string) error{
+		"sent the reply": func(ctx context.Context, req scheduler.Request[int, string], text string) error {
+			return req.Reply(ctx, text, nil)
+		},
+		`sent signal "note"`: func(ctx context.Context, _ scheduler.Request[int, string], text string) error {
+			return note.Step(ctx, "tell", scheduler.Current(ctx).ID(), text)
+		},
+		`to stream "lines"`: func(ctx context.Context, _ scheduler.Request[int, string], text string) error {
+			return lines.Append(ctx, text)
+		},
+	} {
+		for changes, text := range map[bool]func() string{true: rand.Text, false: func() string { return "same" }} {
+			errs := new(errorRecorder)
+			schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+				if _, _, err := ask.CallOrStart(t.Context(), s, payroll.With(0, scheduler.Unique("june")), 0); err != nil && !errors.Is(err, scheduler.ErrRunEnded) {
+					t.Fatal(err)
+				}
+				s.Advance(time.Hour)
+			}, scheduler.WithFunc(payroll, func(ctx context.Context, _ int) error {
+				req, err := ask.Receive(ctx, "ask").Wait(ctx)
+				return errors.Join(err, send(ctx, req, text()), scheduler.Sleep(ctx, "rest", 2*time.Minute))
+			}), scheduler.WithCodec(saltingCodec{}), schedulertest.CheckInputs(errs))
+			if got := errs.text.String(); changes && !strings.Contains(got, want) || !changes && got != "" {
+				t.Errorf("%s, changed = %v: got the report %q", want, changes, got)
+			}
+		}
+	}
+}

@@ -13,14 +13,15 @@ const (
 	maxOmittedErrorBytes = 300
 )
 
-// recordOmittedStep replaces the [OmittedStep] of r's task, unless cause is empty.
-func (s *stateMachineContext) recordOmittedStep(r *Run, cause string) {
+// recordOmittedStep replaces the [OmittedStep] of r's task that has the same value of
+// Unordered, unless cause is empty.
+func (s *stateMachineContext) recordOmittedStep(r *Run, cause string, unordered bool) {
 	if cause == "" {
 		return
 	}
-	list := slices.DeleteFunc(slices.Clone(s.meta.Omitted), func(o OmittedStep) bool { return o.Task == r.Spec.Task })
+	list := slices.DeleteFunc(slices.Clone(s.meta.Omitted), func(o OmittedStep) bool { return o.Task == r.Spec.Task && o.Unordered == unordered })
 	list = append(list, OmittedStep{
-		Task: r.Spec.Task, Run: r.ID, Until: s.after(int64(omittedStepLifetime)),
+		Task: r.Spec.Task, Run: r.ID, Until: s.after(int64(omittedStepLifetime)), Unordered: unordered,
 		Error: strings.Clone(strings.ToValidUTF8(cause[:min(len(cause), maxOmittedErrorBytes)], "")),
 	})
 	s.meta.Omitted = list[max(len(list)-maxOmittedSteps, 0):]

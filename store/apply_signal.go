@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // A signal is buffered until it can be read: by its run until a step waits for
@@ -27,6 +29,9 @@ func (h *workflowStepCommandHandler) signal(c *SendSignal, author *Author) Resul
 		message.By = author.Name
 	}
 	message.Key, message.Direct = "", r.IsSignalWait() && h.AtLevel(Level2)
+	if message.Index = 0; format.SignalIndex.Open(h) {
+		message.Index = h.meta.Index
+	}
 	if message.Request != 0 {
 		return h.request(r, message)
 	}

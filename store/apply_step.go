@@ -63,7 +63,8 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	}
 	if updatesWaits {
 		h.updateWaitSteps(r.ID, a.Waits)
-		h.recordOmittedStep(r, a.Waits.Omitted)
+		h.recordOmittedStep(r, a.Waits.Omitted, false)
+		h.recordOmittedStep(r, a.Waits.Unordered, true)
 	}
 
 	var more *RunMore // shared by steps without their own metadata

@@ -91,13 +91,14 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	if len(u.Unread) > 0 {
 		st.Signals = slices.Concat(u.Unread, st.Signals)
 	}
-	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline && !u.Concurrent && u.Misuse == nil { // most workflows
+	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline && !u.Concurrent && u.Misuse == nil && u.Order == nil { // most workflows
 		st.Waits = &noWaits
 		return
 	}
 	w := st.editWaits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	w.Inline, w.Concurrent = w.Inline || u.Inline, w.Concurrent || u.Concurrent
+	w.Order = w.Order.with(u.Order)
 	if u.Misuse != nil {
 		w.Misuse = new(*u.Misuse)
 	}
@@ -119,6 +120,18 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 			st.Signals = slices.Concat([]Signal{message}, st.Signals)
 		}
 	}
+}
+
+// with returns the stored order o after the update u. Either may be nil.
+func (o *ReleaseOrder) with(u *ReleaseOrder) *ReleaseOrder {
+	if u == nil || o != nil && u.Version <= o.Version {
+		return o
+	}
+	var kept []uint32
+	if o != nil {
+		kept = o.Outcomes[:min(uint64(u.From), uint64(len(o.Outcomes)))]
+	}
+	return &ReleaseOrder{Version: u.Version, Outcomes: slices.Concat(kept, u.Outcomes)}
 }
 
 func (h *workflowStepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {

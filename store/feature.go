@@ -104,6 +104,12 @@ var features = append([]versionGatedFeature{
 	{"recording a workflow's goroutines", format.ConcurrentWorkflows.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
 	}},
+	{"recording the order of a workflow's waits", format.ReleaseOrder.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Order != nil || c.Steps.Waits.Unordered != "")
+	}},
+	{"recording where a workflow published its state", format.PublishPosition.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Publish != nil && c.Steps.Publish.Position != nil
+	}},
 	{"recording a workflow's programming error", format.WorkflowMisuse.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Misuse != nil || c.Steps.Waits.Omitted != "")
 	}},

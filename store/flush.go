@@ -144,6 +144,10 @@ type OmittedStep struct {
 	Run   RunID  `msg:"r"`
 	Error string `msg:"e"`
 	Until int64  `msg:"u"` // ns elapsed
+
+	// Unordered marks a run that omitted no step, but could not keep its goroutines in
+	// order. It requires level 4.
+	Unordered bool `msg:"uo,omitempty"`
 }
 
 // Origin identifies the backup from which a cluster was restored. Both clusters

@@ -892,23 +892,41 @@ func (z *Meta) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *OmittedStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 4
-	// string "t"
-	o = append(o, 0x84, 0xa1, 0x74)
-	o = msgp.AppendString(o, z.Task)
-	// string "r"
-	o = append(o, 0xa1, 0x72)
-	o, err = z.Run.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Run")
-		return
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.Unordered == false {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
-	// string "e"
-	o = append(o, 0xa1, 0x65)
-	o = msgp.AppendString(o, z.Error)
-	// string "u"
-	o = append(o, 0xa1, 0x75)
-	o = msgp.AppendInt64(o, z.Until)
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "t"
+		o = append(o, 0xa1, 0x74)
+		o = msgp.AppendString(o, z.Task)
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+		// string "e"
+		o = append(o, 0xa1, 0x65)
+		o = msgp.AppendString(o, z.Error)
+		// string "u"
+		o = append(o, 0xa1, 0x75)
+		o = msgp.AppendInt64(o, z.Until)
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "uo"
+			o = append(o, 0xa2, 0x75, 0x6f)
+			o = msgp.AppendBool(o, z.Unordered)
+		}
+	}
 	return
 }
 
@@ -954,6 +972,12 @@ func (z *OmittedStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Until")
 				return
 			}
+		case "uo":
+			z.Unordered, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unordered")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -968,7 +992,7 @@ func (z *OmittedStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *OmittedStep) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.Int64Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.Int64Size + 3 + msgp.BoolSize
 	return
 }
 

@@ -20,6 +20,13 @@ func format4Records() map[string]record {
 	records["crash-end-lease"] = &store.EndLease{Run: id(1), Fence: 2, Suspicion: suspicion, Blame: store.BlameRun}
 	records["crash-meta"] = &store.Meta{Crashing: []store.TaskCrashes{{Task: "t", Queue: "q", Fence: 1, At: 2, Lost: 3, Crashes: 4, Run: id(5), Pause: 6, Until: 7, Window: 8, LastPause: 9}}}
 
+	order := &store.ReleaseOrder{Version: 2, From: 1, Outcomes: []uint32{7}}
+	records["wait-order"] = &store.Waits{Order: order}
+	records["wait-order-update"] = &store.WaitUpdate{Order: order, Unordered: "busy"}
+	records["wait-order-lost"] = &store.OmittedStep{Task: "t", Unordered: true}
+	records["signal-index"] = &store.Signal{Name: "n", Value: []byte("1"), Index: 3}
+	records["published-position"] = &store.Published{Value: []byte("1"), Position: &store.PublishPosition{Calls: 1, Steps: 2, Inline: true}}
+
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level4
 

@@ -152,6 +152,15 @@ type Published struct {
 	Value []byte `msg:"v"`
 	Fence uint64 `msg:"g"` // of the attempt that published it
 	Seq   uint64 `msg:"n"` // position among that attempt's publications, from 1
+
+	Position *PublishPosition `msg:"p,omitempty"` // level 4
+}
+
+// A PublishPosition is the place in a workflow's handler at which it published a value.
+type PublishPosition struct {
+	Calls  uint64 `msg:"c,omitempty"` // publications outside of inline steps so far, which a replay repeats
+	Steps  uint32 `msg:"s,omitempty"` // steps that the run had
+	Inline bool   `msg:"i,omitempty"` // an inline step published the value
 }
 
 // A Signal is an external message that a workflow run can wait for.
@@ -173,6 +182,9 @@ type Signal struct {
 	// Request is nonzero if the signal carries an update. It derives from the update's name
 	// and idempotency key, and requires format level 3.
 	Request uint64 `msg:"uq,omitempty"`
+
+	// Index is that of the log entry that delivered the signal. The state sets it from level 4 on.
+	Index uint64 `msg:"ix,omitempty"`
 }
 
 // Limits of a run's steps.

@@ -71,16 +71,11 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Publish == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// map header, size 3
-				// string "v"
-				o = append(o, 0x83, 0xa1, 0x76)
-				o = msgp.AppendBytes(o, z.Publish.Value)
-				// string "g"
-				o = append(o, 0xa1, 0x67)
-				o = msgp.AppendUint64(o, z.Publish.Fence)
-				// string "n"
-				o = append(o, 0xa1, 0x6e)
-				o = msgp.AppendUint64(o, z.Publish.Seq)
+				o, err = z.Publish.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Publish")
+					return
+				}
 			}
 		}
 		if (zb0001Mask & 0x40) == 0 { // if not omitted
@@ -198,45 +193,10 @@ func (z *AddSteps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Publish == nil {
 					z.Publish = new(Published)
 				}
-				var zb0004 uint32
-				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Publish.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Publish")
 					return
-				}
-				for zb0004 > 0 {
-					zb0004--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Publish")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "v":
-						z.Publish.Value, bts, err = msgp.ReadBytesBytes(bts, z.Publish.Value)
-						if err != nil {
-							err = msgp.WrapError(err, "Publish", "Value")
-							return
-						}
-					case "g":
-						z.Publish.Fence, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Publish", "Fence")
-							return
-						}
-					case "n":
-						z.Publish.Seq, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Publish", "Seq")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Publish")
-							return
-						}
-					}
 				}
 			}
 		case "ww":
@@ -299,7 +259,7 @@ func (z *AddSteps) Msgsize() (s int) {
 	if z.Publish == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.BytesPrefixSize + len(z.Publish.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+		s += z.Publish.Msgsize()
 	}
 	s += 3
 	if z.Waits == nil {
@@ -810,18 +770,173 @@ func (z *NewStep) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z PublishPosition) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Calls == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Steps == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Inline == false {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendUint64(o, z.Calls)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendUint32(o, z.Steps)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendBool(o, z.Inline)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PublishPosition) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "c":
+			z.Calls, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Calls")
+				return
+			}
+		case "s":
+			z.Steps, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Steps")
+				return
+			}
+		case "i":
+			z.Inline, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Inline")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z PublishPosition) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Published) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 3
-	// string "v"
-	o = append(o, 0x83, 0xa1, 0x76)
-	o = msgp.AppendBytes(o, z.Value)
-	// string "g"
-	o = append(o, 0xa1, 0x67)
-	o = msgp.AppendUint64(o, z.Fence)
-	// string "n"
-	o = append(o, 0xa1, 0x6e)
-	o = msgp.AppendUint64(o, z.Seq)
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Position == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "v"
+		o = append(o, 0xa1, 0x76)
+		o = msgp.AppendBytes(o, z.Value)
+		// string "g"
+		o = append(o, 0xa1, 0x67)
+		o = msgp.AppendUint64(o, z.Fence)
+		// string "n"
+		o = append(o, 0xa1, 0x6e)
+		o = msgp.AppendUint64(o, z.Seq)
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			if z.Position == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0002Len := uint32(3)
+				var zb0002Mask uint8 /* 3 bits */
+				_ = zb0002Mask
+				if z.Position.Calls == 0 {
+					zb0002Len--
+					zb0002Mask |= 0x1
+				}
+				if z.Position.Steps == 0 {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				if z.Position.Inline == false {
+					zb0002Len--
+					zb0002Mask |= 0x4
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					if (zb0002Mask & 0x1) == 0 { // if not omitted
+						// string "c"
+						o = append(o, 0xa1, 0x63)
+						o = msgp.AppendUint64(o, z.Position.Calls)
+					}
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "s"
+						o = append(o, 0xa1, 0x73)
+						o = msgp.AppendUint32(o, z.Position.Steps)
+					}
+					if (zb0002Mask & 0x4) == 0 { // if not omitted
+						// string "i"
+						o = append(o, 0xa1, 0x69)
+						o = msgp.AppendBool(o, z.Position.Inline)
+					}
+				}
+			}
+		}
+	}
 	return
 }
 
@@ -861,6 +976,58 @@ func (z *Published) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Seq")
 				return
 			}
+		case "p":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Position = nil
+			} else {
+				if z.Position == nil {
+					z.Position = new(PublishPosition)
+				}
+				var zb0002 uint32
+				zb0002, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Position")
+					return
+				}
+				for zb0002 > 0 {
+					zb0002--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Position")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "c":
+						z.Position.Calls, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Position", "Calls")
+							return
+						}
+					case "s":
+						z.Position.Steps, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Position", "Steps")
+							return
+						}
+					case "i":
+						z.Position.Inline, bts, err = msgp.ReadBoolBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Position", "Inline")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Position")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -875,7 +1042,12 @@ func (z *Published) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Published) Msgsize() (s int) {
-	s = 1 + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	s = 1 + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2
+	if z.Position == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.BoolSize
+	}
 	return
 }
 
@@ -1082,8 +1254,8 @@ func (z *SendSignal) Msgsize() (s int) {
 func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(8)
-	var zb0001Mask uint8 /* 8 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -1108,6 +1280,10 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Request == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80
+	}
+	if z.Index == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1153,6 +1329,11 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "uq"
 			o = append(o, 0xa2, 0x75, 0x71)
 			o = msgp.AppendUint64(o, z.Request)
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "ix"
+			o = append(o, 0xa2, 0x69, 0x78)
+			o = msgp.AppendUint64(o, z.Index)
 		}
 	}
 	return
@@ -1224,6 +1405,12 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Request")
 				return
 			}
+		case "ix":
+			z.Index, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Index")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1238,7 +1425,7 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Signal) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size
 	return
 }
 
@@ -1966,16 +2153,11 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Published == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// map header, size 3
-				// string "v"
-				o = append(o, 0x83, 0xa1, 0x76)
-				o = msgp.AppendBytes(o, z.Published.Value)
-				// string "g"
-				o = append(o, 0xa1, 0x67)
-				o = msgp.AppendUint64(o, z.Published.Fence)
-				// string "n"
-				o = append(o, 0xa1, 0x6e)
-				o = msgp.AppendUint64(o, z.Published.Seq)
+				o, err = z.Published.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Published")
+					return
+				}
 			}
 		}
 		if (zb0001Mask & 0x20000) == 0 { // if not omitted
@@ -2008,22 +2190,22 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0004Len := uint32(2)
-				var zb0004Mask uint8 /* 2 bits */
-				_ = zb0004Mask
+				zb0003Len := uint32(2)
+				var zb0003Mask uint8 /* 2 bits */
+				_ = zb0003Mask
 				if z.FailurePause.FailedSteps == 0 {
-					zb0004Len--
-					zb0004Mask |= 0x2
+					zb0003Len--
+					zb0003Mask |= 0x2
 				}
-				// variable map header, size zb0004Len
-				o = append(o, 0x80|uint8(zb0004Len))
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
 
 				// skip if no fields are to be emitted
-				if zb0004Len != 0 {
+				if zb0003Len != 0 {
 					// string "u"
 					o = append(o, 0xa1, 0x75)
 					o = msgp.AppendInt64(o, z.FailurePause.Until)
-					if (zb0004Mask & 0x2) == 0 { // if not omitted
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
 						// string "n"
 						o = append(o, 0xa1, 0x6e)
 						o = msgp.AppendUint32(o, z.FailurePause.FailedSteps)
@@ -2278,45 +2460,10 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Published == nil {
 					z.Published = new(Published)
 				}
-				var zb0008 uint32
-				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Published.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Published")
 					return
-				}
-				for zb0008 > 0 {
-					zb0008--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Published")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "v":
-						z.Published.Value, bts, err = msgp.ReadBytesBytes(bts, z.Published.Value)
-						if err != nil {
-							err = msgp.WrapError(err, "Published", "Value")
-							return
-						}
-					case "g":
-						z.Published.Fence, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Published", "Fence")
-							return
-						}
-					case "n":
-						z.Published.Seq, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Published", "Seq")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Published")
-							return
-						}
-					}
 				}
 			}
 		case "ww":
@@ -2359,14 +2506,14 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.FailurePause == nil {
 					z.FailurePause = new(FailurePause)
 				}
-				var zb0009 uint32
-				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "FailurePause")
 					return
 				}
-				for zb0009 > 0 {
-					zb0009--
+				for zb0008 > 0 {
+					zb0008--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "FailurePause")
@@ -2455,7 +2602,7 @@ func (z *Steps) Msgsize() (s int) {
 	if z.Published == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.BytesPrefixSize + len(z.Published.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+		s += z.Published.Msgsize()
 	}
 	s += 3
 	if z.Waits == nil {

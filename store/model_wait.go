@@ -40,6 +40,8 @@ type Waits struct {
 	// Concurrent is set once a goroutine other than the handler's has waited for a step
 	// or executed one; see [StepMore].FinishedAfter. It requires level 3.
 	Concurrent bool `msg:"cg,omitempty"`
+	// Order is the order in which the waits of a concurrent handler returned. It requires level 4.
+	Order *ReleaseOrder `msg:"ro,omitempty"`
 	// Misuse is kept until the handler is next suspended; see [Run.Misuse]. It requires level 3.
 	Misuse *Misuse `msg:"mu,omitempty"`
 
@@ -50,6 +52,14 @@ type Waits struct {
 	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
+}
+
+// A ReleaseOrder lists the outcomes that a workflow's waits returned, in order. In a
+// [WaitUpdate], it replaces the stored list from position From on.
+type ReleaseOrder struct {
+	Version  uint32   `msg:"v"`           // increases with each update, so that a late duplicate is ignored
+	From     uint32   `msg:"f,omitempty"` // only set in commands
+	Outcomes []uint32 `msg:"o,omitempty"` // hashes that the handler computes
 }
 
 // A Misuse is a programming error in a workflow's handler, such as a duplicate step name.
@@ -81,6 +91,9 @@ type WaitUpdate struct {
 	Concurrent bool    `msg:"cg,omitempty"` // sets [Waits].Concurrent
 	Misuse     *Misuse `msg:"mu,omitempty"` // replaces [Waits].Misuse
 	Omitted    string  `msg:"om,omitempty"` // the Error of an [OmittedStep]
+
+	Order     *ReleaseOrder `msg:"ro,omitempty"` // updates [Waits].Order; level 4
+	Unordered string        `msg:"uo,omitempty"` // the Error of an [OmittedStep] with Unordered; level 4
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same

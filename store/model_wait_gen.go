@@ -551,6 +551,113 @@ func (z Position) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *ReleaseOrder) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.From == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Outcomes == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "v"
+		o = append(o, 0xa1, 0x76)
+		o = msgp.AppendUint32(o, z.Version)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendUint32(o, z.From)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Outcomes)))
+			for za0001 := range z.Outcomes {
+				o = msgp.AppendUint32(o, z.Outcomes[za0001])
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ReleaseOrder) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "v":
+			z.Version, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Version")
+				return
+			}
+		case "f":
+			z.From, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "From")
+				return
+			}
+		case "o":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Outcomes")
+				return
+			}
+			if cap(z.Outcomes) >= int(zb0002) {
+				z.Outcomes = (z.Outcomes)[:zb0002]
+			} else {
+				z.Outcomes = make([]uint32, zb0002)
+			}
+			for za0001 := range z.Outcomes {
+				z.Outcomes[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Outcomes", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ReleaseOrder) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Outcomes) * (msgp.Uint32Size))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z SignalGuard) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
@@ -1191,8 +1298,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1242,16 +1349,24 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.InheritUnread == false {
+	if z.Order == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Unread == nil {
+	if z.Unordered == "" {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x4000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1404,11 +1519,29 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendString(o, z.Omitted)
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "ro"
+			o = append(o, 0xa2, 0x72, 0x6f)
+			if z.Order == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Order.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Order")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "uo"
+			o = append(o, 0xa2, 0x75, 0x6f)
+			o = msgp.AppendString(o, z.Unordered)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
@@ -1714,6 +1847,29 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Omitted")
 				return
 			}
+		case "ro":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Order = nil
+			} else {
+				if z.Order == nil {
+					z.Order = new(ReleaseOrder)
+				}
+				bts, err = z.Order.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Order")
+					return
+				}
+			}
+		case "uo":
+			z.Unordered, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unordered")
+				return
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -1753,7 +1909,7 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *WaitUpdate) Msgsize() (s int) {
-	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint32Size)) + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint32Size)) + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Causes {
 		s += z.Causes[za0002].Msgsize()
 	}
@@ -1793,7 +1949,13 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Misuse.Error)
 	}
-	s += 3 + msgp.StringPrefixSize + len(z.Omitted) + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.StringPrefixSize + len(z.Omitted) + 3
+	if z.Order == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Order.Msgsize()
+	}
+	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0006 := range z.Unread {
 		s += z.Unread[za0006].Msgsize()
 	}
@@ -1804,8 +1966,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(19)
-	var zb0001Mask uint32 /* 19 bits */
+	zb0001Len := uint32(20)
+	var zb0001Mask uint32 /* 20 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1859,29 +2021,33 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Misuse == nil {
+	if z.Order == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Requests == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.SentKeys == nil {
+	if z.Requests == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Origin.IsZero() {
+	if z.SentKeys == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
+	}
+	if z.ContinuedAs.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x80000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2022,6 +2188,19 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Concurrent)
 		}
 		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "ro"
+			o = append(o, 0xa2, 0x72, 0x6f)
+			if z.Order == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Order.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Order")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "mu"
 			o = append(o, 0xa2, 0x6d, 0x75)
 			if z.Misuse == nil {
@@ -2036,7 +2215,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Misuse.Error)
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "uq"
 			o = append(o, 0xa2, 0x75, 0x71)
 			if z.Requests == nil {
@@ -2049,7 +2228,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.SentKeys)))
@@ -2057,7 +2236,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.SentKeys[za0009])
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -2066,7 +2245,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -2079,7 +2258,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -2327,6 +2506,23 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Concurrent")
 				return
 			}
+		case "ro":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Order = nil
+			} else {
+				if z.Order == nil {
+					z.Order = new(ReleaseOrder)
+				}
+				bts, err = z.Order.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Order")
+					return
+				}
+			}
 		case "mu":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -2473,6 +2669,12 @@ func (z *Waits) Msgsize() (s int) {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
 	}
 	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3
+	if z.Order == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Order.Msgsize()
+	}
+	s += 3
 	if z.Misuse == nil {
 		s += msgp.NilSize
 	} else {

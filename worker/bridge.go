@@ -14,4 +14,5 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	AppendItem:      (*Execution).appendItem,
 	FlushStreams:    (*Execution).flushStreams,
 	EndStreamReplay: (*Execution).endStreamReplay,
+	LastAppend:      (*Execution).lastAppend,
 })

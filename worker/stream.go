@@ -185,6 +185,17 @@ func (x *Execution) endStreamReplay() {
 	}
 }
 
+// lastAppend implements workerbridge.LastAppend.
+func (x *Execution) lastAppend() (position uint64, skipped bool) {
+	s := &x.pool.streams
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w := s.writers[x]; w != nil {
+		return w.calls, w.calls <= w.skip
+	}
+	return 0, false
+}
+
 // flushStreams blocks until the items that the attempt has appended so far are committed
 // or rejected. It returns an error only if ctx is done or the pool closes first.
 func (x *Execution) flushStreams(ctx context.Context) error {

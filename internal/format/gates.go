@@ -82,6 +82,18 @@ const KeyOutcomes Gate = 4
 // in order. Before, such a handler could not be suspended safely.
 const ConcurrentWorkflows Gate = 3
 
+// ReleaseOrder lets a workflow with goroutines record the order in which its waits
+// returned, or that it could not keep that order. Before, a replay inferred the order.
+const ReleaseOrder Gate = 4
+
+// SignalIndex stores the log index at which a signal arrived. Before, only the wall clock
+// ordered signals of different names.
+const SignalIndex Gate = 4
+
+// PublishPosition stores where in its handler a workflow published its state. Before, a
+// replay compared counts that included the calls of the inline steps that it skips.
+const PublishPosition Gate = 4
+
 // SkipReasonKeepsCause passes the original failure along a chain of skipped steps.
 // Before, a step that depended on a skipped step named only that step.
 const SkipReasonKeepsCause Gate = 3

@@ -75,6 +75,7 @@ var (
 	WorkflowsPaused          = define("workflow_paused", Warning, Task, message.WorkflowsPaused)
 	WorkflowsHeld            = define("workflow_paused/extended", Warning, Task, message.WorkflowsHeld)
 	WorkflowStepOmitted      = define("workflow_step_omitted", Warning, Task, message.WorkflowStepOmitted)
+	WorkflowUnordered        = define("workflow_unordered", Warning, Task, message.WorkflowUnordered)
 	WorkflowMisuse           = define("workflow_misuse", Warning, Task, message.WorkflowMisuse)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)

@@ -31,12 +31,17 @@ func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 	return health.Summarize(append(problems, d.describeOmittedSteps()...), health.MoreMisusedWorkflows)
 }
 
-// describeOmittedSteps reports the tasks whose workflows recently went on without a step.
+// describeOmittedSteps reports the tasks whose workflows recently went on without a step,
+// or without keeping their goroutines in order.
 func (d *diagnosticsCollector) describeOmittedSteps() (problems []health.Problem) {
 	_, now := d.replica.Now()
 	for o := range cluster.Walk(d.replica.Raft(), func(s *store.State) iter.Seq[store.OmittedStep] { return slices.Values(s.Meta().Omitted) }) {
 		if now < o.Until { // an idle cluster applies no entry that would remove it
-			p := health.WorkflowStepOmitted.New(o.Task, o.Task, o.Run, nodeerr.FirstLine(o.Error))
+			kind := health.WorkflowStepOmitted
+			if o.Unordered {
+				kind = health.WorkflowUnordered
+			}
+			p := kind.New(o.Task, o.Task, o.Run, nodeerr.FirstLine(o.Error))
 			p.Run = o.Run.String()
 			problems = append(problems, p)
 		}

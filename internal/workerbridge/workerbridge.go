@@ -21,6 +21,7 @@ type Operations[E any] struct {
 	AppendItem      func(E, context.Context, store.StreamItem) error
 	FlushStreams    func(E, context.Context) error
 	EndStreamReplay func(E)
+	LastAppend      func(E) (uint64, bool)
 }
 
 var registered any
@@ -55,6 +56,10 @@ func AppendItem[E any](ctx context.Context, x E, item store.StreamItem) error {
 
 // FlushStreams blocks until the queued items of attempt x are committed or rejected.
 func FlushStreams[E any](ctx context.Context, x E) error { return operations[E]().FlushStreams(x, ctx) }
+
+// LastAppend returns the position of the latest item that x appended outside of steps,
+// from 1, and whether it was skipped because an earlier attempt had appended it.
+func LastAppend[E any](x E) (position uint64, skipped bool) { return operations[E]().LastAppend(x) }
 
 // EndStreamReplay stops a retried attempt x from skipping the items of earlier attempts.
 func EndStreamReplay[E any](x E) { operations[E]().EndStreamReplay(x) }

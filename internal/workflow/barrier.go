@@ -35,7 +35,7 @@ func Sync(ctx context.Context) error {
 func (t *StepTracker) flushBeforeBlocking(ctx context.Context) error {
 	return t.withLock(ctx, func(logCtx context.Context) error {
 		if !t.batch.hasRunnable() && !t.outcomes.dirty {
-			return nil
+			return t.saveOrderLocked(logCtx)
 		}
 		return t.flushLocked(logCtx)
 	})

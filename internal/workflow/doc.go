@@ -14,6 +14,6 @@
 //     barrier.go.
 //
 // A handler may start goroutines. It is suspended only while all of them wait for
-// steps (goroutines.go, block.go), and a replay returns their waits in the original
-// order (replay_order.go).
+// steps (goroutines.go, block.go), and every attempt returns their waits in the same
+// order (release_order.go, release_log.go).
 package workflow

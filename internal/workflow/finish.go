@@ -98,6 +98,8 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	if !ambiguous {
 		t.outcomes.selectCauses(causes, dropped, t.inheritance.inherited, t.history.replaying())
 	}
+	final := t.outcomes.finalize(err, wrapped, dropped)
+	t.publishBeforeFailingLocked(final)
 	if flushErr := t.flushFinalLocked(ctx); flushErr != nil {
 		// Do not wrap err: if it is permanent, no further attempt would write the
 		// cleanup steps.
@@ -106,7 +108,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	if ambiguous {
 		t.attempt.Leave(nil, t.outcomes.failures[wrapped[0]].steps[0].id)
 	}
-	return t.outcomes.finalize(err, wrapped, dropped)
+	return final
 }
 
 // finalize prevents pointless retries of a handler that failed with err. If err wraps
@@ -163,15 +165,19 @@ func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 	if t.batch.sent == 0 {
 		t.signals.discard()
 	}
-	t.publisher.pending = nil
-	return t.batch.discard()
+	if t.attempt.Ended() {
+		t.publisher.pending = nil
+	}
+	dropped := t.batch.discard()
+	t.order.withLog(func(l *releaseLog) { l.retract(dropped) })
+	return dropped
 }
 
 func (t *StepTracker) succeedLocked(ctx context.Context, next *store.Continuation) error {
 	if len(t.declared) == 0 {
 		t.batch.discard() // outcomes of other runs, which no step depends on
 	}
-	t.batch.next = next
+	t.batch.next, t.publisher.due = next, true
 	if err := t.flushFinalLocked(ctx); err != nil {
 		return err
 	}

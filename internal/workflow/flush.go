@@ -32,7 +32,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 		return err
 	}
 	t.recordOmittedLocked(ctx)
-	for t.hasBufferedLocked() || t.outcomes.dirty {
+	for t.hasBufferedLocked() || t.outcomes.dirty || t.orderUnsavedLocked() {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded
 		}
@@ -40,6 +40,14 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 		add, err := t.buildCommandLocked(ctx)
 		if err != nil {
 			return err
+		}
+
+		order, commitOrder := t.orderUpdateLocked()
+		if order != nil {
+			if add.Waits == nil {
+				add.Waits = &store.WaitUpdate{Causes: t.outcomes.causes}
+			}
+			add.Waits.Order = order
 		}
 
 		if !resend && !t.withoutLease && add.Waits != nil {
@@ -68,6 +76,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 			t.batch.resume, t.batch.resumeAfter, t.batch.next = nil, nil, nil
 			t.outcomes.commit(add.Waits)
 			t.signals.commit(add.Waits)
+			commitOrder()
 		}
 	}
 	return nil

@@ -128,12 +128,12 @@ func (s *goroutineSet) show(ctx context.Context) {
 	s.changes, s.changed = s.changes+1, spawn.Now()
 }
 
-// running returns the number of goroutines, other than the caller, that are not blocked.
-func (s *goroutineSet) running(ctx context.Context) int {
+// census counts the goroutines other than the caller; see [census].
+func (s *goroutineSet) census(ctx context.Context, after spawn.Mark) (_ spawn.Count, ok bool) {
 	s.group().Hide()
 	defer s.show(ctx)
-	count, _ := s.group().Count(spawn.Query{After: spawn.Now(), Urgent: true}) //nolint:contextcheck // the group's context only holds labels
-	return count.Running
+	count, _ := s.group().Count(spawn.Query{After: after, Urgent: true}) //nolint:contextcheck // the group's context only holds labels
+	return count, s.group() != nil
 }
 
 func (s *goroutineSet) others() otherWaits {
@@ -173,14 +173,19 @@ func (t *StepTracker) WatchGoroutines(ctx context.Context) {
 }
 
 // markConcurrentLocked is called before a wait or an inline step. If the caller is not
-// on the handler's goroutine, it records that replays must keep the goroutines in order.
+// on the handler's goroutine, it records that the goroutines must take turns.
 func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
-	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.onHandlerGoroutineLocked() {
+	if t.goroutines.concurrent.Load() {
+		_, err := t.level.reaches(ctx, format.ReleaseOrder.Level()) // for recordsOrderLocked
+		return err
+	}
+	if t.goroutines.group().Alone() || t.attempt.Ended() || t.onHandlerGoroutineLocked() {
 		return nil
 	}
 	if ok, err := t.level.reaches(ctx, format.ConcurrentWorkflows.Level()); !ok {
 		return err
 	}
+	t.order.enable()
 	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Concurrent: true})
 	t.goroutines.concurrent.Store(err == nil)
 	return err

@@ -92,6 +92,10 @@ func (h *stepHistory) mayHavePassed() bool {
 	return h.laterStep() != 0 || h.last != 0 && h.run.Steps().Waits == nil
 }
 
+// pastRecords reports whether a step that executes now ends the replay. One that a code
+// change has inserted before recorded steps does not.
+func (h *stepHistory) pastRecords() bool { return h.generation > 0 || h.laterStep() == 0 }
+
 func (h *stepHistory) catchUp(ctx context.Context) error {
 	if h.caughtUp {
 		return nil

@@ -42,6 +42,7 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		if record, err = t.valueRecordLocked(logCtx, name, found, store.Failed); err != nil {
 			return err
 		}
+		t.noteInlineLocked(record)
 		if record != nil {
 			out, err = t.replayInlineLocked(logCtx, t.scopes.current(ctx), record)
 			return err
@@ -64,12 +65,15 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		return out, err
 	}
 	if out.Replayed {
-		t.awaitTurn(ctx, record)
-		return out, nil
+		return out, t.awaitTurn(ctx, record)
 	}
 
 	out, err = t.executeInline(ctx, scope, n, fn)
-	if t.awaitTurn(ctx, nil); err == nil && out.Err == nil {
+	if err != nil {
+		return out, err
+	}
+	// The step is recorded, so its outcome is returned even if the handler is suspended.
+	if t.awaitTurn(ctx, newOutcome(n.Run.ID)) == nil && out.Err == nil {
 		t.forceReplay(ctx, n.Run.ID)
 	}
 	return out, err
@@ -95,6 +99,7 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	t.mu.Lock()
 	t.outcomes.markProgress()
 	t.addInlineLocked(scope, n)
+	t.notePassedLocked(t.batch.written + uint32(len(t.batch.steps)))
 	t.mu.Unlock()
 	return out, t.withLock(ctx, t.flushResultLocked)
 }
@@ -108,6 +113,7 @@ func (t *StepTracker) callInline(ctx context.Context, name string, scope *inline
 		defer func() { span.End(err) }() // also if the handler is suspended inside fn
 	}
 	t.order.leave()
+	defer t.order.rejoin()
 	defer t.goroutines.show(ctx)
 	return callInScope(t.goroutines.group().Nest(ctx), scope, fn)
 }
@@ -129,7 +135,7 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 		// just for a concurrent step's failure, which may yet fail the handler.
 		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || t.attempt.OnOwnGoroutine())
 	if !required && !b.hasRunnable() {
-		return nil
+		return t.saveOrderLocked(ctx)
 	}
 	if err := t.flushLocked(ctx); required || !isRejection(err) {
 		return err
@@ -188,6 +194,7 @@ func (t *StepTracker) replayInlineLocked(ctx context.Context, scope *inlineStepS
 		}
 	}
 	if r.State == store.Succeeded {
+		t.notePassedLocked(r.Step.Number)
 		value, err := t.host.Result(ctx, r)
 		return InlineStepResult{Replayed: true, Value: value}, err
 	}

@@ -58,6 +58,7 @@ func (t *StepTracker) flushWithoutLeaseLocked(ctx context.Context, flushErr erro
 	if err := t.resolveUnknownWriteLocked(ctx); err != nil {
 		return err
 	}
+	t.publisher.pending = nil
 	if t.discardLocked(); len(t.batch.steps) == 0 {
 		return flushErr
 	}

@@ -140,7 +140,7 @@ func (t *StepTracker) recordFailedWaitLocked(ctx context.Context, scope *inlineS
 		return nil, err
 	}
 	id := t.addMarkerLocked(failedWaitName(subject, t.scopes.advance(scope, failedWaitCounter(subject), 1)), data)
-	return &returnedStepError{err: cause, steps: []stepRef{{id: id}}}, nil
+	return &returnedStepError{err: cause, steps: []stepRef{{id: id}}, marker: newOutcome(id)}, nil
 }
 
 // Version returns which version of the named code change this workflow run must

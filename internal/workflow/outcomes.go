@@ -56,7 +56,7 @@ type returnedStepError struct {
 	original bool
 	scope    *inlineStepScope // that encloses the inline step
 
-	marker *store.Run // the record of a replayed wait's error
+	marker *store.Run // the record of a wait's error
 }
 
 // A stepRef identifies a failed workflow step, so that the step can be marked as

@@ -11,11 +11,12 @@ import (
 
 // Reply stores the reply to an update's request in a marker step, and commits it together
 // with the buffered steps. It has no effect if an earlier attempt replied to the request.
+// plain is result before the codec.
 //
 // Errors: [store.ErrDuplicate] if this attempt has; see also [StepTracker.Flush].
-func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, result []byte) error {
+func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, plain, result []byte) error {
 	name := retryplan.ReplyName(reply.Update, reply.Request)
-	return t.withLock(ctx, func(logCtx context.Context) error {
+	err := t.withLock(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
 		if errors.Is(err, store.ErrDuplicate) {
 			return fmt.Errorf("the request already has a reply: %w", store.ErrDuplicate)
@@ -33,4 +34,13 @@ func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, result []byt
 		t.replied.Store(true)
 		return t.flushLocked(logCtx)
 	})
+	if err == nil {
+		t.CheckMessage(ctx, name, func() string {
+			if reply.Rejected {
+				return fmt.Sprintf("the rejection %s", plain)
+			}
+			return fmt.Sprintf("the reply %s", plain)
+		})
+	}
+	return err
 }

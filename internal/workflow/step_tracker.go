@@ -30,11 +30,13 @@ type StepTracker struct {
 	run     *store.Run // as leased
 
 	goroutines goroutineSet
-	order      replayOrder
+	order      releaseOrder
 	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
 	undeclared undeclaredSteps
 	replied    atomic.Bool   // this attempt has stored the reply to an update
 	logged     atomic.Uint32 // see [StepTracker.LoggedRecords]
+
+	reportedUnordered atomic.Bool
 
 	mu          chansync.Locker        // guards all below; held during calls to the log
 	declared    map[store.RunID]string // step names used by this attempt
@@ -87,7 +89,7 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 	f.signals = newSignalWaiterSet(waits)
 	f.usesInline = waits.Inline
 	f.goroutines.concurrent.Store(waits.Concurrent)
-	f.order.init(run)
+	f.order.init(run, attempt.OnOwnGoroutine)
 	return f
 }
 
@@ -161,6 +163,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		}
 		if n.Step.When == store.StepNow {
 			t.outcomes.listReceived(&n.Step)
+			t.publisher.newStep = t.publisher.newStep || found.previous == nil && t.history.pastRecords()
 		}
 		t.keepCleanupOrder(&n.Step, found.previous)
 		t.addLocked(n, spec)
@@ -210,7 +213,7 @@ func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order 
 		t.declared[found.id] = name
 	}
 	t.order.noteDeclared(found.record)
-	t.inputs.noteDeclared(found.record)
+	t.inputs.noteDeclared(id, found.record)
 	return found, err
 }
 
@@ -286,7 +289,8 @@ func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Conte
 // may fail.
 func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context) error) error {
 	return t.Check(ctx, func() error {
-		defer t.order.beginCall()()
+		t.order.beginCall()
+		defer t.order.endCall()
 		defer workerbridge.PauseHeartbeat(t.attempt)()
 		group := t.goroutines.group()
 		group.Pause()

@@ -21,10 +21,9 @@ func (t *StepTracker) InlineStepName(ctx context.Context) string {
 	return scope.name
 }
 
-// endStreamReplayLocked is called for each step that executes anew. A step that a code
-// change has inserted before recorded ones does not end the replay.
+// endStreamReplayLocked is called for each step that executes anew.
 func (t *StepTracker) endStreamReplayLocked() {
-	if t.history.generation > 0 || t.history.laterStep() == 0 {
+	if t.history.pastRecords() {
 		workerbridge.EndStreamReplay(t.attempt)
 	}
 }

@@ -18,6 +18,9 @@ import (
 func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	runs, _, err := t.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
+		err = t.awaitTurn(ctx, runs[0])
+	}
+	if err == nil {
 		err = t.awaitRepeatedNeeds(ctx, runs[0].ID)
 	}
 	if err != nil {
@@ -43,8 +46,9 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 		return err
 	})
 	if err == nil && race.record != nil {
-		t.awaitTurn(ctx, race.record)
-		err = t.awaitRepeatedNeeds(ctx, ids[winner])
+		if err = t.awaitTurn(ctx, race.record); err == nil {
+			err = t.awaitRepeatedNeeds(ctx, ids[winner])
+		}
 	}
 	if err != nil || race.record != nil {
 		return winner, err
@@ -59,6 +63,7 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 	if err != nil {
 		return -1, err
 	}
+	var outcome store.Run // the marker, which is due when the winner is
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
 		if runs == nil {
 			if runs, err = t.readStepsLocked(logCtx, ids); err != nil {
@@ -66,6 +71,11 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 			}
 		}
 		won := runs[winner]
+		outcome = *won
+		outcome.ID, outcome.Step = race.id, new(*won.Step)
+		if outcome.Step.More != nil {
+			outcome.Step.More = &store.StepMore{FinishedAfter: won.Step.More.FinishedAfter}
+		}
 		if err := t.finishWaitAnyLocked(logCtx, runs, winner); err != nil {
 			return err
 		}
@@ -73,6 +83,9 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 		t.addRaceMarkerLocked(name, result, won)
 		return t.flushLocked(logCtx)
 	})
+	if err == nil {
+		err = t.awaitTurn(ctx, &outcome)
+	}
 	if err == nil {
 		t.forceReplay(ctx, race.id)
 	}
@@ -163,11 +176,7 @@ func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []
 		})
 	}
 	if waitErr != nil {
-		t.awaitTurn(ctx, waitErr.marker)
-		return runs, first, waitErr.err
-	}
-	if err == nil {
-		t.awaitTurn(ctx, runs[first])
+		return runs, first, cmp.Or(t.awaitTurn(ctx, waitErr.marker), waitErr.err)
 	}
 	return runs, first, err
 }
@@ -202,6 +211,7 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 	for confirmed := len(runs) == 1; ; {
 		first := earliest(runs)
 		if first < 0 {
+			t.publishBeforeBlockingLocked()
 			return -1, t.flushLocked(ctx)
 		}
 		if confirmed {
@@ -219,20 +229,43 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 	}
 }
 
-// earliest returns the position in runs of the step that finished first in Raft log
-// order, or -1 if none has. Ties go by signal arrival or finish time, then by deadline if
-// both steps reached one, as after an outage, and then by position.
+// earliest returns the position in runs of the step that finished first, or -1 if none
+// has. Ties go by position.
 func earliest(runs []*store.Run) int {
 	first := -1
 	for i, r := range runs {
-		if !r.State.Final() {
-			continue
-		}
-		if first < 0 || cmp.Or(cmp.Compare(r.Index, runs[first].Index), cmp.Compare(finishTime(r), finishTime(runs[first])), compareDeadlines(r, runs[first])) < 0 {
+		if r.State.Final() && (first < 0 || cmp.Or(compareArrivals(r, runs[first]), compareFinished(r, runs[first])) < 0) {
 			first = i
 		}
 	}
 	return first
+}
+
+// compareArrivals orders two finished steps by when their outcomes became available, since
+// a buffered signal completes a wait only once that is declared. It returns 0 unless one
+// of them received a signal without waiting for other steps.
+func compareArrivals(a, b *store.Run) int {
+	arrival := func(r *store.Run) (index uint64, wall int64, signal bool) {
+		if answer := r.Answer(); answer != nil && len(r.Step.Needs) == 0 {
+			return answer.Index, answer.At, true
+		}
+		return r.Index, r.Finished, false
+	}
+	indexA, wallA, signalA := arrival(a)
+	indexB, wallB, signalB := arrival(b)
+	switch {
+	case !signalA && !signalB:
+		return 0
+	case indexA == 0 || indexB == 0: // sent below the level of format.SignalIndex
+		return cmp.Compare(wallA, wallB)
+	}
+	return cmp.Compare(indexA, indexB)
+}
+
+// compareFinished orders two finished steps in Raft log order. Ties go by signal arrival
+// or finish time, and then by deadline if both reached one, as after an outage.
+func compareFinished(a, b *store.Run) int {
+	return cmp.Or(cmp.Compare(a.Index, b.Index), cmp.Compare(finishTime(a), finishTime(b)), compareDeadlines(a, b))
 }
 
 // finishTime returns when a step finished, or when its signal was sent.
@@ -287,6 +320,9 @@ func (t *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 // error, if any.
 func (t *StepTracker) observe(ctx context.Context, r *store.Run) (stepErr error) {
 	if r.State == store.Succeeded && r.Step.Kind == store.StepTask {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.notePassedLocked(r.Step.Number)
 		return nil
 	}
 	err := t.withLock(ctx, func(logCtx context.Context) (err error) {
@@ -298,6 +334,7 @@ func (t *StepTracker) observe(ctx context.Context, r *store.Run) (stepErr error)
 
 func (t *StepTracker) observeLocked(ctx context.Context, r *store.Run) (stepErr, err error) {
 	delete(t.idleTimers, r.ID)
+	t.notePassedLocked(r.Step.Number)
 	if t.signals.use(r.ID) && !t.outcomes.handled.Has(r.Step.Number) {
 		t.outcomes.unsaved.add(r.Step.Number) // does not force a flush
 	}

@@ -138,6 +138,10 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 	number := func() uint32 { return g.rng.Uint32N(a.Before + 1) }
 	u := &store.WaitUpdate{Inline: g.oneIn(3)}
 	u.Concurrent = format.ConcurrentWorkflows.Open(s) && g.oneIn(3)
+	if format.ReleaseOrder.Open(s) && g.oneIn(3) {
+		u.Order = &store.ReleaseOrder{Version: g.rng.Uint32N(8), From: number(), Outcomes: []uint32{g.rng.Uint32()}}
+		u.Unordered = "a goroutine was busy"
+	}
 	if format.WorkflowMisuse.Open(s) && g.oneIn(3) {
 		u.Misuse = &store.Misuse{Fence: a.Fence, Error: "duplicate name"}
 		u.Omitted = u.Misuse.Error

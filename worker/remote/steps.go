@@ -338,7 +338,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		}
 	}
 	if u := add.Waits; u != nil {
-		if u.Omitted = worker.CutError(u.Omitted); u.Misuse != nil {
+		if u.Omitted, u.Unordered = worker.CutError(u.Omitted), worker.CutError(u.Unordered); u.Misuse != nil {
 			u.Misuse.Error = worker.CutError(u.Misuse.Error)
 		}
 	}

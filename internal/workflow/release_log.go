@@ -1,0 +1,102 @@
+package workflow
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxReleases limits a releaseLog, which is stored in the run's record.
+const maxReleases = 1 << 16
+
+// unlisted is the position of an outcome that no earlier attempt returned.
+const unlisted = math.MaxInt
+
+// A releaseLog holds the order in which a handler's waits returned their outcomes. An
+// attempt follows the stored order and extends it. If the attempt deviates, as after a
+// retry, it stores its own order, followed by the part that it has not reached.
+type releaseLog struct {
+	stored    []uint32         // by earlier attempts
+	positions map[uint32][]int // in stored, of the outcomes that no wait has claimed
+	next      int              // the position in stored that is due
+	released  []uint32         // by this attempt
+	saved     int              // length of the prefix of released that the run has
+	retracted bool             // the run has outcomes that were removed from released
+	version   uint32
+}
+
+// outcomeKey identifies an outcome of step id in a releaseLog. It is 0 for a zero id,
+// and is a storage format.
+func outcomeKey(id store.RunID, resumed uint32) uint32 {
+	return binary.BigEndian.Uint32(id[len(id)-4:]) + resumed
+}
+
+func (l *releaseLog) init(order *store.ReleaseOrder) {
+	if order == nil {
+		return
+	}
+	l.stored, l.version = order.Outcomes, order.Version
+	l.positions = make(map[uint32][]int, len(l.stored))
+	for i, key := range l.stored {
+		l.positions[key] = append(l.positions[key], i)
+	}
+}
+
+// claim returns the position at which an earlier attempt returned the outcome, or unlisted.
+func (l *releaseLog) claim(key uint32) int {
+	for i, position := range l.positions[key] {
+		if position >= l.next {
+			l.positions[key] = l.positions[key][i+1:]
+			return position
+		}
+	}
+	return unlisted
+}
+
+// overtakes reports whether the stored order has other outcomes due before position.
+func (l *releaseLog) overtakes(position int) bool { return l.next < min(position, len(l.stored)) }
+
+// add appends an outcome, unless key is 0. It returns false if the log is full.
+func (l *releaseLog) add(key uint32, position int) bool {
+	switch {
+	case key == 0:
+		return true
+	case position == unlisted && len(l.released) >= maxReleases:
+		return false
+	case position == l.next && !l.unsaved():
+		l.saved++
+	}
+	if l.released = append(l.released, key); position != unlisted {
+		l.next = max(l.next, position+1)
+	}
+	return true
+}
+
+// retract removes the outcomes of steps that were discarded without being stored.
+func (l *releaseLog) retract(dropped lazySet[store.RunID]) {
+	var keys lazySet[uint32]
+	for id := range dropped {
+		keys.add(outcomeKey(id, 0))
+	}
+	isDropped := func(key uint32) bool { return keys[key] }
+	if first := slices.IndexFunc(l.released, isDropped); first >= 0 {
+		l.retracted = l.retracted || first < l.saved
+		l.released, l.saved = slices.DeleteFunc(l.released, isDropped), min(l.saved, first)
+	}
+}
+
+func (l *releaseLog) unsaved() bool { return l.saved < len(l.released) || l.retracted }
+
+// update returns the change to store, or nil, and the argument for commit.
+func (l *releaseLog) update() (_ *store.ReleaseOrder, released int) {
+	if !l.unsaved() {
+		return nil, l.saved
+	}
+	l.version++
+	return &store.ReleaseOrder{Version: l.version, From: uint32(l.saved), Outcomes: slices.Concat(l.released[l.saved:], l.stored[l.next:])}, len(l.released)
+}
+
+// commit records that an update was stored.
+func (l *releaseLog) commit(released int) { l.saved, l.retracted = max(l.saved, released), false }

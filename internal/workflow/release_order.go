@@ -1,0 +1,368 @@
+package workflow
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/store"
+)
+
+const (
+	// firstCensusAfter is the time that a wait gives the other goroutines to reach their
+	// next wait, before it checks whether they have returned or are blocked.
+	firstCensusAfter = time.Millisecond
+
+	// An attempt may spend censusAllowance on censuses, plus one part in censusShare of
+	// its duration. Beyond that, the pause of firstCensusAfter has to suffice.
+	censusAllowance = 5 * time.Second
+	censusShare     = 20
+
+	// maxTurn limits the time that a wait gives a running goroutine. The attempt then
+	// continues unordered.
+	maxTurn = 10 * time.Second
+)
+
+// handlerName stands for the handler's own goroutine among the names of goroutines.
+const handlerName = "handler"
+
+// The reasons why the order could not be established.
+const (
+	lostBusy      = "a goroutine ran for 10 seconds without waiting; move its work into a step"
+	lostUnchecked = "its goroutines could not all be checked; wait for many steps with WaitAll instead"
+	lostOvertaken = "a replay did not reach a wait in its turn; the code has changed, or a goroutine sleeps or does I/O outside of a step"
+	lostShared    = "several goroutines wait for the same step; wait for it before starting them"
+	lostTooLong   = "it has too many waits to record; use ContinueAsNew"
+)
+
+// A releaseOrder makes the goroutines of a handler take turns, in every attempt. A wait
+// whose outcome is known joins a queue, and returns when no other goroutine is running:
+// each is in a wait, or a census shows that it has returned or is blocked.
+//
+// The waits that the [releaseLog] lists go first, in its order. The others follow by the
+// time at which their steps finished, and are added to the log. A handler that slept for
+// an hour therefore does not overtake a goroutine whose signals arrived during that
+// hour. They also wait until the steps that existed at that time are declared again.
+//
+// A releaseOrder is safe for concurrent use.
+type releaseOrder struct {
+	enabled atomic.Bool // the handler has goroutines; until then, waits are only logged
+	total   uint32      // steps that earlier attempts declared
+	began   time.Time
+	own     func() bool // reports whether the caller is on the handler's goroutine
+
+	mu           sync.Mutex
+	log          releaseLog
+	queue        []*turn
+	active       lazySet[string] // goroutines that made a call and have not waited since
+	handlerWaits bool
+	wakeable     bool // a goroutine is blocked outside of a wait, so any turn may wake it
+	calls        int  // in progress; they may block on the log or a codec
+	changes      uint64
+	changedAt    time.Time
+	changedMark  spawn.Mark
+	settled      uint64    // the value of changes at which no goroutine was running
+	waitedAt     time.Time // when a wait last began or returned
+	spent        time.Duration
+	abandoned    bool   // after maxTurn
+	lost         string // the first reason why the order could not be established
+
+	declared lazySet[uint32] // step numbers above reached
+	reached  uint32          // steps up to this number are declared again, or never will be
+}
+
+// A turn is a wait whose outcome is known.
+type turn struct {
+	step *store.Run  // holds the outcome
+	id   store.RunID // of the step; zero if a replay would not repeat the wait
+	// mayOvertake is set if the log is not expected to list the wait, or all before it.
+	mayOvertake bool
+	// refuse is called when the turn has come. Its error replaces the outcome.
+	refuse func(overtakes bool) error
+
+	goroutine string
+	position  int    // in the log, or unlisted
+	needs     uint32 // the value of reached that it waits for
+	wake      chan struct{}
+}
+
+// A census counts the goroutines other than the caller, at a moment after the given
+// one. ok is false if they cannot be found.
+type census func(after spawn.Mark) (count spawn.Count, ok bool)
+
+func (o *releaseOrder) init(run *store.Run, own func() bool) {
+	o.own, o.began = own, time.Now()
+	o.log.init(run.Waits().Order)
+	if run.Waits().Concurrent {
+		o.total = run.Steps().Added
+		o.enable()
+	}
+}
+
+// enable is called before the first wait of a goroutine other than the handler's.
+func (o *releaseOrder) enable() {
+	o.update(func() {
+		if !o.enabled.Swap(true) && !o.handlerWaits {
+			o.active.add(handlerName)
+		}
+	})
+}
+
+func (o *releaseOrder) caller() string {
+	if !o.enabled.Load() || o.own() {
+		return handlerName
+	}
+	return goroutineName()
+}
+
+// update calls change with o.mu held, and wakes the next queued wait.
+func (o *releaseOrder) update(change func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	change()
+	o.changedLocked()
+}
+
+func (o *releaseOrder) changedLocked() {
+	if o.changes++; o.enabled.Load() {
+		o.changedAt, o.changedMark = time.Now(), spawn.Now()
+	}
+	if len(o.queue) > 0 {
+		chansync.Notify(o.nextLocked().wake)
+	}
+}
+
+// beginCall keeps queued waits from returning until the caller calls endCall.
+func (o *releaseOrder) beginCall() {
+	name := o.caller()
+	o.update(func() {
+		if o.calls++; o.enabled.Load() {
+			o.active.add(name)
+		}
+	})
+}
+
+func (o *releaseOrder) endCall() { o.update(func() { o.calls-- }) }
+
+// leave records that the caller blocks in a wait or executes an inline step.
+func (o *releaseOrder) leave() {
+	name := o.caller()
+	o.update(func() { o.setWaitingLocked(name, true) })
+}
+
+// rejoin reverses leave.
+func (o *releaseOrder) rejoin() {
+	name := o.caller()
+	o.update(func() { o.setWaitingLocked(name, false) })
+}
+
+func (o *releaseOrder) setWaitingLocked(goroutine string, waiting bool) {
+	if goroutine == handlerName {
+		o.handlerWaits = waiting
+	}
+	if !o.enabled.Load() {
+		return
+	}
+	if o.waitedAt = time.Now(); waiting {
+		delete(o.active, goroutine)
+	} else {
+		o.active.add(goroutine)
+	}
+}
+
+// noteDeclared records that the handler has declared the stored step r, if not nil.
+func (o *releaseOrder) noteDeclared(r *store.Run) {
+	if r != nil && o.enabled.Load() {
+		o.update(func() { o.declared.add(r.Step.Number) })
+	}
+}
+
+func (o *releaseOrder) hasQueued() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.queue) > 0
+}
+
+// await blocks until the caller may act on the outcome of t, or ctx is done. It returns
+// the error of t.refuse.
+func (o *releaseOrder) await(ctx context.Context, t *turn, count census) error {
+	t.goroutine = o.caller()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	t.position = o.log.claim(t.key())
+	if !o.enabled.Load() {
+		o.handlerWaits = false
+		o.log.add(t.key(), t.position)
+		return nil
+	}
+
+	o.enqueueLocked(t)
+	defer func() {
+		o.queue = slices.DeleteFunc(o.queue, func(other *turn) bool { return other == t })
+		o.setWaitingLocked(t.goroutine, false)
+		o.changedLocked()
+	}()
+
+	var after spawn.Mark
+	for pause, changes := firstCensusAfter, o.changes; ctx.Err() == nil; {
+		if o.changes != changes {
+			pause, changes = firstCensusAfter, o.changes
+		}
+		quiet := time.Since(o.changedAt)
+		switch next := o.nextLocked() == t; {
+		case next && o.readyLocked(t):
+			return o.releaseLocked(t)
+		case !next:
+			o.unlocked(func() {
+				select {
+				case <-t.wake:
+				case <-ctx.Done():
+				}
+			})
+		case time.Since(o.waitedAt) > maxTurn:
+			o.abandoned = true
+			o.loseLocked(lostBusy)
+		case o.calls > 0:
+			o.unlocked(func() { chansync.Wait(t.wake, time.Second) })
+		case quiet < pause:
+			o.unlocked(func() { chansync.Wait(t.wake, pause-quiet) })
+		default:
+			after, pause = o.settleLocked(t, max(after, o.changedMark), count), quiet+min(quiet, time.Second)
+		}
+	}
+	return nil
+}
+
+func (o *releaseOrder) unlocked(do func()) {
+	o.mu.Unlock()
+	defer o.mu.Lock()
+	do()
+}
+
+func (o *releaseOrder) enqueueLocked(t *turn) {
+	t.wake = make(chan struct{}, 1)
+	if step := t.step.Step; t.position == unlisted && step.Number > 0 {
+		if t.needs = step.Number - 1; step.More != nil {
+			t.needs = max(t.needs, step.More.FinishedAfter)
+		}
+		t.needs = min(t.needs, o.total)
+	}
+	if t.position != unlisted && slices.ContainsFunc(o.queue, func(other *turn) bool { return other.id == t.id }) {
+		o.loseLocked(lostShared) // the log does not tell goroutines apart
+	}
+
+	at := len(o.queue)
+	for at > 0 && t.precedes(o.queue[at-1]) {
+		at--
+	}
+	o.queue = slices.Insert(o.queue, at, t)
+	o.setWaitingLocked(t.goroutine, true)
+	o.changedLocked()
+}
+
+// nextLocked returns the turn that returns next, unless another joins the queue. If the
+// one that the log expects is missing, an unlisted wait may be what leads to it.
+func (o *releaseOrder) nextLocked() *turn {
+	if o.log.overtakes(o.queue[0].position) {
+		if i := slices.IndexFunc(o.queue, func(t *turn) bool { return t.position == unlisted }); i >= 0 {
+			return o.queue[i]
+		}
+	}
+	return o.queue[0]
+}
+
+func (o *releaseOrder) readyLocked(t *turn) bool {
+	for o.declared[o.reached+1] {
+		o.reached++
+		delete(o.declared, o.reached)
+	}
+	return o.abandoned || o.settled == o.changes ||
+		o.calls == 0 && len(o.active) == 0 && !o.wakeable && o.reached >= t.needs && !o.log.overtakes(t.position)
+}
+
+// settleLocked takes a census, and stops waiting for the other goroutines if none is
+// running. It returns the mark of that census.
+func (o *releaseOrder) settleLocked(t *turn, after spawn.Mark, take census) spawn.Mark {
+	var count spawn.Count
+	checked, changes, start := false, o.changes, time.Now()
+	if o.spent < censusAllowance+start.Sub(o.began)/censusShare {
+		o.unlocked(func() { count, checked = take(after) })
+		o.spent += time.Since(start)
+	}
+	if count.Running > 0 || o.changes != changes {
+		return count.Taken
+	}
+	if !checked {
+		o.loseLocked(lostUnchecked)
+	}
+
+	// Nearly every handler blocks to join its goroutines, which is not worth a census per turn.
+	blocked := count.Live - (len(o.queue) - 1)
+	if !o.handlerWaits {
+		blocked--
+	}
+	o.settled, o.active, o.wakeable, o.reached = changes, nil, blocked > 0, max(o.reached, t.needs)
+	return count.Taken
+}
+
+func (o *releaseOrder) releaseLocked(t *turn) error {
+	overtakes := o.log.overtakes(t.position)
+	if err := t.refuse(overtakes && t.position == unlisted); err != nil {
+		return err
+	}
+	if overtakes && !t.mayOvertake {
+		o.loseLocked(lostOvertaken)
+	}
+	if !o.log.add(t.key(), t.position) {
+		o.loseLocked(lostTooLong)
+	}
+	return nil
+}
+
+func (o *releaseOrder) loseLocked(reason string) {
+	if o.lost == "" {
+		o.lost = reason
+	}
+}
+
+// lostReason returns why the order could not be established, or "".
+func (o *releaseOrder) lostReason() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.lost
+}
+
+// withLog calls use with exclusive access to the log.
+func (o *releaseOrder) withLog(use func(*releaseLog)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	use(&o.log)
+}
+
+// key identifies the outcome. A child workflow that a retry resumes has a second one.
+func (t *turn) key() uint32 {
+	if more := t.step.Step.More; more != nil && !t.id.IsZero() {
+		return outcomeKey(t.id, more.Resumed)
+	}
+	return outcomeKey(t.id, 0)
+}
+
+func (t *turn) precedes(other *turn) bool {
+	if t.position != other.position {
+		return t.position < other.position
+	}
+	return finishedBefore(t.step, other.step)
+}
+
+// finishedBefore reports whether a finished before b. A signal counts from when it was
+// sent, because a handler that had stayed in memory would have received it then.
+func finishedBefore(a, b *store.Run) bool {
+	if (a.Answer() != nil || b.Answer() != nil) && finishTime(a) != finishTime(b) {
+		return finishTime(a) < finishTime(b)
+	}
+	return compareFinished(a, b) < 0
+}
