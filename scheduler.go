@@ -313,11 +313,12 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		id, reply, err := s.sendUpdate(ctx, req.(SignalRequest))
 		return store.RunID(id), reply, err
 	},
-	Task:        func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
-	Defaults:    func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },
-	Reconciler:  func(s *Scheduler) *reconcile.Reconciler { return componentsOf(s).reconciler },
-	EncodeQueue: encodeQueue,
-	DecodeQueue: decodeQueue,
+	WithRawInput: withRawInput,
+	Task:         func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
+	Defaults:     func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },
+	Reconciler:   func(s *Scheduler) *reconcile.Reconciler { return componentsOf(s).reconciler },
+	EncodeQueue:  encodeQueue,
+	DecodeQueue:  decodeQueue,
 	DescribeInput: func(s *Scheduler, task string, input []byte) (string, bool) {
 		return componentsOf(s).reconciler.DescribeInput(task, input)
 	},

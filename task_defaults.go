@@ -2,7 +2,9 @@ package scheduler
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -55,6 +57,17 @@ func taskWithDefaults(name string, d *store.TaskDefaults) Task[json.RawMessage, 
 	}
 	s.encode()
 	return Task[json.RawMessage, json.RawMessage]{name, s}
+}
+
+// withRawInput returns c with the given JSON as its input, compacted but not escaped.
+func withRawInput(c Call, input []byte) Call {
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, input); err != nil {
+		c.err = cmp.Or(c.err, fmt.Errorf("input is not JSON: %w: %w", ErrInvalid, err))
+		return c
+	}
+	c.input, c.err = compact.Bytes(), cmp.Or(c.err, runspec.CheckInputDepth(compact.Bytes()))
+	return c
 }
 
 // defaultsOf returns the defaults of a task that is declared with opts.

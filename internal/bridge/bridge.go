@@ -29,6 +29,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Task     func(name string, defaults *store.TaskDefaults) any
 	Defaults func(name string, opts any) (*store.TaskDefaults, error)
 
+	// WithRawInput replaces a call's input with JSON that a client has encoded. Unlike
+	// Task.With, it adds no escapes, so the input never grows.
+	WithRawInput func(c Call, input []byte) Call
+
 	Reconciler func(Scheduler) *reconcile.Reconciler
 
 	// EncodeQueue and DecodeQueue convert to and from the JSON of a scheduler.Queue.

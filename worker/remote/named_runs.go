@@ -83,11 +83,11 @@ func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun) (scheduler.Cal
 	if err != nil {
 		return scheduler.Call{}, err
 	}
-	input := json.RawMessage("null")
+	call := root.Task(run.Task, defaults).(scheduler.Task[json.RawMessage, json.RawMessage]).With(nil, opts...)
 	if len(run.Input) > 0 {
-		input = run.Input
+		call = root.WithRawInput(call, run.Input)
 	}
-	return root.Task(run.Task, defaults).(scheduler.Task[json.RawMessage, json.RawMessage]).With(input, opts...), nil
+	return call, nil
 }
 
 // parseRunOptions parses a JSON object of run options; see OpenRequest.defaults.
