@@ -12,6 +12,7 @@ from ._errors import (
 from ._execution import Execution, current
 from ._options import RunOptions, ScheduleOptions
 from ._payload import Codec
+from ._run import Run
 from ._worker import Worker
 
 __all__ = [
@@ -22,6 +23,7 @@ __all__ = [
     "Execution",
     "OutcomeUnknownError",
     "PermanentError",
+    "Run",
     "RunError",
     "RunOptions",
     "ScheduleOptions",

@@ -1,39 +1,47 @@
-"""Enqueueing runs and waiting for their results."""
+"""Enqueueing, querying and canceling runs."""
 
 from __future__ import annotations
 
 import os
 import time
 import uuid
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 import grpc
 
-from . import _options, _payload
+from . import _options, _payload, _run, _types
 from . import _pb as pb
 from ._blocking import Check, cancelable, until
-from ._connection import Call, Connection
+from ._connection import Call, Connection, M
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
 from ._execution import check_handler
 from ._options import Duration, RunOptions
+from ._run import Run
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+T = TypeVar("T")
+
 _LONG_POLL_TIMEOUT = 40.0  # nodes answer Await within 30 s
+_MIN_LOOKUP = 2.0  # seconds that wait allows for its first answer, whatever its timeout
+_MAX_BATCH = 4 << 20  # bytes; the limit of a node and of its gRPC server
 
 
 class Client:
-    """Enqueues runs and waits for them. It is thread-safe and connects on first use.
+    """Enqueues, queries and cancels runs. It is thread-safe and connects on first use.
+
+    In a forked child it reconnects, unless the parent was running a worker or was in a
+    call. Then every call raises Error with the code "forked".
 
     Args:
         addresses: The gRPC address of one or more nodes, as "host:port".
         token: The nodes' worker token.
         tls: From grpc.ssl_channel_credentials. Without it, only local nodes accept calls.
         codec: The application's payload codec, if it has one.
-        enqueue_timeout: How long enqueue tries to reach a node.
+        enqueue_timeout: How long each call except wait tries to reach a node.
     """
 
     def __init__(
@@ -85,9 +93,10 @@ class Client:
         Raises:
             DuplicateError: Another run holds the unique key.
             OutcomeUnknownError: No node confirmed the call in time.
-            Error: The scheduler rejected the run.
+            Error: Nothing was enqueued: the scheduler rejected the run, or no node could
+                be reached (code "unavailable").
         """
-        run = self._named_run(task, value, run_id, delay, at, unique, options)
+        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
         return self._enqueue(run, check_handler)
 
     async def enqueue_async(
@@ -103,90 +112,258 @@ class Client:
         **options: Unpack[RunOptions],
     ) -> str:
         """Like enqueue. If it is canceled, the run may or may not have been enqueued."""
-        run = self._named_run(task, value, run_id, delay, at, unique, options)
+        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
         return await cancelable(lambda check: self._enqueue(run, check))
 
-    def wait(self, run_id: str, timeout: Duration | None = None) -> Any:
+    def enqueue_many(
+        self,
+        task: str,
+        values: Iterable[object],
+        /,
+        *,
+        run_ids: Sequence[str] | None = None,
+        delay: Duration = 0,
+        at: datetime | None = None,
+        unique: Sequence[str | None] | None = None,
+        **options: Unpack[RunOptions],
+    ) -> list[str]:
+        """Atomically enqueue one run per value, and return their IDs in order.
+
+        The request is limited to 4 MiB. The arguments and errors are those of enqueue,
+        except that run_ids and unique have one item per value, and that a value whose
+        key is held is skipped: its ID in the result is that of the run with the key.
+        """
+        runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
+        return self._submit(runs, check_handler)
+
+    async def enqueue_many_async(
+        self,
+        task: str,
+        values: Iterable[object],
+        /,
+        *,
+        run_ids: Sequence[str] | None = None,
+        delay: Duration = 0,
+        at: datetime | None = None,
+        unique: Sequence[str | None] | None = None,
+        **options: Unpack[RunOptions],
+    ) -> list[str]:
+        """Like enqueue_many. If it is canceled, the runs may or may not have been enqueued."""
+        runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
+        return await cancelable(lambda check: self._submit(runs, check))
+
+    def get(self, run_id: str) -> Run:
+        """Return a run's current state, without waiting for it to finish.
+
+        Raises:
+            Error: The run does not exist ("not_found"), or no node answered ("unavailable").
+        """
+        return self._get(run_id, check_handler)
+
+    async def get_async(self, run_id: str) -> Run:
+        """Like get."""
+        return await cancelable(lambda check: self._get(run_id, check))
+
+    def cancel(self, run_id: str) -> bool:
+        """Cancel a run: if it is pending it never starts, and otherwise its handler is stopped.
+
+        Return True if the run is canceled, by this call or an earlier one, and False if it
+        had already ended in another way.
+
+        Raises:
+            OutcomeUnknownError: No node confirmed the call in time.
+            Error: As for get.
+        """
+        return self._cancel(run_id, check_handler)
+
+    async def cancel_async(self, run_id: str) -> bool:
+        """Like cancel."""
+        return await cancelable(lambda check: self._cancel(run_id, check))
+
+    @overload
+    def wait(self, run_id: str, timeout: Duration | None = None, *, result_type: type[T]) -> T: ...
+
+    @overload
+    def wait(
+        self, run_id: str, timeout: Duration | None = None, *, result_type: Any = Any
+    ) -> Any: ...
+
+    def wait(self, run_id: str, timeout: Duration | None = None, *, result_type: Any = Any) -> Any:
         """Wait until a run has finished and return its result.
+
+        Args:
+            timeout: With 0, only look. The first lookup has two seconds in any case.
+            result_type: The type to convert the JSON result to, such as a dataclass.
 
         Raises:
             RunError: The run did not succeed.
             TimeoutError: The timeout elapsed. The run continues.
+            ValueError: The result does not fit result_type.
         """
-        return self._wait(run_id, timeout, check_handler)
+        return self._wait(run_id, timeout, result_type, check_handler)
 
-    async def wait_async(self, run_id: str, timeout: Duration | None = None) -> Any:
+    @overload
+    async def wait_async(
+        self, run_id: str, timeout: Duration | None = None, *, result_type: type[T]
+    ) -> T: ...
+
+    @overload
+    async def wait_async(
+        self, run_id: str, timeout: Duration | None = None, *, result_type: Any = Any
+    ) -> Any: ...
+
+    async def wait_async(
+        self, run_id: str, timeout: Duration | None = None, *, result_type: Any = Any
+    ) -> Any:
         """Like wait."""
-        return await cancelable(lambda check: self._wait(run_id, timeout, check))
+        return await cancelable(lambda check: self._wait(run_id, timeout, result_type, check))
 
-    def _named_run(
+    def _named_runs(
         self,
         task: str,
-        value: object,
-        run_id: str | None,
+        values: Iterable[object],
+        run_ids: Sequence[str | None] | None,
         delay: Duration,
         at: datetime | None,
-        unique: str | None,
+        unique: Sequence[str | None] | None,
         options: RunOptions,
-    ) -> pb.NamedRun:
+    ) -> list[pb.NamedRun]:
         if not isinstance(task, str):
             raise TypeError(f"task must be the task's name, got {task!r}")
-        if at is not None and at.utcoffset() is None:
-            raise ValueError(f"at must have a time zone, got {at}")
-        if unique == "":
+        if isinstance(values, str | bytes | Mapping):
+            raise TypeError(f"values must be a list of inputs, got {type(values).__name__}")
+        encoded = _options.encode(options) if options else ""
+        delay_ns = _options.nanoseconds("delay", delay)
+        at_ns = 0 if at is None else round(_options.aware("at", at).timestamp() * 1e6) * 1000
+
+        inputs = [_payload.seal(self._codec, _payload.dumps(value)) for value in values]
+        ids = _one_each("run_ids", run_ids, len(inputs))
+        keys = _one_each("unique", unique, len(inputs))
+        if "" in keys:
             raise ValueError("unique must not be empty")
-        return pb.NamedRun(
-            id=_new_run_id() if run_id is None else _parse_run_id(run_id),
-            task=task,
-            input=_payload.seal(self._codec, _payload.dumps(value)),
-            options=_options.encode(options),
-            delay=_options.nanoseconds("delay", delay),
-            at=0 if at is None else round(at.timestamp() * 1e6) * 1000,
-            unique=unique or "",
-        )
+        return [
+            pb.NamedRun(
+                id=_new_run_id() if run_id is None else _parse_run_id(run_id),
+                task=task,
+                input=data,
+                options=encoded,
+                delay=delay_ns,
+                at=at_ns,
+                unique=key or "",
+            )
+            for data, run_id, key in zip(inputs, ids, keys, strict=True)
+        ]
 
     def _enqueue(self, run: pb.NamedRun, check: Check) -> str:
-        run_id = str(uuid.UUID(bytes=run.id))
-        request = pb.EnqueueRequest(runs=[run])
+        (holder,) = self._submit([run], check)
+        if holder != _format_run_id(run.id):
+            raise DuplicateError(f"run {holder} holds the unique key {run.unique!r}", holder)
+        return holder
+
+    def _submit(self, runs: list[pb.NamedRun], check: Check) -> list[str]:
+        if not runs:
+            return []
+        request = pb.EnqueueRequest(runs=runs)
+        if len(runs) > 1 and (size := request.ByteSize()) > _MAX_BATCH:
+            message = f"{len(runs)} runs take {size} bytes, but a call is limited to {_MAX_BATCH}"
+            raise Error(f"{message}: enqueue fewer at a time", "payload_too_large")
+
         call = Call(self._connection, "Runs/Enqueue", request, pb.EnqueueResponse)
         try:
-            response = call.run(until(self._enqueue_timeout, check))
-        except (Error, TimeoutError) as error:
-            if isinstance(error, Error) and error.code != "unknown" and not call.unanswered:
+            return [_format_run_id(run_id) for run_id in self._send(call, check).runs]
+        except Error as error:
+            if not call.uncertain:
                 raise
-            detail = f"{error}: {call.unanswered}" if call.unanswered else error
-            message = f"run {run_id} of {run.task!r} may or may not be enqueued: {detail}"
-            raise OutcomeUnknownError(message, run_id) from None
+            ids = [_format_run_id(run.id) for run in runs]
+            what = f"run {ids[0]}" if len(ids) == 1 else f"{len(ids)} runs"
+            message = f"{what} of {runs[0].task!r} may or may not be enqueued: {error}"
+            raise OutcomeUnknownError(message, ids[0], ids) from None
 
-        if (holder := str(uuid.UUID(bytes=response.runs[0]))) != run_id:
-            raise DuplicateError(f"run {holder} holds the unique key {run.unique!r}", holder)
-        return run_id
+    def _get(self, run_id: str, check: Check) -> Run:
+        return _run.decode(self._fetch(_parse_run_id(run_id), check), self._codec)
 
-    def _wait(self, run_id: str, timeout: Duration | None, check: Check) -> Any:
+    def _fetch(self, run: bytes, check: Check) -> bytes:
+        call = Call(self._connection, "Runs/Get", pb.RunRequest(run=run), pb.RunResponse)
+        return self._send(call, check).run
+
+    def _cancel(self, run_id: str, check: Check) -> bool:
+        run = _parse_run_id(run_id)
+        call = Call(self._connection, "Runs/Cancel", pb.RunRequest(run=run), pb.CancelResponse)
+        try:
+            self._send(call, check)
+        except Error as error:
+            if error.code == "conflict":  # it has ended, perhaps by a try whose answer was lost
+                return _run.decode(self._fetch(run, check), payloads=False).canceled
+            if not call.uncertain or error.code == "not_found":
+                raise
+            message = f"run {run_id} may or may not be canceled: {error}"
+            raise OutcomeUnknownError(message, _format_run_id(run)) from None
+        return True
+
+    def _send(self, call: Call[M], check: Check) -> M:
+        """Make a call that fails with the code "unavailable" after enqueue_timeout."""
+        try:
+            return call.run(until(self._enqueue_timeout, check), connect_first=True)
+        except TimeoutError as timeout:
+            what = "no node answered" if call.uncertain else "cannot connect to a node"
+            cause = f": {call.failure}" if call.failure else ""
+            raise Error(f"{what}: {timeout}{cause}", "unavailable") from None
+
+    def _wait(self, run_id: str, timeout: Duration | None, result_type: Any, check: Check) -> Any:
+        read, run = _types.reader(result_type), _parse_run_id(run_id)
         limit = None if timeout is None else _options.seconds("timeout", timeout)
-        result = await_result(self._connection, _parse_run_id(run_id), until(limit, check))
-        return _payload.loads(_payload.unseal(self._codec, result))
+        in_time = until(limit, check)
+
+        result = None
+        if limit is not None and limit < _MIN_LOOKUP:  # Await might not answer in time
+            try:
+                result = _follow(self._connection, "Runs/Get", run, until(_MIN_LOOKUP, check))
+            except Error as error:
+                # A node may authorize only Await, which reports any other error again.
+                if limit == 0 or isinstance(error, RunError) or error.code == "not_found":
+                    raise
+        if result is None:
+            result = await_result(self._connection, run, in_time)
+        return read(_payload.loads(_payload.unseal(self._codec, result)), "result")
 
 
 def await_result(connection: Connection, run: bytes, check: Check) -> bytes:
     """Wait for a run, or the one that continues it, and return its stored result."""
+    while (result := _follow(connection, "Runs/Await", run, check)) is None:
+        pass
+    return result
+
+
+def _follow(connection: Connection, method: str, run_id: bytes, check: Check) -> bytes | None:
+    """Return the stored result of a run or its last continuation, or None if unfinished."""
     while True:
-        request = pb.RunRequest(run=run)
-        call = Call(connection, "Runs/Await", request, pb.RunResponse, _LONG_POLL_TIMEOUT)
-        if not (data := call.run(check).run):
+        request = pb.RunRequest(run=run_id)
+        call = Call(connection, method, request, pb.RunResponse, _LONG_POLL_TIMEOUT)
+        if not (data := call.run(check).run):  # Await has timed out
             continue
-        fields = _payload.raw_fields(data)
-        run_id, state, error, successor, unknown = (
-            _payload.loads(fields.get(name, b""))
-            for name in ("id", "state", "error", "continued_as", "outcome_unknown")
-        )
-        if successor:
-            run = _parse_run_id(successor)
-        elif state == "succeeded":
-            return fields.get("result", b"")
+        run = _run.decode(data, payloads=False)
+        if not run.done:
+            return None
+        if run.continued_as:
+            run_id = _parse_run_id(run.continued_as)
+        elif run.state == "succeeded":
+            return _payload.raw_fields(data).get("result", b"")
         else:
-            message = f"run {run_id} {state}" + (f": {error}" if error else "")
-            raise RunError(message, state, run_id, bool(unknown))
+            message = f"run {run.id} {run.state}" + (f": {run.error}" if run.error else "")
+            raise RunError(message, run.state, run.id, run.outcome_unknown)
+
+
+def _one_each(name: str, items: Sequence[str | None] | None, count: int) -> Sequence[str | None]:
+    if items is None:
+        return [None] * count
+    if isinstance(items, str) or len(items) != count:
+        raise ValueError(f"{name} must be a list with one item for each of the {count} values")
+    return items
+
+
+def _format_run_id(data: bytes) -> str:
+    text = data.hex()  # several times faster than uuid.UUID
+    return f"{text[:8]}-{text[8:12]}-{text[12:16]}-{text[16:20]}-{text[20:]}"
 
 
 def _new_run_id() -> bytes:

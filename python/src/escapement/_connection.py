@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import ipaddress
 import logging
+import os
 import random
 import threading
+import urllib.parse
 from collections.abc import Iterator, Sequence
 from typing import Any, Generic, TypeVar
 
 import grpc
 from google.protobuf.message import Message
 
+from . import _fork
 from . import _pb as pb
 from ._blocking import POLL, Check, now, sleep
 from ._errors import Error
@@ -23,6 +27,8 @@ MAX_MESSAGE = 16 << 20
 _CALL_TIMEOUT = 10.0
 _MAX_CALL_TIMEOUT = 300.0
 _MIN_BANDWIDTH = 8000  # bytes per second that timeouts allow for
+
+_PROBE = "/grpc.health.v1.Health/Check"  # changes nothing, whether or not a server has it
 
 _CHANNEL_OPTIONS = (
     ("grpc.max_receive_message_length", MAX_MESSAGE),
@@ -70,20 +76,57 @@ class _Node:
     """
 
     def __init__(self, address: str, tls: grpc.ChannelCredentials | None) -> None:
+        options = [*_CHANNEL_OPTIONS]
+        if _is_loopback(address):  # unlike Go, grpcio would send it through http_proxy
+            options.append(("grpc.enable_http_proxy", 0))
         self.calls, self.stream = (
-            grpc.insecure_channel(address, _CHANNEL_OPTIONS)
+            grpc.insecure_channel(address, options)
             if tls is None
-            else grpc.secure_channel(address, tls, _CHANNEL_OPTIONS)
+            else grpc.secure_channel(address, tls, options)
             for _ in range(2)
         )
+
+    def connected(self) -> bool:
+        """Report whether the channel for calls has a connection."""
+        # The public way, subscribe, polls on a thread of its own and reports changes late.
+        channel: Any = self.calls
+        try:
+            state = channel._channel.check_connectivity_state(False)
+        except ValueError:  # another thread closed the channel
+            return False
+        except AttributeError:  # an unknown grpcio: assume that any request may arrive
+            return True
+        return bool(state == grpc.ChannelConnectivity.READY.value[0])
 
     def close(self) -> None:
         self.calls.close()
         self.stream.close()
 
 
+class _Link:
+    """The part of a Connection that belongs to one process."""
+
+    def __init__(self) -> None:
+        self.lock = threading.Lock()  # held while a call starts, so that its channel is open
+        self.node: _Node | None = None
+
+
+def _is_loopback(address: str) -> bool:
+    """Report whether a gRPC target, such as "dns:///localhost:7443", is this machine."""
+    target = address.rpartition("/")[2].removeprefix("dns:")
+    try:
+        host = (urllib.parse.urlsplit(f"//{target}").hostname or "").rstrip(".")
+        if host == "localhost" or host.endswith(".localhost"):
+            return True
+        ip = ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    ip = getattr(ip, "ipv4_mapped", None) or ip
+    return ip.is_loopback or ip.is_unspecified
+
+
 class Connection:
-    """Uses one node until it fails. It connects lazily and is thread-safe."""
+    """Uses one node until it fails. It connects lazily, also after a fork, and is thread-safe."""
 
     def __init__(
         self,
@@ -104,8 +147,7 @@ class Connection:
         self._metadata = (("authorization", f"Bearer {token}"),) if token else ()
         self._tls = tls
 
-        self._lock = threading.Lock()  # held while a call starts, so that its channel is open
-        self._node: _Node | None = None
+        self._links: dict[int, _Link] = {}  # by process ID
         self._closed = False
 
     def call(self, method: str, request: Message, response: type[M], check: Check) -> M:
@@ -114,40 +156,69 @@ class Connection:
 
     def start(self, method: str, request: Message, timeout: float) -> tuple[_Node, Any]:
         """Start one try of a call. The result is a grpc.Future of the response's bytes."""
-        with self._lock:
-            node = self._current()
-            rpc: Any = node.calls.unary_unary(f"/escapement.v1.{method}")
-            data = request.SerializeToString()
-            return node, rpc.future(data, timeout=timeout, metadata=self._metadata)
+        return self._start(f"/escapement.v1.{method}", request.SerializeToString(), timeout)
+
+    def connect(self, check: Check) -> Error | None:
+        """Connect to the current node. If that fails, select the next and return the cause."""
+        link = self._link()
+        with link.lock:
+            if self._current(link).connected():
+                return None
+        node, future = self._start(_PROBE, b"", _CALL_TIMEOUT)
+        try:
+            _result(future, check)
+        except grpc.RpcError as failure:
+            if not node.connected():
+                self.fail_over(node)
+                return error_of(failure)
+        return None
 
     def work(self, outgoing: Iterator[bytes]) -> tuple[_Node, Any]:
         """Open the Work stream. The result is a grpc.Call that yields messages as bytes."""
-        with self._lock:
-            node = self._current()
+        link = self._link()
+        with link.lock:
+            node = self._current(link)
             rpc: Any = node.stream.stream_stream("/escapement.v1.Workers/Work")
-            return node, rpc(outgoing, metadata=self._metadata)
+            return node, _fork.track(lambda: rpc(outgoing, metadata=self._metadata))
 
     def fail_over(self, node: _Node) -> None:
         """Select the next address, unless node was already replaced."""
-        with self._lock:
-            if node is not self._node:
+        link = self._link()
+        with link.lock:
+            if node is not link.node:
                 return
-            self._node = None
-            self._addresses.append(self._addresses.pop(0))
+            link.node = None
+            self._addresses = [*self._addresses[1:], self._addresses[0]]
         node.close()
 
     def close(self) -> None:
-        with self._lock:
-            node, self._node, self._closed = self._node, None, True
+        link = self._link()
+        with link.lock:
+            node, link.node, self._closed = link.node, None, True
         if node:
             node.close()
 
-    def _current(self) -> _Node:
+    def _start(self, path: str, data: bytes, timeout: float) -> tuple[_Node, Any]:
+        link = self._link()
+        with link.lock:
+            node = self._current(link)
+            rpc: Any = node.calls.unary_unary(path)
+            return node, _fork.track(
+                lambda: rpc.future(data, timeout=timeout, metadata=self._metadata)
+            )
+
+    def _link(self) -> _Link:
+        """Return this process's link. Those inherited through a fork are never touched."""
+        pid = os.getpid()
+        return self._links.get(pid) or self._links.setdefault(pid, _Link())
+
+    def _current(self, link: _Link) -> _Node:
         if self._closed:
             raise Error("the connection is closed", "client_closed")
-        if self._node is None:
-            self._node = _Node(self._addresses[0], self._tls)
-        return self._node
+        if link.node is None:
+            _fork.check_usable()
+            link.node = _Node(self._addresses[0], self._tls)
+        return link.node
 
 
 class Call(Generic[M]):
@@ -164,23 +235,36 @@ class Call(Generic[M]):
         self._connection, self._method = connection, method
         self._request, self._response = request, response
         self._timeout = timeout + request.ByteSize() / _MIN_BANDWIDTH
-        self.unanswered: Error | None = None
-        """The last failure of a try that may have taken effect."""
+        self.failure: Error | None = None
+        """Why the last node could not be reached, or gave no answer."""
+        self.uncertain = False
+        """A try without an answer may have taken effect."""
 
-    def run(self, check: Check) -> M:
+    def run(self, check: Check, *, connect_first: bool = False) -> M:
+        """Repeat the request until a node answers or check raises.
+
+        With connect_first, a node that cannot be reached does not make the call uncertain.
+        """
         backoff = Backoff(self._method)
         while True:
             check()
+            if connect_first and (error := self._connection.connect(check)):
+                self.failure = error
+                backoff.wait(error, check)
+                continue
+
             node, future = self._connection.start(self._method, self._request, self._timeout)
+            was_uncertain, self.uncertain = self.uncertain, True
             try:
                 return self._response.FromString(_result(future, check))
             except grpc.RpcError as failure:
                 error = error_of(failure)
                 if failure.code() not in _FAIL_OVER:
+                    self.uncertain = was_uncertain or error.code == "unknown"
                     raise error from None
                 if failure.code() == grpc.StatusCode.DEADLINE_EXCEEDED:  # the link may be slow
                     self._timeout = min(2 * self._timeout, _MAX_CALL_TIMEOUT)
-            self.unanswered = error
+            self.failure = error
             self._connection.fail_over(node)
             backoff.wait(error, check)
 
@@ -194,6 +278,7 @@ def _result(future: Any, check: Check) -> bytes:
     except BaseException:
         future.cancel()
         raise
+    _fork.forget(future)
     data: bytes = future.result()
     return data
 
@@ -206,4 +291,7 @@ def error_of(failure: Any) -> Error:
             for detail in pb.Status.FromString(value).details:
                 if detail.type_url.endswith("/escapement.v1.Fault"):
                     code = pb.Fault.FromString(detail.value).name
-    return Error(failure.details() or code, code)
+    message = failure.details() or code
+    if code == "unimplemented":
+        message = f"the node lacks this call; upgrade it, or check the address: {message}"
+    return Error(message, code)

@@ -1,11 +1,14 @@
 """Exceptions."""
 
+from collections.abc import Sequence
+
 
 class Error(Exception):
     """A call to the scheduler failed.
 
     ``code`` identifies the cause, such as ``unknown_task``, ``not_found``,
-    ``invalid``, ``overloaded``, ``unauthenticated`` or ``replaced``.
+    ``invalid``, ``overloaded``, ``unauthenticated``, ``unavailable``, ``forked`` or
+    ``replaced``.
     """
 
     def __init__(self, message: str, code: str = "unknown") -> None:
@@ -22,14 +25,16 @@ class DuplicateError(Error):
 
 
 class OutcomeUnknownError(Error):
-    """The run may or may not have been enqueued.
+    """The call may or may not have taken effect.
 
-    Repeat the call with ``run_id=error.run_id``, which cannot create a duplicate.
+    Repeat enqueue with ``run_id=error.run_id``, or enqueue_many with
+    ``run_ids=error.run_ids``, which cannot create a duplicate. Repeat cancel as it was.
     """
 
-    def __init__(self, message: str, run_id: str = "") -> None:
+    def __init__(self, message: str, run_id: str = "", run_ids: Sequence[str] = ()) -> None:
         super().__init__(message, "outcome_unknown")
         self.run_id = run_id
+        self.run_ids = list(run_ids or ([run_id] if run_id else []))
 
 
 class RunError(Error):
