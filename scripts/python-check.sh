@@ -28,7 +28,7 @@ pip_install() { "$venv/bin/pip" install --no-compile "$@"; }
 # The oldest grpcio has no wheels for later versions of Python.
 floors_installable() { python3 -c 'import sys; sys.exit(sys.version_info >= (3, 12))'; }
 
-inputs=$(cat python/pyproject.toml python/requirements-dev.txt scripts/schemathesis/requirements.txt | cksum)
+inputs=$(cat python/pyproject.toml python/requirements-dev.txt bench/peers/python/requirements.txt scripts/schemathesis/requirements.txt | cksum)
 if [ "$(cat "$cache/installed" 2>/dev/null)" != "$inputs" ]; then
   rm -rf "$cache"
   python3 -m venv "$venv"
@@ -41,10 +41,10 @@ if [ "$(cat "$cache/installed" 2>/dev/null)" != "$inputs" ]; then
 fi
 
 echo 'lint'
-typed=(python/src examples/remote/worker.py scripts/schemathesis/hooks.py)
+typed=(python/src bench/peers/python examples/remote/worker.py scripts/schemathesis/hooks.py)
 tests=(python/tests internal/test/conformance/testdata)
 "$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
-"$venv/bin/ruff" format --config python/pyproject.toml --diff python examples/remote scripts/live-model "${tests[@]}"
+"$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python examples/remote scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"
 # The converter's libraries are too large to install for their types alone.
 "$venv/bin/mypy" --config-file python/pyproject.toml --ignore-missing-imports scripts/live-model
