@@ -26,7 +26,7 @@ func (h *heartbeatWarner) check(f session.Frame) {
 			continue
 		}
 		if name := h.worker.Swap(nil); name != nil {
-			h.log.Warn("worker does not enforce the heartbeat timeout; use a current Go worker, or set a timeout",
+			h.log.Warn("worker does not enforce the heartbeat timeout; upgrade it, or set a timeout",
 				keyWorker, *name, keyTask, g.Run.Spec.Task)
 		}
 		return

@@ -123,7 +123,7 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 				return nil, err
 			}
 			hello.Tasks, hello.Slots = ses.Tasks, int(ses.Slots)
-			if !m.GetAttach().HeartbeatTimeouts {
+			if a := m.GetAttach(); !a.HeartbeatTimeouts && !a.AssignedHeartbeatTimeouts {
 				heartbeats.worker.Store(&ses.Node)
 			}
 			records.Store(m.GetAttach().Records)
@@ -212,10 +212,14 @@ func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
 }
 
 func reportOf(r *pb.Report) store.Report {
-	return store.Report{
+	report := store.Report{
 		Run: runID(r.Run), Fence: r.Fence, Outcome: store.Outcome(min(max(r.Outcome, 0), math.MaxUint8)), Started: r.Started, Finished: r.Finished,
 		Result: r.Result, Error: r.Error, Panicked: r.Panicked, Delay: r.Delay,
 	}
+	if r.HeartbeatTimedOut && r.Outcome == pb.Report_FAILED {
+		report.Typed = &store.TypedErrors{Names: []string{store.HeartbeatTimeoutType}}
+	}
+	return report
 }
 
 // check validates and sanitizes an attempt result before it enters the Raft log.

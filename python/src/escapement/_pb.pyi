@@ -122,7 +122,8 @@ class Attach(_Message):
     cluster: _b.str
     fragments: _b.bool
     heartbeat_timeouts: _b.bool
-    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ...) -> None: ...
+    assigned_heartbeat_timeouts: _b.bool
+    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ..., assigned_heartbeat_timeouts: _b.bool = ...) -> None: ...
 
 class Credit(_Message):
     any: _b.int
@@ -184,7 +185,8 @@ class Assignment(_Message):
     exclusive: _b.bool
     at_most_once: _b.bool
     input_from: _b.bytes
-    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ...) -> None: ...
+    heartbeat_timeout: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ...) -> None: ...
 
 class Cancel(_Message):
     ended: _abc.MutableSequence[Ended]
@@ -239,7 +241,8 @@ class Report(_Message):
     error: _b.str
     panicked: _b.bool
     delay: _b.int
-    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., outcome: _b.int = ..., started: _b.int = ..., finished: _b.int = ..., result: _b.bytes = ..., error: _b.str = ..., panicked: _b.bool = ..., delay: _b.int = ...) -> None: ...
+    heartbeat_timed_out: _b.bool
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., outcome: _b.int = ..., started: _b.int = ..., finished: _b.int = ..., result: _b.bytes = ..., error: _b.str = ..., panicked: _b.bool = ..., delay: _b.int = ..., heartbeat_timed_out: _b.bool = ...) -> None: ...
 
 class ReportRequest(_Message):
     session: _b.int

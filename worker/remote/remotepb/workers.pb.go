@@ -1451,17 +1451,18 @@ func (x *Fragment) GetLast() bool {
 
 // Attach binds the stream to a session.
 type Attach struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	Session           uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Term              uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen in this session
-	Credit            *Credit                `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
-	Held              []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`                                                      // assigned but not yet reported
-	Records           bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"`                                               // request Assign.records; Go workers only
-	Cluster           string                 `protobuf:"bytes,6,opt,name=cluster,proto3" json:"cluster,omitempty"`                                                // OpenResponse.cluster; another cluster answers NO_SESSION. Empty: not checked
-	Fragments         bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"`                                          // the worker accepts Fragment messages
-	HeartbeatTimeouts bool                   `protobuf:"varint,40,opt,name=heartbeat_timeouts,json=heartbeatTimeouts,proto3" json:"heartbeat_timeouts,omitempty"` // the worker enforces that run option, which it finds in records; otherwise the node logs a warning
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	state                     protoimpl.MessageState `protogen:"open.v1"`
+	Session                   uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Term                      uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen in this session
+	Credit                    *Credit                `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
+	Held                      []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`                                                                                // assigned but not yet reported
+	Records                   bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"`                                                                         // request Assign.records; Go workers only
+	Cluster                   string                 `protobuf:"bytes,6,opt,name=cluster,proto3" json:"cluster,omitempty"`                                                                          // OpenResponse.cluster; another cluster answers NO_SESSION. Empty: not checked
+	Fragments                 bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"`                                                                    // the worker accepts Fragment messages
+	HeartbeatTimeouts         bool                   `protobuf:"varint,40,opt,name=heartbeat_timeouts,json=heartbeatTimeouts,proto3" json:"heartbeat_timeouts,omitempty"`                           // the worker enforces that run option, which it finds in records; otherwise the node logs a warning
+	AssignedHeartbeatTimeouts bool                   `protobuf:"varint,41,opt,name=assigned_heartbeat_timeouts,json=assignedHeartbeatTimeouts,proto3" json:"assigned_heartbeat_timeouts,omitempty"` // or it enforces Assignment.heartbeat_timeout, which older nodes do not send
+	unknownFields             protoimpl.UnknownFields
+	sizeCache                 protoimpl.SizeCache
 }
 
 func (x *Attach) Reset() {
@@ -1546,6 +1547,13 @@ func (x *Attach) GetFragments() bool {
 func (x *Attach) GetHeartbeatTimeouts() bool {
 	if x != nil {
 		return x.HeartbeatTimeouts
+	}
+	return false
+}
+
+func (x *Attach) GetAssignedHeartbeatTimeouts() bool {
+	if x != nil {
+		return x.AssignedHeartbeatTimeouts
 	}
 	return false
 }
@@ -1964,8 +1972,12 @@ type Assignment struct {
 	Exclusive      bool              `protobuf:"varint,15,opt,name=exclusive,proto3" json:"exclusive,omitempty"`                                // attempts must never overlap; see rule 4
 	AtMostOnce     bool              `protobuf:"varint,16,opt,name=at_most_once,json=atMostOnce,proto3" json:"at_most_once,omitempty"`          // once the handler is called, the run is not retried; see rule 6
 	InputFrom      []byte            `protobuf:"bytes,17,opt,name=input_from,json=inputFrom,proto3" json:"input_from,omitempty"`                // if set, the input is this run's result; read it with Await
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// How long the handler may go without reporting progress or saving a checkpoint; 0: no
+	// limit. Then stop it, and report FAILED with heartbeat_timed_out. As an exception to rule 5,
+	// that report need not wait for a handler that does not return, unless the run is exclusive.
+	HeartbeatTimeout int64 `protobuf:"varint,18,opt,name=heartbeat_timeout,json=heartbeatTimeout,proto3" json:"heartbeat_timeout,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Assignment) Reset() {
@@ -2115,6 +2127,13 @@ func (x *Assignment) GetInputFrom() []byte {
 		return x.InputFrom
 	}
 	return nil
+}
+
+func (x *Assignment) GetHeartbeatTimeout() int64 {
+	if x != nil {
+		return x.HeartbeatTimeout
+	}
+	return 0
 }
 
 // Cancel revokes leases. Stop the handlers, and report every attempt that is not LOST.
@@ -2388,18 +2407,19 @@ func (x *Ended) GetWhy() Ended_Why {
 }
 
 type Report struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
-	Fence         uint64                 `protobuf:"varint,2,opt,name=fence,proto3" json:"fence,omitempty"`
-	Outcome       Report_Outcome         `protobuf:"varint,3,opt,name=outcome,proto3,enum=escapement.v1.Report_Outcome" json:"outcome,omitempty"`
-	Started       int64                  `protobuf:"varint,4,opt,name=started,proto3" json:"started,omitempty"`   // Unix time; 0 if the handler was not called
-	Finished      int64                  `protobuf:"varint,5,opt,name=finished,proto3" json:"finished,omitempty"` // started plus the monotonic duration, which shows whether the attempt timed out
-	Result        []byte                 `protobuf:"bytes,6,opt,name=result,proto3" json:"result,omitempty"`
-	Error         string                 `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`
-	Panicked      bool                   `protobuf:"varint,8,opt,name=panicked,proto3" json:"panicked,omitempty"`
-	Delay         int64                  `protobuf:"varint,9,opt,name=delay,proto3" json:"delay,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Run               []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Fence             uint64                 `protobuf:"varint,2,opt,name=fence,proto3" json:"fence,omitempty"`
+	Outcome           Report_Outcome         `protobuf:"varint,3,opt,name=outcome,proto3,enum=escapement.v1.Report_Outcome" json:"outcome,omitempty"`
+	Started           int64                  `protobuf:"varint,4,opt,name=started,proto3" json:"started,omitempty"`   // Unix time; 0 if the handler was not called
+	Finished          int64                  `protobuf:"varint,5,opt,name=finished,proto3" json:"finished,omitempty"` // started plus the monotonic duration, which shows whether the attempt timed out
+	Result            []byte                 `protobuf:"bytes,6,opt,name=result,proto3" json:"result,omitempty"`
+	Error             string                 `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`
+	Panicked          bool                   `protobuf:"varint,8,opt,name=panicked,proto3" json:"panicked,omitempty"`
+	Delay             int64                  `protobuf:"varint,9,opt,name=delay,proto3" json:"delay,omitempty"`
+	HeartbeatTimedOut bool                   `protobuf:"varint,10,opt,name=heartbeat_timed_out,json=heartbeatTimedOut,proto3" json:"heartbeat_timed_out,omitempty"` // with FAILED: Assignment.heartbeat_timeout passed
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
@@ -2493,6 +2513,13 @@ func (x *Report) GetDelay() int64 {
 		return x.Delay
 	}
 	return 0
+}
+
+func (x *Report) GetHeartbeatTimedOut() bool {
+	if x != nil {
+		return x.HeartbeatTimedOut
+	}
+	return false
 }
 
 type ReportRequest struct {
@@ -4921,7 +4948,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05frame\"2\n" +
 	"\bFragment\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\bR\x04last\"\x90\x02\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\"\xd0\x02\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12-\n" +
@@ -4930,7 +4957,8 @@ const file_workers_proto_rawDesc = "" +
 	"\arecords\x18\x05 \x01(\bR\arecords\x12\x18\n" +
 	"\acluster\x18\x06 \x01(\tR\acluster\x12\x1c\n" +
 	"\tfragments\x18\x14 \x01(\bR\tfragments\x12-\n" +
-	"\x12heartbeat_timeouts\x18( \x01(\bR\x11heartbeatTimeouts\"L\n" +
+	"\x12heartbeat_timeouts\x18( \x01(\bR\x11heartbeatTimeouts\x12>\n" +
+	"\x1bassigned_heartbeat_timeouts\x18) \x01(\bR\x19assignedHeartbeatTimeouts\"L\n" +
 	"\x06Credit\x12\x10\n" +
 	"\x03any\x18\x01 \x01(\rR\x03any\x12\x1a\n" +
 	"\bcritical\x18\x02 \x01(\rR\bcritical\x12\x14\n" +
@@ -4960,7 +4988,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\x91\x05\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\xbe\x05\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -4984,7 +5012,8 @@ const file_workers_proto_rawDesc = "" +
 	"\fat_most_once\x18\x10 \x01(\bR\n" +
 	"atMostOnce\x12\x1d\n" +
 	"\n" +
-	"input_from\x18\x11 \x01(\fR\tinputFrom\x1a7\n" +
+	"input_from\x18\x11 \x01(\fR\tinputFrom\x12+\n" +
+	"\x11heartbeat_timeout\x18\x12 \x01(\x03R\x10heartbeatTimeout\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
@@ -5012,7 +5041,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x04LOST\x10\x01\x12\f\n" +
 	"\bCANCELED\x10\x02\x12\r\n" +
 	"\tTIMED_OUT\x10\x03\x12\r\n" +
-	"\tPREEMPTED\x10\x04\"\xb4\x03\n" +
+	"\tPREEMPTED\x10\x04\"\xe4\x03\n" +
 	"\x06Report\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
 	"\x05fence\x18\x02 \x01(\x04R\x05fence\x127\n" +
@@ -5022,7 +5051,9 @@ const file_workers_proto_rawDesc = "" +
 	"\x06result\x18\x06 \x01(\fR\x06result\x12\x14\n" +
 	"\x05error\x18\a \x01(\tR\x05error\x12\x1a\n" +
 	"\bpanicked\x18\b \x01(\bR\bpanicked\x12\x14\n" +
-	"\x05delay\x18\t \x01(\x03R\x05delay\"\xb2\x01\n" +
+	"\x05delay\x18\t \x01(\x03R\x05delay\x12.\n" +
+	"\x13heartbeat_timed_out\x18\n" +
+	" \x01(\bR\x11heartbeatTimedOut\"\xb2\x01\n" +
 	"\aOutcome\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\r\n" +
 	"\tSUCCEEDED\x10\x01\x12\n" +
