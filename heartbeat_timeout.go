@@ -27,8 +27,8 @@ var ErrHeartbeatTimeout = worker.ErrHeartbeatTimeout
 // retried while that goroutine may still be executing, and its result is discarded. An
 // [Exclusive] run is never abandoned. An [AtMostOnce] run fails with an unknown outcome.
 //
-// The option requires format level 3; see [ErrFormatLevel]. Workers of earlier releases and
-// Python workers do not enforce it, and the node that they connect to logs a warning.
+// The option requires format level 3; see [ErrFormatLevel]. Workers of earlier releases
+// do not enforce it, and the node that they connect to logs a warning.
 func HeartbeatTimeout(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		if d < 0 {

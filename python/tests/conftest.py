@@ -49,6 +49,7 @@ class Node(grpc.GenericRpcHandler):
         self.faults = {name: [] for name in self.requests}
         """By method: the (status code, fault name) with which the next calls fail."""
         self._sessions = 0
+        self._reports, self._said = [], []
         self.server = grpc.server(concurrent.futures.ThreadPoolExecutor(8), handlers=[self])
         self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
         self.server.start()
@@ -58,7 +59,14 @@ class Node(grpc.GenericRpcHandler):
         return self.requests[method].get(timeout=HANG)
 
     def report(self):
-        return self.next("Report").reports[0]
+        if not self._reports:
+            self._reports = list(self.next("Report").reports)
+        return self._reports.pop(0)
+
+    def logged(self):
+        """Return the lines of run logs that have arrived since the last call."""
+        said, self._said = self._said, []
+        return [line.text for speech in said for line in speech.lines]
 
     def service(self, details):
         method = details.method.rpartition("/")[2]
@@ -82,6 +90,8 @@ class Node(grpc.GenericRpcHandler):
                 status = pb.Status(details=[detail]).SerializeToString()
                 context.set_trailing_metadata([("grpc-status-details-bin", status)])
                 context.abort(code, name)
+        if method == "Say":
+            self._said += request.speeches
         if method == "Open":
             self._sessions += 1
             return pb.OpenResponse(session=self._sessions, max_payload=1000, defaults_stored=True)

@@ -1,15 +1,20 @@
 """The pool's deadlines, on a clock that the test sets."""
 
 import asyncio
+import contextvars
 import queue
 import threading
 
 import pytest
 
-from escapement import _attempt, _pool, current
+from escapement import Error, _attempt, _pool, current
 from escapement import _pb as pb
+from escapement._blocking import Closed, Supervisor
+from escapement._children import Children
 from escapement._executor import Executor
+from escapement._invoker import Invoker
 from escapement._logs import LogSender
+from escapement._reporter import Reporter
 
 HANG = 120
 PATIENCE = 10
@@ -21,18 +26,26 @@ class Harness:
     def __init__(self, handler, loop):
         self.time = 0.0
         self.reports = queue.SimpleQueue()
-        executor = Executor({"task": handler}, self, LogSender(self), None, loop)
+        executor = Executor(Invoker({"task": handler}, loop), Children("", {}, None), self, None)
         executor.max_payload = 100
-        self.pool = _pool.Pool(executor, 1, {}, PATIENCE)
+        self.pool = _pool.Pool(
+            executor, LogSender(self), Reporter(self), Supervisor(), 1, {}, PATIENCE
+        )
         self.pool.renew(0)
 
     def call(self, _method, request, response, _check):
-        self.reports.put(request.reports[0])
+        for report in request.reports:
+            self.reports.put(report)
         return response()
 
-    def assign(self, **fields):
-        run = pb.Assignment(run=bytes(16), fence=1, task="task", **fields)
-        self.pool.assign(1, pb.Assign(runs=[run]))
+    def assign(self, fences=(1,), **fields):
+        runs = [pb.Assignment(run=bytes(16), fence=f, task="task", **fields) for f in fences]
+        self.pool.assign(1, pb.Assign(runs=runs))
+
+    def advance(self, seconds):
+        self.time += seconds
+        self.pool.renew(self.time)
+        self.pool.tick()
 
     def outcome(self):
         return self.reports.get(timeout=HANG).outcome
@@ -40,14 +53,20 @@ class Harness:
 
 @pytest.fixture
 def harness(monkeypatch):
+    pools = []
+
     def harness(handler, loop=None):
         h = Harness(handler, loop)
+        pools.append(h.pool)
         for module in (_pool, _attempt):
             monkeypatch.setattr(module, "now", lambda: h.time)
         monkeypatch.setattr(_pool, "_CONTACT_WAIT", 0)
+        h.pool.start()
         return h
 
-    return harness
+    yield harness
+    for pool in pools:
+        pool.close()
 
 
 @pytest.mark.parametrize(
@@ -110,3 +129,109 @@ def test_running_handler_after_silence(harness, fields, silence, checks, outcome
     h.pool.tick()
     proceed.set()
     assert h.outcome() == outcome
+
+
+class Steps:
+    """A handler that calls the functions it is given, until it gets None."""
+
+    def __init__(self):
+        self._calls, self._done = queue.SimpleQueue(), queue.SimpleQueue()
+
+    def __call__(self, _):
+        for call in iter(self._calls.get, None):
+            call(current())
+            self._done.put(None)
+
+    def do(self, call=lambda _: None):
+        self._calls.put(call)
+        self._done.get(timeout=HANG)
+
+    def finish(self):
+        self._calls.put(None)
+
+
+def test_progress_restarts_heartbeat_timeout(harness):
+    steps = Steps()
+    h = harness(steps)
+    h.assign(heartbeat_timeout=2 * 10**9)
+    for _ in range(3):
+        steps.do(lambda run: run.progress(0.5, "猫" * 1000))
+        h.advance(1.9)
+    assert h.pool.progress() == [pb.Said(fence=1, progress=0.5, note="猫" * 341)]
+    steps.finish()
+    assert h.outcome() == pb.Report.SUCCEEDED
+
+
+@pytest.mark.parametrize("exclusive", [False, True])
+def test_hung_handler_is_abandoned_unless_exclusive(harness, exclusive):
+    steps = Steps()
+    h = harness(steps)
+    h.assign(heartbeat_timeout=2 * 10**9, exclusive=exclusive)
+    steps.do()
+    h.advance(2)
+    h.advance(2)
+    if exclusive:
+        h.assign([2])
+        h.advance(1)
+        assert h.outcome() == pb.Report.RELEASED  # the only slot is still taken
+        steps.finish()
+    report = h.reports.get(timeout=HANG)
+    assert (report.outcome, report.heartbeat_timed_out) == (pb.Report.FAILED, True)
+
+    h.assign([3])
+    steps.finish()
+    steps.finish()
+    assert h.reports.get(timeout=HANG).fence == 3
+
+
+@pytest.mark.parametrize(("seconds", "threads"), [(0, 1), (0.002, 3)])
+def test_only_trivial_handlers_share_a_thread(harness, seconds, threads):
+    variable, seen = contextvars.ContextVar("variable"), []
+
+    def handler(_):
+        seen.append((threading.current_thread(), variable.get(None)))
+        variable.set("leaked")
+        h.time += seconds
+
+    h = harness(handler)
+    h.assign([1, 2, 3])
+    assert [h.outcome() for _ in range(3)] == [pb.Report.SUCCEEDED] * 3
+    assert len({thread for thread, _ in seen}) == threads
+    assert not any(value for _, value in seen)
+
+
+def test_prefetch_ends_when_handlers_slow_down(harness):
+    steps = Steps()
+    h = harness(steps)
+    assert h.pool.credit().any == 1
+    h.assign([1])
+    steps.do(lambda _: h.advance(0.0005))
+    steps.finish()
+    h.outcome()
+    assert h.pool.credit().any > 1
+
+    h.assign([2, 3])
+    steps.do()
+    h.advance(0.2)
+    assert h.outcome() == pb.Report.RELEASED
+    assert h.pool.credit().any == 1
+    steps.finish()
+
+
+def test_rejected_report_spares_its_batch():
+    accepted = []
+
+    class Connection:
+        def call(self, _method, request, response, _check):
+            if any(report.result == b"bad" for report in request.reports):
+                raise Error("too large", "payload_too_large")
+            accepted.extend(report.outcome for report in request.reports)
+            return response()
+
+    reporter = Reporter(Connection())
+    for result in (b"1", b"bad", b"3"):
+        attempt = _attempt.Attempt(pb.Assignment(), 1, 0)
+        reporter.add(attempt, pb.Report(outcome=pb.Report.SUCCEEDED, result=result))
+    with pytest.raises(Closed):
+        reporter.run(lambda *_: reporter.close())
+    assert accepted == [pb.Report.SUCCEEDED, pb.Report.PERMANENT, pb.Report.SUCCEEDED]

@@ -2,7 +2,6 @@
 
 import asyncio
 import functools
-import subprocess
 import sys
 import threading
 
@@ -158,42 +157,6 @@ def test_canceling_run_async_drains(node, monkeypatch):
     asyncio.run(main())
     assert node.report().result == b'"finished"'
     assert node.next("Close").session == 1
-
-
-FORKING_WORKER = """
-import multiprocessing, sys, time, escapement
-
-worker = escapement.Worker(sys.argv[1], patience=3600)
-
-def child(ready):
-    ready.set()
-    while True:
-        time.sleep(0.01)
-
-@worker.task("task")
-def handler(_):
-    context = multiprocessing.get_context("fork")
-    ready = context.Event()
-    process = context.Process(target=child, args=[ready])
-    process.start()
-    ready.wait()
-    process.terminate()
-    process.join()
-    return process.exitcode
-
-worker.run()
-"""
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="forks")
-def test_forked_child_can_be_terminated(node, monkeypatch):
-    monkeypatch.setenv("GRPC_ENABLE_FORK_SUPPORT", "0")  # the child does not use gRPC
-    with subprocess.Popen([sys.executable, "-c", FORKING_WORKER, node.address]) as process:
-        try:
-            node.next("Work").assign(1)
-            assert node.report().result == b"-15"
-        finally:
-            process.kill()
 
 
 def test_enqueue_repeats_its_run_id(node):

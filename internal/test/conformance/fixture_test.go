@@ -31,9 +31,10 @@ const pollInterval = 20 * time.Millisecond
 
 // Implementations of the worker.
 const (
-	goWorker    = "go"
-	syncPython  = "python"
-	asyncPython = "python_async"
+	goWorker       = "go"
+	syncPython     = "python"
+	asyncPython    = "python_async"
+	isolatedPython = "python_isolated"
 )
 
 // python returns the interpreter to test, or skips the test.
@@ -58,9 +59,14 @@ type fixture struct {
 // conform runs a scenario once per implementation.
 func conform(t *testing.T, scenario func(f *fixture)) {
 	t.Helper()
+	conformIn(t, []string{goWorker, syncPython, asyncPython, isolatedPython}, scenario)
+}
+
+func conformIn(t *testing.T, implementations []string, scenario func(f *fixture)) {
+	t.Helper()
 	python(t)
 	t.Parallel()
-	for _, implementation := range []string{goWorker, syncPython, asyncPython} {
+	for _, implementation := range implementations {
 		t.Run(implementation, func(t *testing.T) {
 			t.Parallel()
 			scenario(&fixture{T: t, implementation: implementation, gates: t.TempDir()})
@@ -71,6 +77,9 @@ func conform(t *testing.T, scenario func(f *fixture)) {
 // hasLongGrace reports whether a stopped handler has ample time to save a checkpoint and
 // be reported. The Go worker allows one second, which a busy machine may exceed.
 func (f *fixture) hasLongGrace() bool { return f.implementation != goWorker }
+
+// kills reports whether the worker ends a handler that ignores a request to stop.
+func (f *fixture) kills() bool { return f.implementation == isolatedPython }
 
 // knownTasks lets a node accept runs before a worker has connected.
 var knownTasks = scheduler.WithTasks(echo.Name(), work.Name(), relay.Name(), pay.Name())
@@ -110,7 +119,7 @@ func (f *fixture) startWorker(c workerConfig) *process {
 	}
 	c.Name, c.Concurrency = cmp.Or(c.Name, "press"), cmp.Or(c.Concurrency, 3)
 	c.Patience, c.Drain = cmp.Or(c.Patience, time.Hour), cmp.Or(c.Drain, time.Hour)
-	c.Gates, c.Async = f.gates, f.implementation == asyncPython
+	c.Gates, c.Async, c.Isolated = f.gates, f.implementation == asyncPython, f.implementation == isolatedPython
 	config, err := json.Marshal(c)
 	apitest.NoError(f.T, err)
 

@@ -41,6 +41,7 @@ type workerConfig struct {
 	Drain       time.Duration
 	Gates       string // directory
 	Async       bool   // Python only
+	Isolated    bool   // Python only
 }
 
 // A script tells a handler what to do, in the order of its fields. The handler prints
@@ -49,7 +50,10 @@ type script struct {
 	Name       string
 	Checkpoint string   // saved by the first attempt
 	Log        []string // logged as warnings
+	HoldGIL    int      // seconds; Python only
+	Abort      bool     // end the process with SIGKILL; Python only
 	Hold       bool     // wait for the gate called Name
+	Progress   string   // while waiting, report this note
 	Stubborn   bool     // while waiting, ignore requests to stop
 	SaveOnStop string   // saved after a request to stop
 	FailUntil  int      // earlier attempts fail with "out of paper"
@@ -159,6 +163,9 @@ func (c *workerConfig) perform(ctx context.Context, s script) (outcome, error) {
 			}
 			fmt.Println("stopped", s.Name, x.Attempt())
 			return out, errors.Join(ctx.Err(), err)
+		}
+		if s.Progress != "" {
+			x.Progress(0.5, s.Progress)
 		}
 		time.Sleep(pollInterval)
 	}

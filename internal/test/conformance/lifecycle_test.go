@@ -149,6 +149,22 @@ func TestWorker_IsKilled(t *testing.T) {
 	})
 }
 
+func TestWorker_OutlastsItsChildren(t *testing.T) {
+	conformIn(t, []string{isolatedPython}, func(f *fixture) {
+		f.startNode()
+		w := f.startWorker(workerConfig{Patience: shortestPatience})
+		blocking := f.enqueue(script{Name: "blocking", HoldGIL: int(shortestPatience.Seconds()) + 2})
+		w.await("started blocking 1")
+
+		crashed := f.finished(f.enqueue(script{Abort: true}, apitest.ExactBackoff(0, 2)), scheduler.Failed)
+		apitest.WantLines(f.T, "attempts", outcomes(crashed), "failed", "failed")
+		if !strings.Contains(crashed.Error, "SIGKILL") {
+			f.Errorf("error = %q, want the signal's name", crashed.Error)
+		}
+		apitest.WantEqual(f.T, "attempt", result(f, blocking).Attempt, 1)
+	})
+}
+
 func TestWorker_IsPartitioned(t *testing.T) {
 	conform(t, func(f *fixture) {
 		f.startNode()
@@ -202,13 +218,17 @@ func TestWorker_InterruptsAfterDrainTimeout(t *testing.T) {
 		w.await("started polite 1")
 		w.await("started stubborn 1")
 
-		// The stubborn handler never returns, so its run must not be reported.
 		w.terminate()
-		w.wantExit(1)
+		if f.kills() {
+			w.wantExit(0)
+			apitest.WantLines(f.T, "attempts", outcomes(f.get(stubborn)), "interrupted")
+		} else { // the stubborn handler never returns, so its run must not be reported
+			w.wantExit(1)
+			apitest.WantState(f.T, f.s, stubborn.ID(), scheduler.Running)
+		}
 		if f.hasLongGrace() {
 			apitest.WantLines(f.T, "attempts", outcomes(f.get(polite)), "interrupted")
 		}
-		apitest.WantState(f.T, f.s, stubborn.ID(), scheduler.Running)
 
 		f.open("polite")
 		f.open("stubborn")

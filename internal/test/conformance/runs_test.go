@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -78,14 +79,32 @@ func TestRun_TimesOut(t *testing.T) {
 		// A handler that ignores its timeout keeps the run, so that no retry overlaps it.
 		stubborn := f.enqueue(script{Name: "stubborn", Hold: true, Stubborn: true}, scheduler.Timeout(timeout), apitest.ExactBackoff(0, 1))
 		w.await("started stubborn 1")
-		time.Sleep(5 * timeout)
-		apitest.WantState(f.T, f.s, stubborn.ID(), scheduler.Running)
-		f.open("stubborn")
+		if !f.kills() {
+			time.Sleep(5 * timeout)
+			apitest.WantState(f.T, f.s, stubborn.ID(), scheduler.Running)
+			f.open("stubborn")
+		}
 		if f.implementation == goWorker { // the one deliberate difference; see docs/python.md
 			f.finished(stubborn, scheduler.Succeeded)
 		} else if r := f.finished(stubborn, scheduler.Failed); r.Error != scheduler.ErrTimeout.Error() || r.Result != nil {
 			f.Errorf("late result: got %s, %q; want a timeout", r.Result, r.Error)
 		}
+	})
+}
+
+func TestRun_HasHeartbeatTimeout(t *testing.T) {
+	conform(t, func(f *fixture) {
+		f.startNode()
+		f.startWorker(workerConfig{})
+
+		// The run fails although its handler never returns.
+		hung := apitest.Enqueue(f.T, f.s, pay, script{Name: "hung", Hold: true, Stubborn: true}, scheduler.HeartbeatTimeout(100*time.Millisecond))
+		if _, err := hung.Wait(apitest.Context(f.T)); !errors.Is(err, scheduler.ErrHeartbeatTimeout) || !f.get(hung).OutcomeUnknown {
+			f.Errorf("error = %v, want a heartbeat timeout with an unknown outcome", err)
+		}
+
+		busy := f.enqueue(script{Name: "busy", Hold: true, Progress: "page 7"}, scheduler.HeartbeatTimeout(time.Hour))
+		f.until("the handler's progress", func() bool { r := f.get(busy); return r.Progress == 0.5 && r.Note == "page 7" })
 	})
 }
 
@@ -105,9 +124,11 @@ func TestRun_IsCanceled(t *testing.T) {
 		w.await("started stubborn 1")
 		apitest.NoError(f.T, f.s.Cancel(f.Context(), stubborn.ID()))
 		next := f.enqueue(script{Name: "next"})
-		time.Sleep(500 * time.Millisecond)
-		apitest.WantEqual(f.T, "starts in the occupied slot", w.count("started next 1"), 0)
-		f.open("stubborn")
+		if !f.kills() {
+			time.Sleep(500 * time.Millisecond)
+			apitest.WantEqual(f.T, "starts in the occupied slot", w.count("started next 1"), 0)
+			f.open("stubborn")
+		}
 		apitest.WantEqual(f.T, "attempt", result(f, next).Attempt, 1)
 		if r := f.finished(stubborn, scheduler.Canceled); r.Result != nil {
 			f.Errorf("canceled run has the result %s", r.Result)
@@ -172,9 +193,11 @@ func TestRun_UsesLabelsAndResources(t *testing.T) {
 		w.await("started stubborn 1")
 		apitest.NoError(f.T, f.s.Cancel(f.Context(), stubborn.ID()))
 		all := f.enqueue(script{Name: "all"}, scheduler.Uses("gpu", 3))
-		f.until("the worker to return the run", func() bool { return f.get(all).State == scheduler.Scheduled || w.count("started all 1") > 0 })
-		apitest.WantEqual(f.T, "starts on an occupied GPU", w.count("started all 1"), 0)
-		f.open("stubborn")
+		if !f.kills() {
+			f.until("the worker to return the run", func() bool { return f.get(all).State == scheduler.Scheduled || w.count("started all 1") > 0 })
+			apitest.WantEqual(f.T, "starts on an occupied GPU", w.count("started all 1"), 0)
+			f.open("stubborn")
+		}
 		got := result(f, all)
 		if got.Attempt != 1 || !slices.Equal(got.GPUs, []int{0, 1, 2}) {
 			f.Errorf("outcome = %+v, want every GPU in the first attempt", got)

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
+import dataclasses
 import enum
 import math
 import threading
 import traceback
+import uuid
 from collections.abc import Callable
 
 from . import _pb as pb
@@ -13,17 +16,20 @@ from ._blocking import now
 from ._errors import PermanentError, Stopped
 
 _MAX_ERROR = 8 << 10  # characters
+_MAX_NOTE = 1 << 10  # bytes
+_NO_PROGRESS = "run timed out: no progress within the heartbeat timeout"
 
 
 class Reason(enum.IntEnum):
     """Why an attempt must stop. A higher value takes precedence."""
 
-    TIMEOUT = 1
-    SHUTDOWN = 2
-    DISCONNECTED = 3  # an exclusive run on a worker that cannot reach the leader
-    PREEMPTED = 4
-    CANCELED = 5
-    LEASE_LOST = 6
+    HEARTBEAT_TIMEOUT = 1
+    TIMEOUT = 2
+    SHUTDOWN = 3
+    DISCONNECTED = 4  # an exclusive run on a worker that cannot reach the leader
+    PREEMPTED = 5
+    CANCELED = 6
+    LEASE_LOST = 7
 
 
 _INTERRUPTIONS = {
@@ -34,7 +40,11 @@ _INTERRUPTIONS = {
 
 
 class Unreadable(Exception):
-    """The input or checkpoint could not be decoded. The handler was not called."""
+    """The input, checkpoint or handler could not be loaded. The handler was not called."""
+
+    @property
+    def details(self) -> str:
+        return str(self)
 
 
 class Unstarted(Exception):
@@ -44,38 +54,95 @@ class Unstarted(Exception):
         self.delay = delay
 
 
+@dataclasses.dataclass(frozen=True)
+class Failure:
+    """Why a handler has no result. Unlike most exceptions, it can cross processes."""
+
+    message: str
+    details: str = ""
+    """For the logs. It is empty if the handler only obeyed a request to stop."""
+    permanent: bool = False
+    panicked: bool = False
+
+    @classmethod
+    def of(cls, error: BaseException) -> Failure:
+        message = "".join(traceback.format_exception_only(error)).strip()
+        obeyed = isinstance(error, Stopped | asyncio.CancelledError)
+        return cls(
+            message.removeprefix(f"{PermanentError.__module__}."),
+            "" if obeyed else "".join(traceback.format_exception(error)).rstrip(),
+            permanent=isinstance(error, PermanentError),
+            panicked=not isinstance(error, Exception),  # such as SystemExit
+        )
+
+
+Outcome = bytes | Failure | Unreadable | Unstarted
+"""How an attempt ended. Bytes are its result."""
+
+
 class Attempt:
     """A leased run. It is thread-safe."""
 
     def __init__(self, assignment: pb.Assignment, session: int, due: float) -> None:
         self.assignment, self.session, self.due = assignment, session, due
         self.key = (assignment.run, assignment.fence)
-        self.stopping = threading.Event()
+        self.taken: dict[str, int] = {}
+        """The amounts of resources that it holds."""
         self.units: dict[str, list[int]] = {}
         self.started: float | None = None
         self.deadline = math.inf
         self.interrupted = False
         """The request to stop reached the handler, so its result may be incomplete."""
+        self.ended = False
+        """The handler has returned."""
+        self.progress: tuple[float, str] | None = None
+        self.last_beat = math.inf
+        self.stalled_at = math.inf
+        """When the heartbeat timeout was found to have passed."""
 
         self._lock = threading.Lock()
         self.reason: Reason | None = None
         self.stopped_at = math.inf
         self._on_stop: Callable[[], object] | None = None
+        self._stopping: threading.Event | None = None
+
+    def __str__(self) -> str:
+        a = self.assignment
+        return f"attempt {a.attempt} of run {uuid.UUID(bytes=a.run)} ({a.task})"
 
     def begin(self) -> None:
         """Record that the handler is about to be called."""
-        self.started = now()
+        self.started = self.last_beat = now()
         if self.assignment.timeout:
             self.deadline = self.started + self.assignment.timeout / 1e9
+
+    def beat(self) -> None:
+        """Restart the heartbeat timeout."""
+        self.last_beat = now()
+
+    def advance(self, fraction: float, note: str) -> None:
+        """Record the handler's progress."""
+        text = note[:_MAX_NOTE].encode(errors="backslashreplace")[:_MAX_NOTE]
+        self.progress = float(fraction), text.decode(errors="ignore")
+        self.beat()
 
     def stop(self, reason: Reason) -> None:
         with self._lock:
             self.reason = max(reason, self.reason or reason)
             self.stopped_at = min(self.stopped_at, now())
             notify, self._on_stop = self._on_stop, None
-        self.stopping.set()
+            if self._stopping:
+                self._stopping.set()
         if notify:
             notify()
+
+    def wait(self, timeout: float) -> None:
+        """Block until the attempt is stopped, or for timeout seconds."""
+        with self._lock:
+            if self.reason is not None:
+                return
+            stopping = self._stopping = self._stopping or threading.Event()
+        stopping.wait(timeout)
 
     def on_stop(self, notify: Callable[[], object]) -> None:
         """Call notify once, when the attempt is stopped or if it already is."""
@@ -86,9 +153,13 @@ class Attempt:
         notify()
 
     def poll(self) -> Reason | None:
-        """Enforce the timeout, and return why the attempt must stop."""
-        if self.reason is None and now() >= self.deadline:
+        """Enforce the timeouts, and return why the attempt must stop."""
+        time, limit = now(), self.assignment.heartbeat_timeout / 1e9
+        if self.reason is None and time >= self.deadline:
             self.stop(Reason.TIMEOUT)
+        if limit and self.stalled_at == math.inf and time - self.last_beat >= limit:
+            self.stalled_at = time
+            self.stop(Reason.HEARTBEAT_TIMEOUT)
         return self.reason
 
     def check(self) -> None:
@@ -101,7 +172,7 @@ class Attempt:
         """Whether the lease has ended, so that the scheduler no longer counts its slot."""
         return self.reason is not None and self.reason >= Reason.CANCELED
 
-    def report(self, result: bytes, error: BaseException | None, wall: int) -> pb.Report | None:
+    def report(self, outcome: Outcome, wall: int) -> pb.Report | None:
         """Return the report of the ended attempt, or None if its lease is lost.
 
         wall is the leader's current Unix time in nanoseconds.
@@ -115,30 +186,29 @@ class Attempt:
 
         if reason is Reason.CANCELED:
             report.outcome = pb.Report.CANCELED
-        elif self.started is None and (reason or isinstance(error, Unstarted)):
+        elif isinstance(outcome, Unstarted):
+            report.outcome, report.delay = pb.Report.RELEASED, round(outcome.delay * 1e9)
+        elif self.started is None and reason:
             report.outcome = pb.Report.RELEASED
-            report.delay = round(error.delay * 1e9) if isinstance(error, Unstarted) else 0
-        elif self.started is None and isinstance(error, Unreadable):
-            report.outcome, report.error = pb.Report.UNREADABLE, _sanitize(str(error))
-        elif isinstance(error, PermanentError) and not self.interrupted:
-            report.outcome, report.error = pb.Report.PERMANENT, _sanitize(_describe(error))
+        elif isinstance(outcome, Unreadable):
+            report.outcome, report.error = pb.Report.UNREADABLE, _sanitize(str(outcome))
+        elif isinstance(outcome, Failure) and outcome.permanent and not self.interrupted:
+            report.outcome, report.error = pb.Report.PERMANENT, _sanitize(outcome.message)
+        elif self.stalled_at < self.deadline and reason not in _INTERRUPTIONS:
+            report.outcome, report.error = pb.Report.FAILED, _NO_PROGRESS
+            report.heartbeat_timed_out = True
         elif end >= self.deadline or reason is Reason.TIMEOUT:
             # A thread cannot be interrupted, so a late result must count as a timeout
             # for the limit to have any effect.
             report.outcome, report.error = pb.Report.FAILED, "run timed out"
-        elif reason and (error is not None or self.interrupted):
+        elif reason in _INTERRUPTIONS and (isinstance(outcome, Failure) or self.interrupted):
             report.outcome, report.error = pb.Report.INTERRUPTED, _INTERRUPTIONS[reason]
-        elif error is not None:
-            report.outcome, report.error = pb.Report.FAILED, _sanitize(_describe(error))
-            report.panicked = not isinstance(error, Exception)  # such as SystemExit
+        elif isinstance(outcome, Failure):
+            report.outcome, report.error = pb.Report.FAILED, _sanitize(outcome.message)
+            report.panicked = outcome.panicked
         else:
-            report.outcome, report.result = pb.Report.SUCCEEDED, result
+            report.outcome, report.result = pb.Report.SUCCEEDED, outcome
         return report
-
-
-def _describe(error: BaseException) -> str:
-    text = "".join(traceback.format_exception_only(error)).strip()
-    return text.removeprefix(f"{PermanentError.__module__}.")
 
 
 def _sanitize(text: str) -> str:

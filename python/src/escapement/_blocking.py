@@ -3,11 +3,14 @@
 import asyncio
 import concurrent.futures
 import contextvars
+import logging
 import sys
 import threading
 import time
 from collections.abc import Callable
 from typing import TypeVar
+
+from ._errors import Error
 
 T = TypeVar("T")
 
@@ -16,6 +19,10 @@ Check = Callable[[], None]
 
 POLL = 0.05
 """Seconds between the calls of a Check."""
+
+
+class Closed(Exception):
+    """Ends a background thread, because its work is no longer needed."""
 
 
 def now() -> float:
@@ -50,6 +57,30 @@ def spawn(name: str, target: Callable[[], object]) -> threading.Thread:
     thread = threading.Thread(target=target, name=f"escapement-{name}", daemon=True)
     thread.start()
     return thread
+
+
+class Supervisor:
+    """Starts the threads that a worker cannot do without. The worker stops if one fails."""
+
+    def __init__(self) -> None:
+        self.failure: Error | None = None
+
+    def spawn(self, name: str, target: Callable[[], object]) -> threading.Thread:
+        def run() -> None:
+            try:
+                target()
+            except Closed:
+                pass
+            except Error as error:
+                self.fail(error)
+            except BaseException as error:
+                self.fail(Error(f"the {name} thread failed: {error!r}"))
+                logging.getLogger("escapement").exception("the %s thread failed", name)
+
+        return spawn(name, run)
+
+    def fail(self, error: Error) -> None:
+        self.failure = self.failure or error
 
 
 def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":

@@ -16,7 +16,7 @@ from . import _pb as pb
 from ._blocking import Check, cancelable, until
 from ._connection import Call, Connection, M
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
-from ._execution import check_handler
+from ._execution import check_handler, waiting
 from ._options import Duration, RunOptions
 from ._run import Run
 
@@ -323,7 +323,7 @@ class Client:
                 if limit == 0 or isinstance(error, RunError) or error.code == "not_found":
                     raise
         if result is None:
-            result = await_result(self._connection, run, in_time)
+            result = await_result(self._connection, run, waiting(in_time))
         return read(_payload.loads(_payload.unseal(self._codec, result)), "result")
 
 

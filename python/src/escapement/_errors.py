@@ -61,8 +61,8 @@ class Stopped(BaseException):
     """Raised in a handler whose attempt must end. Let it propagate.
 
     Like ``asyncio.CancelledError``, it is not caught by ``except Exception``.
-    ``reason`` is ``timeout``, ``shutdown``, ``disconnected``, ``preempted``,
-    ``canceled`` or ``lease_lost``.
+    ``reason`` is ``timeout``, ``heartbeat_timeout``, ``shutdown``, ``disconnected``,
+    ``preempted``, ``canceled`` or ``lease_lost``.
     """
 
     def __init__(self, reason: str) -> None:

@@ -4,24 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import functools
 import logging
-import threading
 import uuid
 from collections.abc import Mapping
 from datetime import datetime, timedelta, timezone
-from typing import Any
+from typing import Any, Protocol
 
 from . import _payload
-from . import _pb as pb
-from ._attempt import Attempt, Reason
-from ._blocking import Check, cancelable, now
-from ._connection import Connection
-from ._errors import Error
-from ._logs import RunLog, RunLogger
+from ._attempt import Attempt
+from ._blocking import Check, cancelable
+from ._logs import Log, RunLogger
 from ._options import Duration, seconds
-
-GRACE = 5.0
-"""Seconds for which a stopped handler may still save checkpoints."""
 
 CURRENT: contextvars.ContextVar[Execution] = contextvars.ContextVar("escapement.current")
 
@@ -36,48 +30,59 @@ def current() -> Execution:
     raise RuntimeError("escapement.current() was called outside a handler")
 
 
+class Checkpoints(Protocol):
+    """The checkpoints of one attempt, as plain JSON."""
+
+    saved: bytes
+
+    def save(self, plain: bytes, abandoned: Check, /) -> None: ...
+
+
 class Execution:
     """One attempt at a run; see current. It is thread-safe."""
 
-    id: str
-    """The run's ID."""
     task: str
     attempt: int
     """The attempt's number, from 1."""
     fence: int
     """A fencing token, greater than that of every earlier attempt."""
-    idempotency_key: str
-    """The same in every attempt. Use it to deduplicate side effects."""
-    schedule: str | None
-    """The ID of the schedule that created the run."""
-    scheduled_at: datetime
-    """The time of the schedule's tick, or else when the attempt was due, in UTC."""
-    meta: Mapping[str, str]
-    log: logging.Logger
-    """Writes INFO and above to the run's log, and also logs to "escapement.run"."""
 
-    def __init__(
-        self,
-        attempt: Attempt,
-        log: RunLog,
-        connection: Connection,
-        codec: _payload.Codec | None,
-        max_payload: int,
-    ) -> None:
-        a = attempt.assignment
-        self.id = str(uuid.UUID(bytes=a.run))
+    def __init__(self, attempt: Attempt, log: Log, checkpoints: Checkpoints) -> None:
+        a = self._assignment = attempt.assignment
         self.task, self.attempt, self.fence = a.task, a.attempt, a.fence
-        self.idempotency_key = str(uuid.UUID(bytes=a.idempotency_key or a.run))
-        self.schedule = a.schedule or None
-        epoch = datetime.fromtimestamp(0, timezone.utc)
-        self.scheduled_at = epoch + timedelta(microseconds=a.scheduled_at // 1000)
-        self.meta = dict(a.meta)
-        self.log = RunLogger(log, {"run_id": self.id, "task": a.task, "attempt": a.attempt})
+        self._attempt, self._log, self._checkpoints = attempt, log, checkpoints
 
-        self._attempt, self._connection = attempt, connection
-        self._codec, self._max_payload = codec, max_payload
-        self._saving = threading.Lock()
-        self._initial = self._saved = _payload.unseal(codec, a.checkpoint)
+    # Computing these in advance would cost more than the rest of a short attempt.
+
+    @functools.cached_property
+    def id(self) -> str:
+        """The run's ID."""
+        return str(uuid.UUID(bytes=self._assignment.run))
+
+    @functools.cached_property
+    def idempotency_key(self) -> str:
+        """The same in every attempt. Use it to deduplicate side effects."""
+        return str(uuid.UUID(bytes=self._assignment.idempotency_key or self._assignment.run))
+
+    @functools.cached_property
+    def schedule(self) -> str | None:
+        """The ID of the schedule that created the run."""
+        return self._assignment.schedule or None
+
+    @functools.cached_property
+    def scheduled_at(self) -> datetime:
+        """The time of the schedule's tick, or else when the attempt was due, in UTC."""
+        epoch = datetime.fromtimestamp(0, timezone.utc)
+        return epoch + timedelta(microseconds=self._assignment.scheduled_at // 1000)
+
+    @functools.cached_property
+    def meta(self) -> Mapping[str, str]:
+        return dict(self._assignment.meta)
+
+    @functools.cached_property
+    def log(self) -> logging.Logger:
+        """Writes INFO and above to the run's log, and also logs to "escapement.run"."""
+        return RunLogger(self._log, {"run_id": self.id, "task": self.task, "attempt": self.attempt})
 
     def units(self, resource: str) -> list[int]:
         """Return the numbers of the units, such as GPUs, that only this attempt may use.
@@ -92,12 +97,20 @@ class Execution:
 
     def sleep(self, duration: Duration) -> None:
         """Sleep in a sync handler, and raise Stopped as soon as the attempt must end."""
-        self._attempt.stopping.wait(seconds("duration", duration))
+        self._attempt.wait(seconds("duration", duration))
         self.check()
+
+    def progress(self, fraction: float, note: str = "") -> None:
+        """Report the completed fraction, from 0 to 1, and restart the heartbeat timeout.
+
+        The console shows it, with up to 1 KiB of the note, until the attempt ends.
+        """
+        self._attempt.advance(fraction, note)
 
     def resume(self, default: Any = None) -> Any:
         """Return the run's latest checkpoint, or default if it has none."""
-        return _payload.loads(self._saved) if self._saved else default
+        saved = self._checkpoints.saved
+        return _payload.loads(saved) if saved else default
 
     def checkpoint(self, state: object) -> None:
         """Durably store state as JSON, for later attempts to resume from.
@@ -105,38 +118,12 @@ class Execution:
         It still works for five seconds after a timeout, shutdown or preemption. Later,
         or once the run is canceled or reassigned, it raises Stopped.
         """
-        self._save(_payload.dumps(state), lambda: None)
+        self._checkpoints.save(_payload.dumps(state), lambda: None)
 
     async def checkpoint_async(self, state: object) -> None:
         """Like checkpoint, for async handlers."""
         plain = _payload.dumps(state)
-        await cancelable(lambda check: self._save(plain, check))
-
-    def _save(self, plain: bytes, abandoned: Check) -> None:
-        attempt, a = self._attempt, self._attempt.assignment
-
-        def check() -> None:
-            abandoned()
-            if attempt.poll() and (attempt.revoked or now() > attempt.stopped_at + GRACE):
-                attempt.check()
-
-        # The scheduler detects a lack of progress by comparing encoded checkpoints,
-        # and a codec may never give the same output twice.
-        data = a.checkpoint if plain == self._initial else _payload.seal(self._codec, plain)
-        if len(data) > self._max_payload:
-            message = f"checkpoint is {len(data)} bytes, but the limit is {self._max_payload}"
-            raise Error(message, "payload_too_large")
-
-        request = pb.CheckpointRequest(session=attempt.session, run=a.run, fence=a.fence, data=data)
-        with self._saving:
-            try:
-                self._connection.call("Workers/Checkpoint", request, pb.CheckpointResponse, check)
-            except Error as error:
-                if error.code == "lease_lost":
-                    attempt.stop(Reason.CANCELED)  # other runs may be waiting for its report
-                    attempt.check()
-                raise
-            self._saved = plain
+        await cancelable(lambda check: self._checkpoints.save(plain, check))
 
 
 def check_handler() -> None:
@@ -149,3 +136,21 @@ def check_handler() -> None:
             asyncio.get_running_loop()
         except RuntimeError:
             execution.check()
+
+
+def waiting(check: Check) -> Check:
+    """Extend check so that a handler's heartbeat timeout does not pass while it waits."""
+    execution = CURRENT.get(None)
+
+    def extended() -> None:
+        if execution:
+            execution._attempt.beat()
+        check()
+
+    return extended
+
+
+def current_log() -> Log | None:
+    """Return the calling handler's run log. A task that outlives its handler has none."""
+    execution = CURRENT.get(None)
+    return execution._log if execution and not execution._attempt.ended else None

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import collections
 import logging
+import os
 import threading
 import time
 from collections.abc import Callable, Iterator
+from typing import Protocol
 
 from . import _pb as pb
 from ._blocking import Check
@@ -27,6 +29,14 @@ _RECORD_OVERHEAD = 256
 _WARNING_INTERVAL = 60  # seconds
 
 _INTERVAL = 0.25
+_FORMATTER = logging.Formatter()
+
+
+class Log(Protocol):
+    """The log of one attempt."""
+
+    def write(self, level: int, text: str, /) -> None:
+        """Append text at a level of the logging module."""
 
 
 class _Chunk:
@@ -45,8 +55,10 @@ class LogSender:
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self.wake = threading.Event()
+        self.pid = os.getpid()
 
-        self.lock = threading.Lock()  # also guards every RunLog
+        # Also guards every RunLog. It is reentrant because a finalizer may log at any time.
+        self.lock = threading.RLock()
         self.chunks: collections.deque[_Chunk] = collections.deque()
         self.buffered = 0
 
@@ -109,27 +121,42 @@ class RunLog:
         self._sender, self._assignment = sender, assignment
         self._chunk: _Chunk | None = None
         self._number = self._offset = self.buffered = 0
-        self._dropping = False
+        self._dropping = self._writing = False
+
+    @property
+    def empty(self) -> bool:
+        return not self._number
 
     def write(self, level: int, text: str) -> None:
-        """Append text at a level of the logging module."""
+        if os.getpid() != self._sender.pid:  # a fork has no sender, and may have inherited its lock
+            return
         level = 8 if level >= logging.ERROR else 4 if level >= logging.WARNING else 0
         with self._sender.lock:
-            for part in _split(text):
-                self._number += 1
-                limit = _MAX_BUFFERED if self.buffered < _MAX_CHUNK else _MAX_BUFFERED * 3 // 4
-                if self._sender.buffered + len(part) + _LINE_OVERHEAD > limit:
-                    self._dropping, self._chunk = True, None  # the skipped numbers become a gap
-                else:
-                    self._append("log", level, part)
+            if self._writing:
+                return
+            self._writing = True
+            try:
+                for part in _split(text):
+                    self._write_line(level, part)
+            finally:
+                self._writing = False
 
     def close(self) -> None:
         """Give the upload a second, so that a finished run's log is complete."""
+        if self.empty:
+            return
         with self._sender.lock:
             if self._dropping:
                 self._append("gap", 0, b"the log buffer overflowed")
-        if self._number:
-            self._sender.flush(1)
+        self._sender.flush(1)
+
+    def _write_line(self, level: int, text: bytes) -> None:
+        self._number += 1
+        limit = _MAX_BUFFERED if self.buffered < _MAX_CHUNK else _MAX_BUFFERED * 3 // 4
+        if self._sender.buffered + len(text) + _LINE_OVERHEAD > limit:
+            self._dropping, self._chunk = True, None  # the skipped numbers become a gap
+        else:
+            self._append("log", level, text)
 
     def _append(self, source: str, level: int, text: bytes) -> None:
         size, chunk, a = len(text) + _LINE_OVERHEAD, self._chunk, self._assignment
@@ -165,6 +192,14 @@ def _split(text: str) -> Iterator[bytes]:
     yield data[start:]
 
 
+def format_record(record: logging.LogRecord) -> str:
+    """Return a record's message and traceback."""
+    try:
+        return _FORMATTER.format(record)
+    except Exception:  # a faulty logging call must not fail the run
+        return f"cannot format log message {record.msg!r}"
+
+
 class RunLogger(logging.Logger):
     """Writes INFO and above to a run's log, and passes records on to "escapement.run".
 
@@ -172,9 +207,8 @@ class RunLogger(logging.Logger):
     """
 
     _process = logging.getLogger("escapement.run")
-    _formatter = logging.Formatter()
 
-    def __init__(self, log: RunLog, attributes: dict[str, object]) -> None:
+    def __init__(self, log: Log, attributes: dict[str, object]) -> None:
         super().__init__(self._process.name)
         self._run_log, self._attributes = log, attributes
         self._lock = threading.Lock()  # guards the token bucket
@@ -185,10 +219,7 @@ class RunLogger(logging.Logger):
 
     def handle(self, record: logging.LogRecord) -> None:
         vars(record).update(self._attributes)
-        try:
-            text = self._formatter.format(record)
-        except Exception:  # a faulty logging call must not fail the run
-            text = f"cannot format log message {record.msg!r}"
+        text = format_record(record)
         if record.levelno >= logging.INFO:
             self._run_log.write(record.levelno, text)
         if self._process.isEnabledFor(record.levelno) and self._admit(len(text)):

@@ -3,25 +3,32 @@
 from __future__ import annotations
 
 import collections
-import contextlib
+import functools
+import heapq
 import math
 import threading
 from collections.abc import Iterable, Mapping
 
 from . import _pb as pb
-from ._attempt import Attempt, Reason, Unstarted
-from ._blocking import Check, now, spawn
+from ._attempt import Attempt, Failure, Reason, Unstarted
+from ._blocking import Supervisor, now
 from ._connection import logger
-from ._executor import Executor, describe
+from ._executor import Executor
+from ._logs import LogSender, RunLog
+from ._prefetch import Prefetch
+from ._reporter import Reporter
 
 _NUMBERED = 64  # the most units of a resource that are told apart
 _RECENT = 1 << 15  # finished attempts that are remembered, to ignore resent assignments
+_MAX_ABANDONED = 32  # per slot; further abandoned handlers keep their slots
 
 # In seconds.
 _SLOT_WAIT = 0.1
+_MOVING_WAIT = 0.5  # replaces it while other runs keep starting
 _CONTACT_WAIT = 3.0  # on a slow link, pongs arrive just after a large input
 _CROWDED_DELAY = 1.0
 _STUCK_AFTER = 10.0
+_REUSE_BELOW = 0.001
 
 _REASONS = {
     pb.Ended.CANCELED: Reason.CANCELED,
@@ -29,194 +36,297 @@ _REASONS = {
     pb.Ended.PREEMPTED: Reason.PREEMPTED,
 }
 
-
-class Closed(Exception):
-    """Ends a background thread, because its work is no longer needed."""
+_Key = tuple[bytes, int]
 
 
 class Pool:
-    """Holds leased runs and gives each a thread, from assignment to report.
+    """Holds leased runs from assignment to report. It is thread-safe.
 
-    It is thread-safe.
+        delayed --> ready --> running --> with the reporter
+                                 `------> abandoned, and with the reporter
+
+    A delayed or ready attempt goes straight to the reporter if it is released.
     """
 
     def __init__(
-        self, executor: Executor, slots: int, resources: Mapping[str, int], patience: float
+        self,
+        executor: Executor,
+        logs: LogSender,
+        reporter: Reporter,
+        supervisor: Supervisor,
+        slots: int,
+        resources: Mapping[str, int],
+        patience: float,
     ) -> None:
-        self._executor, self._slots, self._patience = executor, slots, patience
+        self._executor, self._logs, self._reporter = executor, logs, reporter
+        self._supervisor, self._slots, self._patience = supervisor, slots, patience
 
-        self._changed = threading.Condition()
-        self._held: dict[tuple[bytes, int], Attempt] = {}
-        self._recent: collections.OrderedDict[tuple[bytes, int], None] = collections.OrderedDict()
+        self._lock = threading.RLock()
+        self._changed = threading.Condition(self._lock)
+        self._held: dict[_Key, Attempt] = {}
+        self._recent: collections.OrderedDict[_Key, None] = collections.OrderedDict()
+        self._delayed: list[tuple[float, _Key, Attempt]] = []  # a heap
+        self._ready: collections.deque[Attempt] = collections.deque()
         self._running: set[Attempt] = set()
+        self._abandoned: set[Attempt] = set()
         self._stuck: set[Attempt] = set()
         self._free = dict(resources)
         self._free_units = {r: list(range(n)) for r, n in resources.items() if n <= _NUMBERED}
+        self._prefetch = Prefetch(slots)
         self._contact = -math.inf  # when the last answered Attach or Ping was sent
+        self._last_start = -math.inf
         self._draining = False
         self._closed = False
 
+    def start(self) -> None:
+        self._supervisor.spawn("dispatch", self._dispatch)
+        self._supervisor.spawn("reports", lambda: self._reporter.run(self._delivered))
+
     def assign(self, session: int, assign: pb.Assign) -> None:
-        arrived = now()
-        for a in assign.runs:
-            attempt = Attempt(a, session, arrived + max(0, a.due - assign.at) / 1e9)
-            with self._changed:
+        arrived, at = now(), assign.at
+        attempts = [Attempt(a, session, arrived + max(0, a.due - at) / 1e9) for a in assign.runs]
+        with self._lock:
+            for attempt in attempts:
                 if attempt.key in self._held or attempt.key in self._recent:
                     continue
                 self._held[attempt.key] = attempt
-            self._spawn(attempt)
+                if attempt.due > arrived:
+                    heapq.heappush(self._delayed, (attempt.due, attempt.key, attempt))
+                else:
+                    self._ready.append(attempt)
+            if self._draining:
+                self._sweep_locked()
+            self._changed.notify_all()
 
     def revoke(self, ended: Iterable[pb.Ended]) -> None:
-        with self._changed:
+        with self._lock:
             for e in ended:
                 if attempt := self._held.get((e.run, e.fence)):
                     attempt.stop(_REASONS.get(e.why, Reason.LEASE_LOST))
-            self._changed.notify_all()
+            self._sweep_locked()
 
     def stop_all(self, reason: Reason) -> None:
-        with self._changed:
+        with self._lock:
             for attempt in self._held.values():
                 attempt.stop(reason)
-            self._changed.notify_all()
+            self._sweep_locked()
 
     def renew(self, sent: float) -> None:
         """Record that the leader answered a request that was sent at this time."""
-        with self._changed:
+        with self._lock:
             self._contact = max(self._contact, sent)
             self._changed.notify_all()
 
     def tick(self) -> None:
         """Enforce timeouts, and stop exclusive runs before the leader reassigns them."""
         stuck = []
-        with self._changed:
+        with self._lock:
             cut_off = now() - self._contact > 0.7 * self._patience
-            for attempt in self._running:
+            for attempt in list(self._running):
                 if cut_off and attempt.assignment.exclusive:
                     attempt.stop(Reason.DISCONNECTED)
                 overdue = attempt.poll() and now() > attempt.stopped_at + _STUCK_AFTER
-                if overdue and attempt not in self._stuck:
+                if self._abandon_locked(attempt) or (overdue and attempt not in self._stuck):
                     self._stuck.add(attempt)
                     stuck.append(attempt)
         for attempt in stuck:
             logger.warning(
-                "%s ignores the request to stop; call escapement.current().check() more often",
-                describe(attempt),
+                "%s ignores the request to stop; call escapement.current().check() more often, "
+                'or use isolation="process"',
+                attempt,
             )
 
     def leases(self) -> list[pb.Lease]:
-        with self._changed:
+        with self._lock:
             return [pb.Lease(run=run, fence=fence) for run, fence in self._held]
 
+    def progress(self) -> list[pb.Said]:
+        with self._lock:
+            latest = [(a.assignment.fence, a.progress) for a in self._running]
+        return [pb.Said(fence=fence, progress=p[0], note=p[1]) for fence, p in latest if p]
+
     def credit(self) -> pb.Credit:
-        with self._changed:
+        with self._lock:
             if self._draining:
                 return pb.Credit()
-            slots = self._slots - sum(attempt.revoked for attempt in self._running)
-            return pb.Credit(any=slots, slots=max(1, slots))
+            slots = self._usable_locked() - sum(attempt.revoked for attempt in self._running)
+            ahead = self._prefetch.runs() if slots > 0 else 0
+            return pb.Credit(any=slots + ahead, slots=max(1, slots))
 
     def drain(self) -> None:
         """Release all unstarted runs, now and in the future."""
-        with self._changed:
+        with self._lock:
             self._draining = True
-            self._changed.notify_all()
+            self._sweep_locked()
 
     def wait_for_handlers(self, timeout: float) -> None:
-        with self._changed:
+        with self._lock:
             self._changed.wait_for(lambda: not self._running, timeout)
 
     def wait_for_reports(self, timeout: float) -> None:
-        with self._changed:
+        with self._lock:
             self._changed.wait_for(lambda: len(self._held) == len(self._running), timeout)
 
     def close(self) -> list[str]:
         """Stop reporting, and describe the attempts that remain."""
-        with self._changed:
+        self._reporter.close()
+        with self._lock:
             self._closed = True
+            self._changed.notify_all()
             return [
-                f"{describe(a)} is {'still running' if a in self._running else 'not reported'}"
+                f"{a} is {'still running' if a in self._running else 'not reported'}"
                 for a in self._held.values()
             ]
 
-    def _spawn(self, attempt: Attempt) -> None:
-        try:
-            spawn("attempt", lambda: self._run(attempt))
-        except RuntimeError:  # out of threads: the leader resends it after the reconnect
-            with self._changed:
-                del self._held[attempt.key]
-            raise
-
-    def _run(self, attempt: Attempt) -> None:
-        try:
-            self._acquire(attempt)
-        except Unstarted as unstarted:
-            report = self._executor.conclude(attempt, b"", unstarted)
-        else:
+    def _dispatch(self) -> None:
+        """Start a thread for each attempt that can run, and release those that cannot."""
+        while True:
+            with self._lock:
+                while not (attempt := self._take_locked()):
+                    if self._closed:
+                        return
+                    self._changed.wait(self._release_overdue_locked())
             try:
-                report = self._executor.execute(attempt, lambda: self._begin(attempt))
-            finally:
-                self._release(attempt)
+                self._supervisor.spawn("attempt", functools.partial(self._work, attempt))
+            except RuntimeError as error:
+                logger.warning("cannot start %s: %s", attempt, error)
+                with self._lock:
+                    self._vacate_locked(attempt)
+                    self._release_locked(attempt, _CROWDED_DELAY)
 
-        with contextlib.suppress(Closed):
-            if report is not None:
-                self._executor.deliver(attempt, report, self._while_leased(attempt))
-        with self._changed:
-            del self._held[attempt.key]
-            self._recent[attempt.key] = None
-            if len(self._recent) > _RECENT:
-                self._recent.popitem(last=False)
-            self._changed.notify_all()
+    def _work(self, attempt: Attempt | None) -> None:
+        """Execute an attempt.
 
-    def _acquire(self, attempt: Attempt) -> None:
-        """Wait until the attempt is due, then take its slot and resources."""
-        uses = attempt.assignment.uses
-
-        def dropped() -> bool:
-            return self._draining or attempt.reason is not None
-
-        def has_resources() -> bool:
-            return all(self._free.get(name, 0) >= n for name, n in uses.items())
-
-        def fits() -> bool:
-            return len(self._running) < self._slots and has_resources()
-
-        with self._changed:
-            while not dropped() and (left := attempt.due - now()) > 0:
-                self._changed.wait(min(left, 1))
-            self._changed.wait_for(lambda: dropped() or self._in_contact(), _CONTACT_WAIT)
-            self._changed.wait_for(lambda: dropped() or fits(), _SLOT_WAIT)
-            if dropped() or not self._in_contact():
-                raise Unstarted
-            if not fits():
-                raise Unstarted(0 if has_resources() else _CROWDED_DELAY)
-
-            self._running.add(attempt)
-            for name, n in uses.items():
-                self._free[name] -= n
-                if (free := self._free_units.get(name)) is not None:
-                    attempt.units[name], free[:] = free[:n], free[n:]
+        A new thread gives a handler new thread-local state, such as database connections. But
+        it costs more than a trivial handler, so the thread of one continues with a waiting run.
+        """
+        while current := attempt:
+            start, log = now(), RunLog(self._logs, current.assignment)
+            report = self._executor.execute(current, log, functools.partial(self._begin, current))
+            took = now() - start
+            reuse = log.empty and (took < _REUSE_BELOW or not self._executor.uses_thread(current))
+            with self._lock:
+                abandoned = current in self._abandoned
+                self._vacate_locked(current)
+                self._prefetch.measure(took)
+                if not (attempt := self._take_locked() if reuse else None):
+                    self._changed.notify_all()
+            log.close()
+            if not abandoned:
+                self._report(current, report)
 
     def _begin(self, attempt: Attempt) -> None:
-        with self._changed:
-            if self._draining or attempt.reason is not None or not self._in_contact():
-                raise Unstarted
-            attempt.begin()
+        if self._draining or attempt.reason is not None or not self._in_contact():
+            raise Unstarted
+        attempt.begin()
 
-    def _release(self, attempt: Attempt) -> None:
-        with self._changed:
-            self._running.remove(attempt)
-            self._stuck.discard(attempt)
-            for name, n in attempt.assignment.uses.items():
-                self._free[name] += n
-            for name, units in attempt.units.items():
-                self._free_units[name] = sorted(self._free_units[name] + units)
-            self._changed.notify_all()
+    def _report(self, attempt: Attempt, report: pb.Report | None) -> None:
+        if report is None:
+            self._forget([attempt])
+        else:
+            self._reporter.add(attempt, report)
+
+    def _delivered(self, attempts: list[Attempt], took: float) -> None:
+        with self._lock:
+            self._prefetch.measure_commit(took)
+            self._forget(attempts)
+
+    def _forget(self, attempts: list[Attempt]) -> None:
+        with self._lock:
+            for attempt in attempts:
+                del self._held[attempt.key]
+                self._recent[attempt.key] = None
+            while len(self._recent) > _RECENT:
+                self._recent.popitem(last=False)
+            if self._draining:
+                self._changed.notify_all()
+
+    def _take_locked(self) -> Attempt | None:
+        """Give a slot and resources to the first due attempt that can have them."""
+        while self._delayed and self._delayed[0][0] <= now():
+            self._ready.append(heapq.heappop(self._delayed)[2])
+        if len(self._running) >= self._usable_locked() or not self._in_contact():
+            return None
+        for i, attempt in enumerate(self._ready):
+            uses = attempt.assignment.uses
+            if uses and not self._has_resources_locked(attempt):
+                continue
+            del self._ready[i]
+            self._running.add(attempt)
+            self._last_start = now()
+            for name, n in uses.items() if uses else ():
+                self._free[name] -= n
+                attempt.taken[name] = n
+                if (free := self._free_units.get(name)) is not None:
+                    attempt.units[name], free[:] = free[:n], free[n:]
+            return attempt
+        return None
+
+    def _vacate_locked(self, attempt: Attempt) -> None:
+        self._running.discard(attempt)
+        self._abandoned.discard(attempt)
+        self._stuck.discard(attempt)
+        for name, n in attempt.taken.items():
+            self._free[name] += n
+        for name, units in attempt.units.items():
+            self._free_units[name] = sorted(self._free_units[name] + units)
+
+    def _release_overdue_locked(self) -> float:
+        """Release the runs that have waited too long, and return when to look again."""
+        time, in_contact = now(), self._in_contact()
+
+        def deadline(attempt: Attempt) -> float:
+            if not in_contact:
+                return attempt.due + _CONTACT_WAIT
+            return min(max(attempt.due, self._last_start) + _SLOT_WAIT, attempt.due + _MOVING_WAIT)
+
+        while self._ready and time >= deadline(self._ready[0]):
+            attempt = self._ready.popleft()
+            crowded = in_contact and not self._has_resources_locked(attempt)
+            self._release_locked(attempt, _CROWDED_DELAY if crowded else 0)
+            self._prefetch.collapse()
+
+        wake = time + 1  # a wait does not count time spent suspended
+        if self._ready:
+            wake = min(wake, deadline(self._ready[0]))
+        if self._delayed:
+            wake = min(wake, self._delayed[0][0])
+        return wake - time
+
+    def _sweep_locked(self) -> None:
+        """Release the waiting runs that must not start."""
+
+        def keep(attempt: Attempt) -> bool:
+            if dropped := self._draining or attempt.reason is not None:
+                self._release_locked(attempt, 0)
+            return not dropped
+
+        self._ready = collections.deque(filter(keep, self._ready))
+        self._delayed = [entry for entry in self._delayed if keep(entry[2])]
+        heapq.heapify(self._delayed)
+
+    def _release_locked(self, attempt: Attempt, delay: float) -> None:
+        self._report(attempt, self._executor.conclude(attempt, Unstarted(delay)))
+
+    def _abandon_locked(self, attempt: Attempt) -> bool:
+        """Report an attempt whose thread ignores the heartbeat timeout. It keeps its resources."""
+        a = attempt.assignment
+        if now() < attempt.stalled_at + min(a.heartbeat_timeout / 1e9, _STUCK_AFTER):
+            return False
+        if a.exclusive or self._executor.isolates(attempt):
+            return False
+        self._running.remove(attempt)
+        self._abandoned.add(attempt)
+        self._report(attempt, self._executor.conclude(attempt, Failure("abandoned")))
+        self._changed.notify_all()
+        return True
+
+    def _usable_locked(self) -> int:
+        excess = len(self._abandoned) - _MAX_ABANDONED * self._slots
+        return self._slots - excess if excess > 0 else self._slots
+
+    def _has_resources_locked(self, attempt: Attempt) -> bool:
+        return all(self._free.get(name, 0) >= n for name, n in attempt.assignment.uses.items())
 
     def _in_contact(self) -> bool:
         return now() - self._contact < self._patience / 2
-
-    def _while_leased(self, attempt: Attempt) -> Check:
-        def check() -> None:
-            if self._closed or attempt.reason is Reason.LEASE_LOST:
-                raise Closed
-
-        return check

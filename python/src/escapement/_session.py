@@ -12,11 +12,11 @@ import grpc
 
 from . import _pb as pb
 from ._attempt import Reason
-from ._blocking import POLL, Check, now, sleep, spawn
+from ._blocking import POLL, Check, Closed, Supervisor, now, sleep, spawn
 from ._connection import MAX_MESSAGE, Backoff, Connection, error_of, logger
 from ._errors import Error
 from ._executor import Executor
-from ._pool import Closed, Pool
+from ._pool import Pool
 from ._schedules import Schedules
 
 # In seconds.
@@ -81,8 +81,6 @@ class Session:
         self._connection, self._request, self._schedules = connection, request, schedules
         self._pool, self._executor = pool, executor
         self.id = 0
-        self.failure: Error | None = None
-        """Set if the cluster refused a new session, which stops the worker."""
         self.retired = threading.Event()
         self._retiring = False
         self._closed = threading.Event()
@@ -112,8 +110,12 @@ class Session:
         if not self._schedules.declare(opened, check, self.check):
             self.open(check)
 
-    def start(self) -> None:
-        self._threads = [spawn("session", self._maintain), spawn("heartbeat", self._heartbeat)]
+    def start(self, supervisor: Supervisor) -> None:
+        """Connect to the leader. The supervisor fails if the cluster refuses a new session."""
+        self._threads = [
+            supervisor.spawn("session", self._maintain),
+            supervisor.spawn("heartbeat", self._heartbeat),
+        ]
 
     def retire(self) -> None:
         """Ask the leader to stop assigning runs. It confirms by setting retired."""
@@ -121,6 +123,8 @@ class Session:
 
     def disconnect(self) -> None:
         self._closed.set()
+        if stream := self._stream:  # the heartbeat thread may have failed
+            stream.close()
         for thread in self._threads:
             thread.join()
 
@@ -139,22 +143,17 @@ class Session:
 
     def _maintain(self) -> None:
         backoff = Backoff("connecting to the leader")
-        try:
-            while True:
-                try:
-                    self._serve(backoff)
-                except Closed:
-                    raise
-                except Exception as error:
-                    backoff.wait(error, self.check)
-                    continue
-                self._pool.stop_all(Reason.LEASE_LOST)
-                sleep(POLL, self.check)
-                self.open(self.check)
-        except Closed:
-            pass
-        except Exception as error:
-            self.failure = error if isinstance(error, Error) else Error(repr(error))
+        while True:
+            try:
+                self._serve(backoff)
+            except Closed:
+                raise
+            except Exception as error:
+                backoff.wait(error, self.check)
+                continue
+            self._pool.stop_all(Reason.LEASE_LOST)
+            sleep(POLL, self.check)
+            self.open(self.check)
 
     def _serve(self, backoff: Backoff) -> None:
         """Serve one stream. Return if the session has ended, and raise otherwise."""
@@ -165,10 +164,11 @@ class Session:
             credit=self._pool.credit(),
             held=self._pool.leases(),
             fragments=True,
+            assigned_heartbeat_timeouts=True,
         )
         stream = self._stream = _Stream(self._connection, attach)
         try:
-            self.check()  # the heartbeat may have exited without seeing this stream
+            self.check()  # disconnect may have missed this stream
             while not (message := stream.receive()).HasField("refused"):
                 self._handle(stream, message)
                 backoff.reset()
@@ -211,8 +211,6 @@ class Session:
             self._pool.tick()
             if stream := self._stream:
                 self._update(stream)
-        if stream := self._stream:
-            stream.close()
 
     def _update(self, stream: _Stream) -> None:
         if now() - stream.heard > _STREAM_TIMEOUT:
@@ -222,7 +220,8 @@ class Session:
             return
         if now() >= stream.next_ping:
             stream.next_ping = now() + _PING_INTERVAL
-            stream.send(pb.FromWorker(ping=pb.Ping(sent=int(now() * 1e9), wall=time.time_ns())))
+            ping = pb.Ping(sent=int(now() * 1e9), wall=time.time_ns(), said=self._pool.progress())
+            stream.send(pb.FromWorker(ping=ping))
         if (credit := self._pool.credit()) != stream.credit:
             stream.credit = credit
             stream.send(pb.FromWorker(credit=credit))

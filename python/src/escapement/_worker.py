@@ -6,30 +6,32 @@ import asyncio
 import contextlib
 import inspect
 import json
-import os
+import logging
 import secrets
-import signal
 import socket
 import sys
-import threading
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 import grpc
 
-from . import _options, _types
+from . import _child, _log_capture, _options, _program, _signals, _types
 from . import _pb as pb
 from ._attempt import Reason
-from ._blocking import POLL, in_thread, spawn, until
+from ._blocking import POLL, Closed, Supervisor, in_thread, until
+from ._checkpoints import GRACE
+from ._children import Children
 from ._connection import Connection, logger
 from ._errors import Error
-from ._execution import GRACE
-from ._executor import Executor, Handler
+from ._event_loop import contained_exits, private_loop
+from ._executor import Executor
+from ._invoker import Handler, Invoker
 from ._logs import LogSender
 from ._options import Duration, RunOptions, ScheduleOptions
 from ._payload import Codec
-from ._pool import Closed, Pool
+from ._pool import Pool
+from ._reporter import Reporter
 from ._schedules import Schedules
 from ._session import Session
 
@@ -37,6 +39,8 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 H = TypeVar("H", bound=Handler)
+
+Isolation = Literal["thread", "process"]
 
 _EXCHANGE_TIMEOUT = 2.0  # seconds for each exchange with the leader during shutdown
 
@@ -52,6 +56,8 @@ class Worker:
         name: Identifies the worker across restarts. Of two processes with one name, the
             newer wins. Default: the hostname with a random suffix.
         concurrency: How many handlers run at once.
+        isolation: Where handlers run: on a "thread" of this process, or each in a child
+            "process", which can crash or be killed without affecting other runs.
         labels: Labels that runs can require.
         resources: The amounts of resources, such as GPUs, that runs can use.
         patience: How long a disconnected worker keeps its runs, from 10 s to 24 h.
@@ -70,6 +76,7 @@ class Worker:
         codec: Codec | None = None,
         name: str | None = None,
         concurrency: int = 8,
+        isolation: Isolation = "thread",
         labels: Mapping[str, str] | None = None,
         resources: Mapping[str, int] | None = None,
         patience: Duration = 10,
@@ -80,8 +87,11 @@ class Worker:
     ) -> None:
         self._connection = Connection(addresses, token, tls)
         self._codec = codec
-        self._name = name or f"{socket.gethostname()}-{secrets.token_hex(4)}"
+        self._name = (
+            name or _child.worker_name() or f"{socket.gethostname()}-{secrets.token_hex(4)}"
+        )
         self._concurrency = _positive("concurrency", concurrency)
+        self._isolation = _check_isolation(isolation)
         self._labels = dict(labels or {})
         if not all(isinstance(value, str) for value in self._labels.values()):
             raise TypeError(f"label values must be strings, got {labels!r}")
@@ -94,6 +104,7 @@ class Worker:
         self._schedules = Schedules(self._connection, app, prune)
 
         self._handlers: dict[str, Handler] = {}
+        self._isolated: dict[str, _program.Registration] = {}
         self._defaults: dict[str, str] = {}
         self._started = False
         self._stopping = False  # not an Event, whose lock a signal handler must not take
@@ -103,17 +114,27 @@ class Worker:
         return self._name
 
     def task(
-        self, name: str, /, *, typed: bool | None = None, **defaults: Unpack[RunOptions]
+        self,
+        name: str,
+        /,
+        *,
+        typed: bool | None = None,
+        isolation: Isolation | None = None,
+        **defaults: Unpack[RunOptions],
     ) -> Callable[[H], H]:
         """Return a decorator that registers a sync or async function as a task's handler.
 
         The handler takes the run's decoded JSON input and returns its result. The
         defaults apply to runs that are enqueued or scheduled by name. With typed=True, the
         input is converted to the type in the argument's annotation, such as a dataclass.
+        isolation overrides the worker's.
         """
         if not isinstance(name, str):
             raise TypeError('task requires a name, as in @worker.task("image.resize")')
         encoded = _options.encode(defaults)
+        isolated = (
+            _check_isolation(self._isolation if isolation is None else isolation) == "process"
+        )
 
         def register(handler: H) -> H:
             if self._started:
@@ -122,6 +143,8 @@ class Worker:
                 raise ValueError(f"task {name!r} already has a handler")
             _check_handler(name, handler)
             self._handlers[name], self._defaults[name] = _types.bind(name, handler, typed), encoded
+            if isolated:
+                self._isolated[name] = _program.register(name, handler, self._handlers[name])
             return handler
 
         return register
@@ -147,73 +170,92 @@ class Worker:
         Raises:
             Error: The cluster rejected the worker; another process took its name (code
                 "replaced"); or attempts were left running or unreported ("not_drained").
+            RuntimeError: A child process could not load the isolated handlers.
         """
-        self._start()
-        loop = asyncio.new_event_loop()
-
-        def run_loop() -> None:
-            asyncio.set_event_loop(loop)
-            loop.run_forever()
-            loop.close()
-
-        spawn("asyncio", run_loop)
-        try:
-            with self._stopped_by_signals():
-                self._run(loop)
-        finally:
-            loop.call_soon_threadsafe(loop.stop)
+        if not self._start(blocking=True):
+            return
+        with private_loop() as loop, _signals.stopping(self.stop):
+            self._run(loop)
 
     async def run_async(self) -> None:
         """Like run, but async handlers share the caller's event loop.
 
         It does not handle signals. Canceling it shuts the worker down gracefully.
         """
-        self._start()
+        if not self._start(blocking=False):
+            return
         loop = asyncio.get_running_loop()
-        running = in_thread(lambda: self._run(loop))
-        try:
-            await asyncio.shield(running)
-        except asyncio.CancelledError:
-            self.stop()
-            await running
-            raise
+        with contained_exits(loop):
+            running = in_thread(lambda: self._run(loop))
+            try:
+                await asyncio.shield(running)
+            except asyncio.CancelledError:
+                self.stop()
+                await running
+                raise
 
     def stop(self) -> None:
         """Begin a graceful shutdown. It is safe in any thread and in signal handlers."""
         self._stopping = True
+        _child.stop_worker(self._name)
 
-    def _start(self) -> None:
+    def _start(self, blocking: bool) -> bool:
+        """Return whether to run. A child process that imports the program must not."""
+        if _program.importing_for_multiprocessing():
+            logger.warning(
+                "not starting a worker in a child of multiprocessing; %s", _program.GUARD
+            )
+            return False
+        _child.take_over(blocking)
         if self._started:
             raise RuntimeError("a worker can run only once")
         if not self._handlers:
             raise RuntimeError("the worker has no handlers; register one with @worker.task")
         self._started = True
+        _log_capture.install()
+        _signals.guard_forks()
+        return True
 
     def _run(self, loop: asyncio.AbstractEventLoop) -> None:
-        logs = LogSender(self._connection)
-        executor = Executor(self._handlers, self._connection, logs, self._codec, loop)
-        pool = Pool(executor, self._concurrency, self._resources, self._patience)
-        session = Session(self._connection, self._open_request(), self._schedules, pool, executor)
+        connection, supervisor = self._connection, Supervisor()
+        logs, reporter = LogSender(connection), Reporter(connection)
+        children = Children(self._name, self._isolated, self.stop)
+        executor = Executor(Invoker(self._handlers, loop), children, connection, self._codec)
+        pool = Pool(
+            executor, logs, reporter, supervisor, self._concurrency, self._resources, self._patience
+        )
+        session = Session(connection, self._open_request(), self._schedules, pool, executor)
 
         def check() -> None:
             if self._stopping:
                 raise Closed
 
-        def upload_logs() -> None:
-            with contextlib.suppress(Closed):
-                logs.run(lambda: session.id, session.check)
-
         with contextlib.ExitStack() as stack, contextlib.suppress(Closed):
-            stack.callback(self._connection.close)
+            stack.callback(children.close)
+            stack.callback(connection.close)
             stack.callback(session.disconnect)
+            stack.callback(pool.close)
+            children.start(check)
             session.open(check)
-            session.start()
-            spawn("logs", upload_logs)
+            self._announce()
+            pool.start()
+            session.start(supervisor)
+            supervisor.spawn("logs", lambda: logs.run(lambda: session.id, session.check))
             try:
-                while not self._stopping and not session.failure:
+                while not self._stopping and not supervisor.failure:
                     time.sleep(POLL)
+                    if loop.is_closed():
+                        supervisor.fail(Error("its event loop was closed"))
             finally:
-                self._drain(session, pool, logs)
+                self._drain(session, pool, logs, supervisor)
+
+    def _announce(self) -> None:
+        tasks = ", ".join(sorted(self._handlers))
+        text = f"worker {self._name} started with concurrency {self._concurrency}; tasks: {tasks}"
+        if logger.hasHandlers():
+            logger.info("%s", text)
+        elif logging.lastResort:  # which would drop anything below a warning
+            logging.lastResort.handle(logging.makeLogRecord({"msg": text}))
 
     def _open_request(self) -> pb.OpenRequest:
         queues = {json.loads(options).get("queue") for options in self._defaults.values()}
@@ -231,24 +273,26 @@ class Worker:
             generation=self._generation,
         )
 
-    def _drain(self, session: Session, pool: Pool, logs: LogSender) -> None:
+    def _drain(self, session: Session, pool: Pool, logs: LogSender, supervisor: Supervisor) -> None:
         """Finish or return every run. Heartbeats continue, so that none is reassigned."""
         logger.info("worker %s stopping", self._name)
         pool.drain()
         session.retire()
-        if not session.failure:
+        if not supervisor.failure:
             session.retired.wait(_EXCHANGE_TIMEOUT)
 
         pool.wait_for_handlers(self._drain_timeout)
         pool.stop_all(Reason.SHUTDOWN)
-        pool.wait_for_handlers(GRACE)
+        pool.wait_for_handlers(
+            2 * GRACE if self._isolated else GRACE
+        )  # children are killed halfway
         pool.wait_for_reports(GRACE)
         retired, left = session.retired.is_set(), pool.close()
         logs.flush(_EXCHANGE_TIMEOUT)
         session.disconnect()
 
-        if session.failure:
-            raise Error(f"worker {self._name}: {session.failure}", session.failure.code)
+        if supervisor.failure:
+            raise Error(f"worker {self._name}: {supervisor.failure}", supervisor.failure.code)
         if left:
             raise Error(f"worker {self._name} did not drain: {'; '.join(left)}", "not_drained")
         if retired:
@@ -257,39 +301,19 @@ class Worker:
                 request = pb.CloseRequest(session=session.id)
                 self._connection.call("Workers/Close", request, pb.CloseResponse, check)
 
-    @contextlib.contextmanager
-    def _stopped_by_signals(self) -> Iterator[None]:
-        if threading.current_thread() is not threading.main_thread():
-            yield
-            return
-        signaled = False
-
-        def handle(number: int, _frame: object) -> None:
-            nonlocal signaled
-            if signaled:
-                signal.signal(number, signal.SIG_DFL)
-                signal.raise_signal(number)
-            signaled = True
-            self.stop()
-
-        def restore() -> None:
-            while previous:
-                number, handler = previous.popitem()
-                signal.signal(number, signal.SIG_DFL if handler is None else handler)
-
-        previous = {s: signal.signal(s, handle) for s in (signal.SIGINT, signal.SIGTERM)}
-        if sys.platform != "win32":  # a handler's forked children must not ignore SIGTERM
-            os.register_at_fork(after_in_child=restore)
-        try:
-            yield
-        finally:
-            restore()
-
 
 def _positive(name: str, value: int) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 < value < 1 << 31:
         raise ValueError(f"{name} must be a positive integer, got {value!r}")
     return value
+
+
+def _check_isolation(isolation: str) -> str:
+    if isolation not in ("thread", "process"):
+        raise ValueError(f'isolation must be "thread" or "process", got {isolation!r}')
+    if isolation == "process" and (sys.platform == "win32" or getattr(sys, "frozen", False)):
+        raise ValueError('isolation="process" is not available on Windows or in frozen programs')
+    return isolation
 
 
 def _check_handler(task: str, handler: Callable[..., Any]) -> None:

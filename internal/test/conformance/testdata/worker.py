@@ -1,6 +1,7 @@
 """The Python worker under test. goworker_test.go describes its configuration and tasks."""
 
 import asyncio
+import ctypes
 import json
 import os
 import signal
@@ -33,6 +34,7 @@ worker = escapement.Worker(
     CONFIG["Addresses"],
     name=CONFIG["Name"],
     concurrency=CONFIG["Concurrency"],
+    isolation="process" if CONFIG["Isolated"] else "thread",
     labels=CONFIG["Labels"],
     resources=CONFIG["Resources"],
     patience=CONFIG["Patience"] / 1e9,
@@ -49,9 +51,15 @@ def start(script):
     for line in script["Log"] or ():
         escapement.current().log.warning("%s", line)
     announce("started", script)
+    if script["HoldGIL"]:
+        ctypes.PyDLL(None).sleep(script["HoldGIL"])
+    if script["Abort"]:
+        signal.raise_signal(signal.SIGKILL)
 
 
 def held(script):
+    if script["Progress"]:
+        escapement.current().progress(0.5, script["Progress"])
     return script["Hold"] and not Path(CONFIG["Gates"], script["Name"]).exists()
 
 

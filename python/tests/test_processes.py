@@ -1,0 +1,268 @@
+"""Workers in processes of their own: isolation, signals and forks."""
+
+import contextlib
+import itertools
+import json
+import signal
+import subprocess
+import sys
+import textwrap
+
+import pytest
+
+import escapement
+from escapement import _pb as pb
+
+HANG = 120
+
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="forks and sends signals")
+
+PRELUDE = """
+import asyncio, ctypes, functools, logging, multiprocessing, os, signal, subprocess, sys, time
+import escapement
+
+def make(**options):
+    return escapement.Worker(sys.argv[1], patience=3600, **options)
+"""
+
+
+class Program:
+    """A worker's process. Its children share its output, which ends when all have exited."""
+
+    def __init__(self, node, process):
+        self.node, self.process = node, process
+        self._stream, self._fences = None, itertools.count(1)
+
+    def assign(self, task, value=None, **fields):
+        self._stream = self._stream or self.node.next("Work")
+        self._stream.assign(next(self._fences), task, input=json.dumps(value).encode(), **fields)
+
+    def call(self, task, value=None, **fields):
+        self.assign(task, value, **fields)
+        return self.node.report()
+
+    def result(self, task, value=None, **fields):
+        report = self.call(task, value, **fields)
+        assert report.outcome == pb.Report.SUCCEEDED, report.error
+        return json.loads(report.result or "null")
+
+    def wait_for(self, text):
+        assert any(text in line for line in self.process.stdout)
+
+    def output(self):
+        return self.process.communicate(timeout=HANG)[0]
+
+
+@pytest.fixture
+def program(node, tmp_path):
+    with contextlib.ExitStack() as stack:
+
+        def program(source, args=("main.py",), **modules):
+            for name, text in {"main": source, **modules}.items():
+                (tmp_path / f"{name}.py").write_text(PRELUDE + textwrap.dedent(text))
+            process = subprocess.Popen(
+                [sys.executable, *args, node.address],
+                cwd=tmp_path,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+            )
+            stack.enter_context(process)
+            stack.callback(process.kill)
+            return Program(node, process)
+
+        yield program
+
+
+def test_child_failures(node, program):
+    p = program("""
+        worker = make(isolation="process")
+        worker.task("pid")(lambda _: [os.getpid(), worker.name])
+        worker.task("thread", isolation="thread")(lambda _: [os.getpid(), worker.name])
+        worker.task("exit")(os._exit)
+
+        @worker.task("segfault")
+        def dereference_null(_):
+            import resource
+            resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+            subprocess.Popen(["sleep", "600"], close_fds=False)
+            ctypes.string_at(0)
+
+        @worker.task("stop")
+        def stop(_):
+            worker.stop()
+
+        worker.run()
+    """)
+    parent, name = p.result("thread")
+    first = p.result("pid")
+    assert first[0] != parent == p.process.pid
+    assert first[1] == name
+    assert p.result("pid") == first
+
+    report = p.call("segfault")
+    assert (report.outcome, report.panicked) == (pb.Report.FAILED, True)
+    assert report.error == "the handler's process was killed by SIGSEGV"
+    assert "dereference_null" in "".join(node.logged())
+    assert p.call("exit", 3).error == "the handler's process exited with status 3"
+
+    p.result("stop")
+    assert f"worker {name} started" in p.output()
+    assert p.process.returncode == 0
+
+
+HOLDS_GIL = """
+    worker = make(isolation="process")
+
+    @worker.task("hold")
+    def hold(_):
+        subprocess.Popen(["sleep", "600"])
+        os.write(1, b"holding\\n")
+        ctypes.PyDLL(None).sleep(600)
+
+    worker.run()
+"""
+
+
+def test_child_that_holds_gil_is_killed(program):
+    p = program(HOLDS_GIL)
+    assert p.call("hold", timeout=10**7).error == "run timed out"
+
+    p.wait_for("failed")
+    p.assign("hold")
+    p.wait_for("holding")
+    p.process.kill()
+    p.output()
+
+
+def test_ways_to_declare_handlers(node, program):
+    p = program(
+        """
+        import dataclasses
+        from shared import worker
+
+        @dataclasses.dataclass
+        class Point:
+            x: int
+
+        def typed(point: Point):
+            return Point(point.x + 1)
+
+        def closure(step):
+            worker.task(f"add{step}")(lambda n: n + step)
+
+        closure(1)
+        closure(2)
+
+        @worker.task("async")
+        async def in_loop(n):
+            await escapement.current().checkpoint_async(n)
+            logging.getLogger("app").info("saved %s", n)
+            return escapement.current().resume()
+
+        if __name__ == "__main__":
+            import tasks
+            logging.basicConfig(level=logging.INFO, format="host: %(message)s")
+            worker.task("typed", typed=True)(typed)
+            worker.task("partial")(functools.partial(max, 10))
+            worker.run()
+        """,
+        args=("-m", "main"),
+        shared='worker = make(isolation="process")',
+        tasks="""
+        from shared import worker
+
+        @worker.task("module")
+        def _(n):
+            return -n
+        """,
+    )
+    assert [p.result(t, 5) for t in ("add1", "add2", "partial", "module")] == [6, 7, 10, -5]
+    assert p.result("typed", {"x": 1}) == {"x": 2}
+    assert p.call("typed", {"x": "one"}).outcome == pb.Report.UNREADABLE
+    node.logged()
+    assert p.result("async", 5) == 5
+    assert node.logged() == ["saved 5"]
+    p.wait_for("host: saved 5")
+
+
+@pytest.mark.parametrize(
+    ("source", "error"),
+    [
+        (
+            """
+            if __name__ == "__main__":
+                worker = make(isolation="process")
+                worker.task("task")(lambda _: None)
+                worker.run()
+            """,
+            "does not register task 'task'",
+        ),
+        (
+            """
+            worker = make(isolation="process")
+            worker.task("task")(lambda _: None)
+            asyncio.run(worker.run_async())
+            """,
+            "importing the program starts a worker",
+        ),
+    ],
+)
+def test_unloadable_handler_is_an_error_at_start(node, program, source, error):
+    p = program(source)
+    assert error in p.output()
+    assert p.process.returncode == 1
+    assert node.requests["Open"].empty()
+
+
+def test_unknown_isolation():
+    with pytest.raises(ValueError, match='"thread" or "process"'):
+        escapement.Worker("localhost:1").task("task", isolation=True)
+
+
+@pytest.mark.parametrize(
+    "start",
+    [
+        "worker.run()",
+        "loop = asyncio.new_event_loop(); loop.add_signal_handler(signal.SIGTERM, worker.stop); "
+        "loop.run_until_complete(worker.run_async())",
+    ],
+    ids=["run", "run_async"],
+)
+def test_new_fork_can_be_terminated(program, monkeypatch, start):
+    monkeypatch.setenv("GRPC_ENABLE_FORK_SUPPORT", "0")  # the fork does not use gRPC
+    p = program(f"""
+        # The signal arrives before the worker's own hook has run in the fork.
+        os.register_at_fork(after_in_child=lambda: os.kill(os.getpid(), signal.SIGTERM))
+        worker = make()
+
+        @worker.task("fork")
+        def fork(_):
+            process = multiprocessing.get_context("fork").Process(target=int)
+            process.start()
+            process.join()
+            return process.exitcode
+
+        {start}
+    """)
+    assert p.result("fork") == -signal.SIGTERM
+    assert p.process.poll() is None
+
+
+def test_multiprocessing_does_not_start_another_worker(node, program):
+    p = program("""
+        worker = make()
+
+        def double(n):
+            return 2 * n
+
+        @worker.task("pool")
+        def pool(method):
+            with multiprocessing.get_context(method).Pool(1) as pool:
+                return pool.map(double, [1, 2])
+
+        worker.run()
+    """)
+    assert p.result("pool", "spawn") == [2, 4]
+    node.next("Open")
+    assert node.requests["Open"].empty()
