@@ -325,6 +325,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Codec:         func(o Option) worker.Codec { cfg, _ := newSchedulerConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker:        newWorkerConfig,
 	Override:      withOverrides,
+	Commands:      withCommands,
 	InvalidOption: errorOption,
 	Stub:          withStub,
 	EnqueueOnly:   enqueueOnly,

@@ -135,6 +135,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 
 		n := Need{Kind: "ticks", Level: "warn", Values: NeedAbout{Schedule: sc.ID, Task: sc.Task}}
 		var runningSince time.Time // tick time of the oldest run in progress
+		var failed scheduler.RunID // the newest failed run
 		for _, tick := range slices.Backward(sc.Last) {
 			if tick.Outcome == scheduler.TickRan && tick.State == scheduler.Succeeded.String() {
 				break
@@ -146,6 +147,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 			outcome := tick.Outcome.String()
 			switch {
 			case tick.State == scheduler.Failed.String():
+				failed = cmp.Or(failed, tick.Run)
 				outcome, n.Level, n.Proof = tick.State, "failed", cmp.Or(n.Proof, tick.failure)
 			case tick.Outcome == scheduler.TickBlocked:
 				n.Level = "blocked"
@@ -153,7 +155,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 				continue
 			}
 
-			n.Since, n.Values.Run = tick.At, tick.Run
+			n.Since, n.Values.Run = tick.At, cmp.Or(failed, n.Values.Run, tick.Run)
 			if n.Values.Count++; n.Values.Outcome == "" {
 				n.Values.Outcome = outcome // the newest tick's outcome
 			}

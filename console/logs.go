@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
 type runLogHTTPHandler struct {
@@ -77,6 +78,9 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 			}
 			if readErr = err; err != nil { // mark the log as incomplete
 				line = scheduler.LogLine{Time: time.Now().UTC(), Source: "gap", Text: err.Error()}
+			}
+			if taskinfo.IsHeader(line.Source) { // it has its own route
+				continue
 			}
 			line.Text = maskText(line.Text)
 			if !strings.Contains(strings.ToLower(line.Text), strings.ToLower(in.Text)) {

@@ -84,6 +84,9 @@ func listFeatures(s *scheduler.Scheduler, routes []apiRoute, advisor bool) (feat
 	if slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithBackups" && !o.Usual }) {
 		features = append(features, "past") // as_of is supported
 	}
+	if internals.Node(s).Commands() != nil {
+		features = append(features, "serve") // the node is "escapement serve", not a Go application
+	}
 	slices.Sort(features)
 	return slices.Compact(features)
 }

@@ -50,6 +50,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET runs/{id}", Read, "Get a run with its input, result and attempts.", h.runs.get),
 		newRoute("GET runs/{id}/explain", Read, "Explain why a run is waiting or how it finished.", h.runs.explain),
 		newRoute("GET runs/{id}/log", ReadInput, "Download or follow a run's log.", h.logs.get),
+		newRoute("GET runs/{id}/command", ReadInput, "Get the command that a run executes, if it is from a commands file.", h.runs.command),
 		newRoute("GET runs/{id}/watch", ReadInput, "Stream a run's published state as server-sent events, following ContinueAsNew.", h.logs.watch),
 		newRoute("GET runs/{id}/streams", Read, "List a run's streams.", h.streams.list),
 		newRoute("GET runs/{id}/streams/{name}", ReadInput, "Download or follow the items of a run's stream. Supports Last-Event-ID.", h.streams.read),
@@ -76,6 +77,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("DELETE operations/{id}", Bulk, "Stop a bulk operation without reverting its changes.", h.runner.stop),
 
 		newRoute("GET tasks", Read, "List tasks with their recent run counts and durations.", h.reports.tasks),
+		newRoute("GET tasks/{name}/command", ReadInput, "Get a task's command, if it is from a commands file.", h.runs.taskCommand),
 
 		newRoute("GET schedules", Read, "List schedules with their recent ticks.", h.schedules.list),
 		newRoute("POST schedules", ChangeSchedule, "Create or update a schedule.", h.editor.upsert),

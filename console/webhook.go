@@ -3,14 +3,15 @@ package console
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/notify"
 )
 
 // A Webhook receives the console's alerts; see [WithWebhook].
@@ -25,7 +26,8 @@ type Webhook struct {
 	// Source names the application or environment in each message.
 	Source string
 
-	// ConsoleURL, if set, is included in each message as a link.
+	// ConsoleURL, if set, is included in each message as a link, to the alert's run if
+	// it has one.
 	ConsoleURL string
 
 	// Delay is how long an alert must last before it is sent, and how long it must
@@ -53,6 +55,14 @@ type Notification struct {
 	FiredAt    time.Time `json:"fired_at"`
 	ResolvedAt time.Time `json:"resolved_at,omitzero"`
 	Alert      Need      `json:"alert"` // as of FiredAt
+
+	RunURL string `json:"run_url,omitempty"` // the page of the alert's run, if ConsoleURL is set
+
+	// These are set only by "escapement serve", when an alert about the run of a command
+	// fires. Secrets are masked.
+	Command     string `json:"command,omitempty"`
+	Description string `json:"description,omitempty"`
+	Output      string `json:"output,omitempty"` // the last 40 lines, up to 4 KiB
 }
 
 // WithWebhook returns a scheduler option that posts the alerts of the console's
@@ -74,24 +84,24 @@ func WithWebhook(w Webhook) scheduler.Option {
 	if w.Delay < 0 {
 		return internals.InvalidOption(fmt.Errorf("WithWebhook: Delay must not be negative, got %v: %w", w.Delay, scheduler.ErrInvalid))
 	}
-	w.Delay, w.Header = cmp.Or(w.Delay, 30*time.Second), w.Header.Clone()
+	w.Header = w.Header.Clone()
 
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
-		(&webhookNotifier{sched: s, hook: w}).run(ctx)
+		n := &alertNotifier{
+			sched: s, id: fmt.Sprintf("%.8x", sha256.Sum256([]byte(w.URL))), failing: health.WebhookFailing, newSender: w.newSender,
+			source: w.Source, consoleURL: w.ConsoleURL, delay: cmp.Or(w.Delay, defaultAlertDelay), wanted: w.Filter,
+		}
+		n.run(ctx)
 		return nil
 	})
 }
 
-// slackEscaper prevents names and errors from forming mentions or labeled links.
-var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
-
-// slackMessage returns n as a Slack payload with markup disabled.
-func (n *Notification) slackMessage() map[string]any {
-	title := n.Alert.Title
-	if n.Source != "" {
-		title = n.Source + ": " + title
+func (w *Webhook) newSender() notificationSender {
+	sender := &notify.WebhookSender{URL: w.URL, Header: w.Header, Transport: w.Transport}
+	return func(ctx context.Context, key string, msg *Notification) error {
+		if w.Slack {
+			return sender.Post(ctx, key, msg.slackMessage())
+		}
+		return sender.Post(ctx, key, msg)
 	}
-	lines := []string{"[" + strings.ToUpper(n.Status) + "] " + title, n.Alert.Text, n.Alert.Proof, n.ConsoleURL}
-	lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
-	return map[string]any{"text": slackEscaper.Replace(strings.Join(lines, "\n")), "mrkdwn": false, "unfurl_links": false}
 }

@@ -65,7 +65,12 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
-	alerts, err := e.workloadAlerts(ctx)
+	in := &alertRuleInput{now: time.Now()}
+	alerts, err := e.workloadAlerts(ctx, in)
+	if err != nil {
+		return active, err
+	}
+	jobs, err := e.failedJobs(ctx, in)
 	if err != nil {
 		return active, err
 	}
@@ -82,11 +87,24 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	for _, a := range alerts {
 		key := a.key()
 		present[key] = true
-		if !slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&a) }) {
+		covered := slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&a) }) ||
+			slices.ContainsFunc(jobs, func(job Need) bool { return a.coveredByJob(&job) })
+		if !covered {
 			active.Problems[key] = a.forWebhook()
 		}
 	}
+	for _, job := range jobs { // replaces the alert about its schedule's ticks
+		active.Problems[job.key()] = job.forWebhook()
+	}
+	reportsJobs := internals.Node(e.sched).Commands() != nil
+	if reportsJobs {
+		active.Immediate = func(a Need) bool { return a.reportsFailedJob() && a.Values.Retrying == 0 }
+		active.Repeat = repeatsJobAlert
+	}
 	active.KeepOpen = func(key string, a Need) bool {
+		if reportsJobs && a.reportsFailedJob() && in.now.Sub(a.Since) < jobQuietPeriod {
+			return true // a retry has succeeded, but the next run may need one too
+		}
 		// Only the reporting node can clear a warning about itself.
 		resource, _ := a.problem().About()
 		return present[key] || unavailable[a.Values.Node] && resource == health.Self
@@ -95,10 +113,10 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 }
 
 // workloadAlerts returns the alerts about runs, schedules and queues, including
-// redundant ones.
+// redundant ones. It loads their input into in.
 //
 //nolint:contextcheck // q carries the context
-func (e *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err error) {
+func (e *alertEvaluator) workloadAlerts(ctx context.Context, in *alertRuleInput) (alerts []Need, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
 	if err != nil {
 		return nil, err
@@ -107,7 +125,6 @@ func (e *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 
-	in := &alertRuleInput{now: time.Now()}
 	if err := e.overview.loadAlertInput(q, in); err != nil {
 		return nil, err
 	}
@@ -128,7 +145,7 @@ func (n *Need) forWebhook() Need {
 func (n *Need) key() string {
 	subject := map[string]string{
 		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": n.Values.Schedule,
-		"no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
+		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
 	}[n.Kind]
 	return fmt.Sprintf("%s.%.12x", n.Kind, sha256.Sum256([]byte(subject)))
 }

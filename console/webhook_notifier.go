@@ -2,11 +2,12 @@ package console
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/url"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,11 @@ import (
 )
 
 const (
+	defaultAlertDelay = 30 * time.Second
+
+	// runDetailsTimeout allows for two reads of a log while a node is unreachable.
+	runDetailsTimeout = 5 * time.Second
+
 	// The pause between checks grows with their cost, within these limits.
 	minCheckInterval = 10 * time.Second
 	maxCheckInterval = 2 * time.Minute
@@ -32,14 +38,21 @@ const (
 	startupInterval = 200 * time.Millisecond
 )
 
-// A webhookNotifier sends alerts from this node to one webhook.
-type webhookNotifier struct {
-	sched *scheduler.Scheduler
-	hook  Webhook
+// An alertNotifier sends alerts from this node to one webhook, or by mail.
+type alertNotifier struct {
+	sched     *scheduler.Scheduler
+	id        string             // distinguishes receivers without revealing their URLs
+	failing   *health.Definition // reports a failed delivery
+	newSender func() notificationSender
+
+	// These are as in [Webhook].
+	source, consoleURL string
+	delay              time.Duration
+	wanted             func(Need) bool
 }
 
-// id distinguishes webhooks without revealing their URLs.
-func (n *webhookNotifier) id() string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(n.hook.URL))) }
+// A notificationSender sends msg once. Each attempt to send it has the same key.
+type notificationSender func(ctx context.Context, key string, msg *Notification) error
 
 // An alertSource provides alerts and the storage for their delivery status.
 type alertSource struct {
@@ -54,9 +67,9 @@ type alertSource struct {
 
 // run sends alerts until ctx is done. Cluster alerts and this node's own alerts use
 // separate goroutines, because recording a cluster alert blocks without a quorum.
-func (n *webhookNotifier) run(ctx context.Context) {
+func (n *alertNotifier) run(ctx context.Context) {
 	evaluator := newAlertEvaluator(n.sched)
-	space := "console.webhook." + n.id()
+	space := "console.webhook." + n.id
 
 	var wg sync.WaitGroup
 	for _, source := range []alertSource{
@@ -68,22 +81,22 @@ func (n *webhookNotifier) run(ctx context.Context) {
 	wg.Wait()
 }
 
-func (n *webhookNotifier) leadership(ctx context.Context) (leads, settled bool) {
+func (n *alertNotifier) leadership(ctx context.Context) (leads, settled bool) {
 	h := n.sched.Health(ctx)
 	leads = h.OK && h.Role == "leader"
 	// Abs tolerates a clock that was set back since the election.
 	return leads, leads && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
-func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
+func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 	// A request in flight at shutdown gets a moment to finish and be recorded.
 	deliveryCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { clock.Sleep(deliveryCtx, time.Second); cancel() })
 	defer stop()
 
-	sender := &notify.WebhookSender{URL: n.hook.URL, Header: n.hook.Header, Transport: n.hook.Transport}
-	tracker := &notify.IncidentTracker[Need]{Store: source.store, Delay: n.hook.Delay}
+	sender := n.newSender()
+	tracker := &notify.IncidentTracker[Need]{Store: source.store, Delay: n.delay}
 	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
 		if responsible, _ := source.tenure(ctx); !responsible {
 			return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
@@ -127,7 +140,7 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 		problems.Store(new(n.describeFailures(tracker.Failures())))
 		if err != nil && ctx.Err() == nil && time.Since(lastWarning) >= 5*time.Minute {
 			lastWarning = time.Now()
-			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyError, err))
+			internals.Node(n.sched).Logger().WarnContext(ctx, "notification failed; retrying", slog.Any(keyError, err))
 		}
 	}
 }
@@ -141,7 +154,7 @@ func (s *alertSource) pause(started, nextCheck time.Time) time.Duration {
 }
 
 // check passes all alerts of source to tracker, and returns the pause until the next check.
-func (n *webhookNotifier) check(ctx context.Context, source alertSource, tracker *notify.IncidentTracker[Need]) (pause time.Duration, err error) {
+func (n *alertNotifier) check(ctx context.Context, source alertSource, tracker *notify.IncidentTracker[Need]) (pause time.Duration, err error) {
 	started := time.Now()
 	active, err := source.observe(ctx)
 	pause = min(max(10*time.Since(started), minCheckInterval), maxCheckInterval)
@@ -152,35 +165,45 @@ func (n *webhookNotifier) check(ctx context.Context, source alertSource, tracker
 	return pause, tracker.Observe(ctx, active)
 }
 
-// filter removes the alerts that the webhook does not want.
-func (n *webhookNotifier) filter(alerts map[string]Need) map[string]Need {
-	maps.DeleteFunc(alerts, func(_ string, a Need) bool { return n.hook.Filter != nil && !n.hook.Filter(a) })
+// filter removes the alerts that the receiver does not want.
+func (n *alertNotifier) filter(alerts map[string]Need) map[string]Need {
+	maps.DeleteFunc(alerts, func(_ string, a Need) bool { return n.wanted != nil && !n.wanted(a) })
 	return alerts
 }
 
 // describeFailures reports the latest failed delivery. That raises an alert in turn,
 // whose own failure is ignored, or it would keep itself open.
-func (n *webhookNotifier) describeFailures(failures []notify.Failure[Need]) []health.Problem {
+func (n *alertNotifier) describeFailures(failures []notify.Failure[Need]) []health.Problem {
 	for _, f := range failures {
-		if !f.Problem.problem().Is(health.WebhookFailing) {
-			return []health.Problem{health.WebhookFailing.New(n.id(), f.Problem.Title, f.Err)}
+		if !f.Problem.problem().Is(n.failing) {
+			return []health.Problem{n.failing.New(n.id, f.Problem.Title, f.Err)}
 		}
 	}
 	return nil
 }
 
-func (n *webhookNotifier) send(ctx context.Context, sender *notify.WebhookSender, incident notify.Incident[Need]) error {
-	msg := Notification{
-		ID: incident.ID, Status: "firing", Source: n.hook.Source, ConsoleURL: n.hook.ConsoleURL,
+func (n *alertNotifier) send(ctx context.Context, send notificationSender, incident notify.Incident[Need]) error {
+	msg := &Notification{
+		ID: incident.ID, Status: "firing", Source: n.source, ConsoleURL: n.consoleURL,
 		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem,
+	}
+	run := msg.Alert.Values.Run
+	if !run.IsZero() && n.consoleURL != "" {
+		msg.RunURL, _ = url.JoinPath(n.consoleURL, "runs", run.String()) // empty if the URL is invalid
 	}
 	if !incident.Resolved.IsZero() {
 		msg.Status = "resolved"
+		return send(ctx, msg.ID+"-resolved", msg)
 	}
 
-	var body any = msg
-	if n.hook.Slack {
-		body = msg.slackMessage()
+	if !run.IsZero() && internals.Node(n.sched).Commands() != nil {
+		readCtx, cancel := context.WithTimeout(ctx, runDetailsTimeout)
+		msg.addRunDetails(readCtx, n.sched)
+		cancel()
 	}
-	return sender.Post(ctx, msg.ID+"-"+msg.Status, body)
+	key := msg.ID + "-firing"
+	if incident.Repeats > 0 {
+		key += "-" + strconv.Itoa(incident.Repeats)
+	}
+	return send(ctx, key, msg)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -52,9 +53,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Override      func(TestOverrides) Option
 	Offsite       func(create func() backup.OffsiteUploader) Option
 	BackupKeys    func(crypt.Keys) Option
-	InvalidOption func(error) Option          // makes New fail with the error
-	Stub          func(handler Option) Option // see schedulertest.Stub
-	EnqueueOnly   func() Option               // as the last option, makes a scheduler for schedulertest.Client
+	Commands      func(*taskinfo.Catalog) Option // describes the tasks of "escapement serve"
+	InvalidOption func(error) Option             // makes New fail with the error
+	Stub          func(handler Option) Option    // see schedulertest.Stub
+	EnqueueOnly   func() Option                  // as the last option, makes a scheduler for schedulertest.Client
 
 	// Calls encodes calls as an enqueue command. In a handler they inherit the
 	// run's tenant. Set own if they go to the scheduler that runs the handler,

@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/service"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
 const keyError = "error" // in the log
@@ -42,19 +43,22 @@ func (a *app) serveCommand() *cobra.Command {
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)
 		}
-		return a.serve(ctx, cfg, strings.TrimSpace(getenv("COMMANDS")))
+		return a.serve(ctx, cfg, getenv)
 	})
 	cmd.Long = cmd.Short + `.
 
 Each flag overrides the environment variable of the same name, such as DATA_DIR
 for --data-dir. Lists are comma-separated. Credentials are read only from the
-environment: CONSOLE_PASSWORD, CONSOLE_TOKEN, CLUSTER_SECRET, WORKER_TOKEN and
-ESCAPEMENT_BACKUP_KEYS. Without the first two, the console gets a new password
-at each start.`
+environment: CONSOLE_PASSWORD, CONSOLE_TOKEN, CLUSTER_SECRET, WORKER_TOKEN,
+SMTP_PASSWORD and ESCAPEMENT_BACKUP_KEYS. Without the first two, the console gets
+a new password at each start.
+
+To be told of failed jobs, pass --smtp-url and --mail-to, or set WEBHOOK_URL or
+SLACK_WEBHOOK_URL.`
 	cmd.Example = "  escapement serve\n  escapement serve --schedules schedules.yaml --commands commands.conf"
 
 	cmd.Flags().BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")
-	for _, v := range slices.Concat(serveVariables, service.Variables) {
+	for _, v := range slices.Concat(serveVariables, mailVariables, service.Variables) {
 		name := strings.ToLower(strings.ReplaceAll(v.Name, "_", "-"))
 		if strings.Contains(v.Usage, "`") {
 			cmd.Flags().String(name, "", v.Usage)
@@ -66,7 +70,7 @@ at each start.`
 	return cmd
 }
 
-func (a *app) serve(ctx context.Context, cfg *service.Config, commandsPath string) error {
+func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string) string) error {
 	// A terminal gets text, and a log collector gets JSON.
 	logOptions := &slog.HandlerOptions{Level: cfg.LogLevel}
 	log := slog.New(slog.NewJSONHandler(a.Stderr, logOptions))
@@ -74,13 +78,20 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, commandsPath strin
 		log = slog.New(slog.NewTextHandler(a.Stderr, logOptions))
 	}
 
-	handlers, err := a.loadCommands(commandsPath, log)
+	catalog := new(taskinfo.Catalog)
+	handlers, err := a.loadCommands(strings.TrimSpace(getenv("COMMANDS")), catalog, log)
 	if err != nil {
 		return err
 	}
 	if cfg.Worker && len(handlers) == 0 {
 		return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
 	}
+
+	reporting, err := a.reportingOptions(cfg, getenv, catalog, log)
+	if err != nil {
+		return err
+	}
+	handlers = append(handlers, reporting...)
 
 	var generated string
 	if cmp.Or(cfg.Console.Password, cfg.Console.Token) == "" {
@@ -94,7 +105,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, commandsPath strin
 	}})
 }
 
-func (a *app) loadCommands(path string, log *slog.Logger) ([]scheduler.Option, error) {
+func (a *app) loadCommands(path string, catalog *taskinfo.Catalog, log *slog.Logger) ([]scheduler.Option, error) {
 	if path == "" {
 		return nil, nil
 	}
@@ -114,6 +125,7 @@ func (a *app) loadCommands(path string, log *slog.Logger) ([]scheduler.Option, e
 	for _, err := range file.CheckSecrets(a.Getenv) {
 		log.Warn("secret is unavailable, so runs of its task fail in this process", keyError, err)
 	}
+	catalog.Set(file.Describe(a.Getenv))
 	return opts, nil
 }
 

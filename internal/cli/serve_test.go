@@ -86,10 +86,14 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 func TestServe_RejectsInvalidSettings(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for args, want := range map[string]string{
-		"serve --concurrency many":    "CONCURRENCY must be",
-		"serve --grpc-addr :0":        "GRPC_ADDR requires WORKER_TOKEN",
-		"serve --console-password pw": "unknown flag",
-		"serve --commands -":          `-: line 1: unknown field "jobs"`,
+		"serve --concurrency many":                              "CONCURRENCY must be",
+		"serve --grpc-addr :0":                                  "GRPC_ADDR requires WORKER_TOKEN",
+		"serve --console-password pw":                           "unknown flag",
+		"serve --smtp-url mail:25":                              "SMTP_URL must be smtp://",
+		"serve --smtp-url smtp://me:pw@localhost":               "set SMTP_PASSWORD",
+		"serve --smtp-url smtp://localhost --mail-to root":      `MAIL_TO must list addresses such as ops@example.com, got "root"`,
+		"serve --smtp-url smtp://localhost --mail-from a@b,c@d": "MAIL_FROM must be one address",
+		"serve --commands -":                                    `-: line 1: unknown field "jobs"`,
 	} {
 		if code, out := runCLI(t.Context(), nil, "jobs: []", strings.Fields(args)...); code != 2 || !strings.Contains(out, want) {
 			t.Errorf("%s: got exit code %d and %q, want 2 and %q", args, code, out, want)

@@ -6,22 +6,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
-// A Summary is what the console and notifications may show of a command. Its text is
-// the user's, and may have several lines.
-type Summary struct {
-	// CommandLine is the script, or the program and its arguments, with secrets masked. A
-	// container's starts with its image in brackets. For a request, it is the method and URL.
-	CommandLine string
-
-	Description string // also masked; may be empty
-
-	// MailTo holds valid addresses. If it is empty, mail goes to the default
-	// recipients, unless NoMail is set.
-	MailTo []string
-	NoMail bool
-}
+// A Summary is what the console and notifications may show of a command.
+type Summary = taskinfo.Summary
 
 // Describe returns a summary of each command by task name. It reads the secrets, from
 // files and getenv, to mask their values; see also [Mask].

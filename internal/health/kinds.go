@@ -114,6 +114,7 @@ var (
 	PurgeFailed       = define("purge_failed", Warning, Self, message.PurgeFailed)
 	BackgroundFailed  = define("background_failed", Warning, Self, message.BackgroundFailed)
 	WebhookFailing    = define("webhook_failing", Warning, Self, message.WebhookFailing)
+	MailFailing       = define("mail_failing", Warning, Self, message.MailFailing)
 	ConsoleOpen       = define("console_unauthenticated", Warning, Self, message.ConsoleOpen)
 	OutboxStalled     = define("outbox_stalled", Warning, Self, message.OutboxStalled)
 	OutboxRejected    = define("outbox_rejected", Warning, Task, message.OutboxRejected)

@@ -89,6 +89,7 @@ const (
 	OutboxRejected          = "outbox cannot enqueue task %q (attempts: %d): %s (run %v)"
 	OutboxStalled           = "outbox relay is stalled: %s"
 	OutboxNotPruned         = "cannot delete expired outbox.Once results: %s"
+	MailFailing             = "the alert %q cannot be sent by mail: %s"
 	WebhookFailing          = "the alert %q cannot be delivered to a webhook: %s"
 	ConsoleOpen             = "the console has no authentication, and a proxy on this machine would open it to anyone: set Password, Token or Authorize in console.Config"
 	PurgeFailed             = "deleted data is still on disk because the purge failed: %s"

@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -67,6 +68,9 @@ type Config struct {
 	// after failures, and a tick that started no run.
 	Failed, Recovered func(ctx context.Context, r *store.Run, wall, elapsed int64)
 	Missed            func(ctx context.Context, sc *store.Schedule, t *store.Tick)
+
+	// Commands describes the tasks of "escapement serve". It is nil in other programs.
+	Commands *taskinfo.Catalog
 
 	// Background functions each run on a goroutine once the node is ready. Shutdown
 	// waits for them.

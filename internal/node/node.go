@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/stall"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -125,6 +126,9 @@ func (n *Node) Check() error { return n.lifecycle.Check() }
 
 // Zone returns the default time zone of cron expressions.
 func (n *Node) Zone() string { return n.cfg.Zone }
+
+// Commands returns [Config].Commands.
+func (n *Node) Commands() *taskinfo.Catalog { return n.cfg.Commands }
 
 // RetentionPeriod returns the maximum age of finished runs, or 0 if unlimited.
 func (n *Node) RetentionPeriod() time.Duration { return n.cfg.Retention.MaxAge }

@@ -17,7 +17,7 @@ import (
 var (
 	// ErrRejected means that the receiver objects to a message or to its credentials,
 	// so that repeating it is unlikely to help.
-	ErrRejected = errors.New("webhook rejected the message")
+	ErrRejected = errors.New("rejected the message")
 
 	// ErrPaused means that no message may be sent now. Any other error may concern
 	// only one message, because firewalls judge each by its content.
@@ -88,7 +88,7 @@ func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body an
 	case code == http.StatusTooManyRequests:
 		return fmt.Errorf("webhook responded with HTTP %d, so %w", code, ErrPaused)
 	case code/100 == 4 && code != http.StatusRequestTimeout:
-		return fmt.Errorf("%w with HTTP %d", ErrRejected, code)
+		return fmt.Errorf("webhook %w with HTTP %d", ErrRejected, code)
 	default:
 		return fmt.Errorf("webhook responded with HTTP %d", code)
 	}

@@ -1,5 +1,6 @@
 // Package notify turns periodic observations of problems into one notification
-// when a problem opens and one when it clears, and posts them to a webhook.
+// when a problem opens and one when it clears, and posts them to a webhook or
+// passes them to package mail.
 package notify
 
 import (
@@ -19,10 +20,13 @@ import (
 //	opened ─send─▶ Announced ─problem clears─▶ Resolved ─send─▶ deleted
 type Incident[T any] struct {
 	ID        string    `json:"id"`
-	Problem   T         `json:"problem"` // as observed when the incident opened
+	Problem   T         `json:"problem"` // as observed at Opened
 	Opened    time.Time `json:"opened"`
 	Announced bool      `json:"announced,omitzero"`
 	Resolved  time.Time `json:"resolved,omitzero"`
+
+	// Repeats counts how often the incident was opened again; see [ActiveProblems].
+	Repeats int `json:"repeats,omitzero"`
 
 	// Senders counts the trackers that have begun to send the pending notification, the
 	// last of them at SendingSince; see [Incident.awaitsEarlierSender].
@@ -44,6 +48,13 @@ type ActiveProblems[T any] struct {
 	// KeepOpen, if set, reports whether an incident must stay open although its
 	// key is not in Problems.
 	KeepOpen func(key string, problem T) bool
+
+	// Immediate, if set, reports whether a problem opens its incident without delay.
+	Immediate func(problem T) bool
+
+	// Repeat, if set, reports whether an incident that was announced for the problem
+	// sent, and opened some time ago, must be announced again for the current one.
+	Repeat func(sent, current T, ago time.Duration) bool
 }
 
 // MaxIncidents limits the stored incidents. At the limit, a new problem gets no
@@ -86,7 +97,13 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 		if err != nil {
 			return err
 		}
-		_, present := active.Problems[r.Key]
+		current, present := active.Problems[r.Key]
+		if i := &r.Value; present && active.Repeat != nil && i.Announced && i.Resolved.IsZero() && active.Repeat(i.Problem, current, now.Sub(i.Opened)) {
+			if _, err := t.Store.Put(ctx, r.Key, Incident[T]{ID: i.ID, Problem: current, Opened: now.UTC(), Repeats: i.Repeats + 1}, r.Version); err != nil {
+				return err
+			}
+		}
+
 		present = present || active.KeepOpen != nil && active.KeepOpen(r.Key, r.Value.Problem)
 		if present || !r.Value.Resolved.IsZero() || !delayElapsed(r.Key) {
 			continue
@@ -96,7 +113,9 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 			return err
 		}
 	}
-	return t.open(ctx, active.Problems, delayElapsed)
+	return t.open(ctx, active.Problems, func(key string) bool {
+		return active.Immediate != nil && active.Immediate(active.Problems[key]) || delayElapsed(key)
+	})
 }
 
 // OpenNow opens an incident for each problem that has none, without waiting for t.Delay.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
+	"net"
+	"os"
 	"strings"
 	"time"
 
@@ -18,6 +20,8 @@ type Config struct {
 	HTTPAddr string
 	LogLevel slog.Level
 	Console  console.Config
+
+	ConsoleURL string // for links in notifications
 
 	generation   uint64
 	concurrency  int
@@ -110,10 +114,10 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 		},
 	}
 
-	link := env.get("CONSOLE_URL")
+	cfg.ConsoleURL = cmp.Or(env.get("CONSOLE_URL"), guessConsoleURL(cfg.HTTPAddr))
 	for name, slack := range map[string]bool{"WEBHOOK_URL": false, "SLACK_WEBHOOK_URL": true} {
 		if url := env.get(name); url != "" {
-			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, ConsoleURL: link})
+			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, ConsoleURL: cfg.ConsoleURL})
 		}
 	}
 
@@ -143,6 +147,20 @@ func loadRetention(env *envReader) scheduler.Retention {
 		MaxAge: env.duration("RETENTION", 7*24*time.Hour), FailedMaxAge: env.duration("RETENTION_FAILED", 0),
 		MaxRuns: 10_000_000, MaxTicks: 20_000_000, MaxBytes: 8 << 30,
 	}
+}
+
+// guessConsoleURL returns the URL of a console that listens on addr, or "" if the port
+// is not known yet.
+func guessConsoleURL(addr string) string {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil || port == "0" {
+		return ""
+	}
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		name, _ := os.Hostname() // empty on error
+		host = cmp.Or(name, "localhost")
+	}
+	return "http://" + net.JoinHostPort(host, port) + "/"
 }
 
 func parseLevel(text string) (level slog.Level, err error) {

@@ -319,6 +319,7 @@ export const patterns = [
   { id: 'CronStepTooLarge', stored: false, pattern: /^the step value after \/ is too large$/ },
   { id: 'HintDurationSpaces', stored: false, pattern: /^remove the spaces from the duration$/ },
   { id: 'HintMinuteFirst', stored: false, pattern: /^put the minute first, then the hour$/ },
+  { id: 'MailFailing', stored: false, pattern: /^the alert (?<a>"(?:[^"\\]|\\.)*"|'.+?') cannot be sent by mail: (?<b>(?:[^;]|;\S)+?)$/ },
   { id: 'MoreUnschedulableTasks', stored: false, pattern: /^additional tasks without a worker: (?<a>-?\d+)$/ },
   { id: 'RejectedLow', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?), so Low priority runs are rejected$/ },
   { id: 'RunCosts', stored: false, pattern: /^the run consumes (?<a>-?\d+) rate limit tokens$/ },

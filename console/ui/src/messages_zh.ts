@@ -429,6 +429,7 @@ export const messagesZh: Record<MessageID, string> = {
   InputFieldsIgnored: '任务 {a} 的处理函数会忽略这些输入字段：{b}',
   NoSuchSchedule: '计划 {a} 不存在：要创建它，请设置 cron、every、after、after_all、times 或 custom',
   NoSuchScheduleNear: '计划 {a} 不存在，但有一个名称相近的计划 {b}',
+  MailFailing: '告警 {a} 无法通过邮件发送：{b}',
   WebhookFailing: '告警 {a} 无法发送到 Webhook：{b}',
   ConsoleOpen: '控制台未启用身份验证，本机上的代理会使任何人都能访问它：请在 console.Config 中设置 Password、Token 或 Authorize',
   ClockOffset: '节点 {a} 的时钟与领导者相差 {b}：请检查它的时间同步（NTP）',

@@ -72,6 +72,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'purge_failed': 'PurgeFailed',
   'background_failed': 'BackgroundFailed',
   'webhook_failing': 'WebhookFailing',
+  'mail_failing': 'MailFailing',
   'console_unauthenticated': 'ConsoleOpen',
   'outbox_stalled': 'OutboxStalled',
   'outbox_rejected': 'OutboxRejected',

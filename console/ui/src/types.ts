@@ -1031,6 +1031,11 @@ export type Task = {
   workers?: Array<string>;
 };
 
+export type TaskCommand = {
+  command?: string;
+  description?: string;
+};
+
 export type Tasks = {
   tasks: Array<Task>;
 };

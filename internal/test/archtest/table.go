@@ -151,6 +151,8 @@ var Escapement = ImportPolicy{
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai", "examples/demo/shop"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "internal/notify", May: []string{"records"}},
+		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
+		{Path: "internal/taskinfo"},
 		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
@@ -175,6 +177,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
 			"internal/commandfile", "internal/service", "internal/runspec",
+			"internal/notify", "internal/notify/mail",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 		{Path: "internal/commandfile", May: []string{".", "worker/exec", "internal/schedule/yamllimit"}},
@@ -188,6 +191,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/golden"},
 		{Path: "internal/test/prereq"},
 		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/prereq", "internal/test/thorough"}},
+		{Path: "internal/test/smtptest"},
 		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/soak"},
 		{Path: "internal/test/conformance"},
@@ -209,7 +213,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
@@ -225,6 +229,9 @@ var Escapement = ImportPolicy{
 		{"github.com/minio/minio-go", []string{"internal/backup/s3", "offsite", "recovery", "internal/test/s3test"}, "confined to off-site backups"},
 		{"github.com/klauspost/compress", []string{"internal/backup/objstore"}, "confined to off-site backups"},
 		{"filippo.io/age", []string{"internal/backup/crypt/agecipher"}, "confined to backup encryption"},
+		{"github.com/wneessen/go-mail", []string{"internal/notify/mail"}, "confined to the mail sender"},
+		{"github.com/emersion/go-smtp", []string{"internal/test/smtptest"}, "for tests"},
+		{"github.com/emersion/go-sasl", []string{"internal/test/smtptest"}, "for tests"},
 		{"code.dny.dev/ssrf", []string{"worker/exec"}, "confined to worker/exec"},
 		{"github.com/openai/openai-go", []string{"ai/openai", "ai/examples/agent"}, "confined to ai/openai"},
 		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "confined to ai/mcp"},
@@ -248,7 +255,7 @@ var Escapement = ImportPolicy{
 	},
 }
 
-var testKits = []string{"internal/test/s3test", "internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
+var testKits = []string{"internal/test/s3test", "internal/test/smtptest", "internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
 func (t ImportPolicy) rel(path string) (rel string, ours bool) {
 	if path == t.Module {

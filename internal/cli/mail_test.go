@@ -1,0 +1,156 @@
+package cli_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/notify/mail"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
+	"github.com/escapement-go/scheduler/internal/test/smtptest"
+)
+
+const smtpPassword = "open sesame/@"
+
+func mailConfig(t *testing.T, url, password string, to ...string) *mail.Config {
+	t.Helper()
+	server, err := mail.ParseServer(url, password)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &mail.Config{Server: server, From: "cron@example.com", To: to}
+}
+
+func recipientsOf(server *smtptest.Server) (to []string) {
+	for _, m := range server.Take() {
+		to = append(to, m.To...)
+	}
+	return to
+}
+
+var discardLog = slog.New(slog.DiscardHandler)
+
+func TestMail_DeliversTextUnchanged(t *testing.T) {
+	for _, mode := range []string{"", "starttls", "implicit"} {
+		t.Run("tls="+mode, func(t *testing.T) {
+			server := smtptest.Start(t, smtptest.Options{TLS: mode, User: "me@example.com", Password: smtpPassword})
+			body := "Bcc: body@example.com\n\n.\nRCPT TO:<dot@example.com>\n<b>größe</b> =41 " + strings.Repeat("x", 3000)
+			m := notify.Message{ID: "A-firing", Incident: "A", Title: "备份\r\nBcc: title@example.com failed", Body: body}
+			if err := mailConfig(t, server.URL, smtpPassword, "ops@example.com").NewSender(discardLog)(t.Context(), m); err != nil {
+				t.Fatal(err)
+			}
+
+			got := server.Take()[0]
+			if got.Body != body+"\n" || got.Subject != "[escapement] 备份 Bcc: title@example.com failed" || got.TLS != (mode != "") {
+				t.Errorf("got %+v", got)
+			}
+			if !slices.Equal(got.To, []string{"ops@example.com"}) || got.Header.Get("Bcc") != "" || !strings.HasPrefix(got.Header.Get("Content-Type"), "text/plain") {
+				t.Errorf("got recipients %q and header %v", got.To, got.Header)
+			}
+		})
+	}
+}
+
+func TestMail_RefusesUnsafeConnection(t *testing.T) {
+	plain := smtptest.Start(t, smtptest.Options{User: "me", Password: smtpPassword})
+	secure := smtptest.Start(t, smtptest.Options{TLS: "starttls", User: "me", Password: smtpPassword})
+	implicit := smtptest.Start(t, smtptest.Options{TLS: "implicit", User: "me", Password: smtpPassword})
+	withoutQuery := func(url string) string { return strings.Split(url, "?")[0] }
+
+	for name, tc := range map[string]struct{ url, password, want string }{
+		"no STARTTLS":         {plain.URL + "?tls=starttls", smtpPassword, "does not support STARTTLS"},
+		"unknown certificate": {withoutQuery(secure.URL) + "?tls=starttls", smtpPassword, "certificate"},
+		"the same with smtps": {withoutQuery(implicit.URL), smtpPassword, "certificate"},
+		"wrong password":      {secure.URL, smtpPassword + "2", "535"},
+	} {
+		err := mailConfig(t, tc.url, tc.password, "ops@example.com").NewSender(discardLog)(t.Context(), notify.Message{ID: "A"})
+		if !errors.Is(err, notify.ErrPaused) || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "sesame") {
+			t.Errorf("%s: got %v, want ErrPaused with %q and no password", name, err, tc.want)
+		}
+	}
+	if got := slices.Concat(plain.Take(), secure.Take(), implicit.Take()); len(got) > 0 {
+		t.Errorf("got mail %+v", got)
+	}
+}
+
+func TestMail_ChoosesRecipientsByTask(t *testing.T) {
+	server := smtptest.Start(t, smtptest.Options{})
+	config := mailConfig(t, server.URL, "", "ops@example.com")
+	config.Commands = new(taskinfo.Catalog)
+	send := config.NewSender(discardLog)
+	config.Commands.Set(map[string]taskinfo.Summary{"own": {MailTo: []string{"a@example.com", "gone@example.com", "b@example.com"}}, "quiet": {NoMail: true}, "plain": {}})
+	server.Refuse("gone@example.com", 550)
+
+	for task, want := range map[string][]string{"own": {"a@example.com", "b@example.com"}, "quiet": nil, "plain": {"ops@example.com"}, "": {"ops@example.com"}} {
+		err := send(t.Context(), notify.Message{ID: task, Task: task})
+		if got := recipientsOf(server); err != nil || !slices.Equal(got, want) {
+			t.Errorf("task %q: got %q, %v, want %q", task, got, err, want)
+		}
+	}
+
+	server.Refuse("ops@example.com", 550)
+	if err := send(t.Context(), notify.Message{ID: "nobody"}); !errors.Is(err, notify.ErrRejected) {
+		t.Errorf("without an accepted recipient: got %v, want ErrRejected", err)
+	}
+}
+
+func TestMail_RetriesWithoutRepeating(t *testing.T) {
+	server := smtptest.Start(t, smtptest.Options{TLS: "starttls"})
+	config := mailConfig(t, server.URL, "", "a@example.com", "b@example.com")
+	config.MinPause = 1
+	tracker := notify.IncidentTracker[int]{Store: notify.MemoryStore[int]{}}
+	send := config.NewSender(discardLog)
+	tracker.Send = func(ctx context.Context, i notify.Incident[int]) error { return send(ctx, notify.Message{ID: i.ID}) }
+	if err := tracker.OpenNow(t.Context(), map[string]int{"job": 1}); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, step := range []struct {
+		name  string
+		down  bool
+		reply int
+		want  []string
+	}{
+		{"outage", true, 0, nil},
+		{"greylisting", false, 451, []string{"a@example.com"}},
+		{"recovery", false, 0, []string{"b@example.com"}},
+		{"afterward", false, 0, nil},
+	} {
+		server.SetDown(step.down)
+		server.Refuse("b@example.com", step.reply)
+		err := tracker.Deliver(t.Context())
+		if got := recipientsOf(server); !slices.Equal(got, step.want) || (err != nil) != (step.down || step.reply != 0) {
+			t.Errorf("%s: got %q, %v, want %q", step.name, got, err, step.want)
+		}
+	}
+}
+
+func TestMail_PausesAfterFailure(t *testing.T) {
+	server := smtptest.Start(t, smtptest.Options{})
+	config := mailConfig(t, server.URL, "", "a@example.com")
+	config.MinPause = time.Hour
+	send := config.NewSender(discardLog)
+	for _, down := range []bool{true, false} {
+		server.SetDown(down)
+		if err := send(t.Context(), notify.Message{ID: "A"}); !errors.Is(err, notify.ErrPaused) {
+			t.Errorf("down is %t: got %v, want ErrPaused", down, err)
+		}
+	}
+}
+
+func TestParseServer_RejectsWithoutQuotingPassword(t *testing.T) {
+	for _, url := range []string{
+		"me:s3cret@host", "https://me:s3cret@host", "smtp://me:s3cret/x@host", "smtp://me:s3cret#x@host", "smtp://me:1?s3cret@host", "smtp://me:s3cret%@host",
+		"smtp://me:s3cret@host:0", "smtp://me:s3cret@host?tls=none", "smtps://me:s3cret@host?tls=none", "smtp://me:s3cret@host?ca=/missing/s3cret",
+		"smtp://me:s3cret@host?ca=mail_test.go", "smtp://:s3cret@host", "smtp://me@host", "smtp://",
+	} {
+		if _, err := mail.ParseServer(url, ""); err == nil || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: got %v, want an error without the password", url, err)
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package notify
+
+import (
+	"context"
+	"log/slog"
+)
+
+// A Message is a notification as plain text. Its text may come from users and jobs.
+type Message struct {
+	ID       string // the same for each attempt to send the message
+	Incident string // the same for all messages about an incident
+	Resolved bool
+	Task     string // that the alert concerns, if any
+	Title    string
+	Body     string
+}
+
+// A SendFunc sends a message once. Its error may wrap [ErrRejected] or [ErrPaused].
+// It need not be safe for concurrent use.
+type SendFunc func(context.Context, Message) error
+
+// A MailChannel receives the console's alerts as a webhook does.
+type MailChannel struct {
+	ConsoleURL string
+	NewSender  func(*slog.Logger) SendFunc // called once per goroutine that sends
+}
+
+// WithMail returns a scheduler.Option that sends alerts to a channel. Package console
+// sets it, which keeps the option out of the public API and SMTP out of the console.
+var WithMail func(MailChannel) any
