@@ -5,15 +5,17 @@
 # unit tests and the conformance suite. Requires Python 3.11 or later with the venv
 # module; the first run installs tools under .cache.
 #
-# --short omits the installation from Git, the oldest dependencies, and the conformance
-# scenarios about a worker's lifecycle.
+# --short omits the installation from Git, the oldest dependencies, the unit tests named
+# test_long, the conformance scenarios about a worker's lifecycle, and process isolation
+# in all but three scenarios.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 short=false
 if [ "${1:-}" = --short ]; then
   short=true
-  set -- -run '^Test(Client|Run)_' "${@:2}"
+  scenarios='^Test(Client|Run)_/^(go|python|python_async)$|^TestRun_(Fails|IsCanceled|Logs)$'
+  set -- -run "$scenarios" "${@:2}"
 fi
 
 cache=$PWD/.cache/python
@@ -62,6 +64,7 @@ pip_install --no-deps --force-reinstall "$cache"/wheel/*.whl
 
 echo 'test with the newest dependencies'
 pytest=(env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$venv/bin/python" -m pytest -q -p no:cacheprovider python/tests)
+if $short; then pytest+=(-k 'not test_long'); fi
 "${pytest[@]}"
 if $short; then
   echo 'skip the oldest dependencies'

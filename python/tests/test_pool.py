@@ -9,7 +9,7 @@ import pytest
 
 from escapement import Error, _attempt, _pool, current
 from escapement import _pb as pb
-from escapement._blocking import Closed, Supervisor
+from escapement._blocking import Supervisor
 from escapement._children import Children
 from escapement._executor import Executor
 from escapement._invoker import Invoker
@@ -219,19 +219,24 @@ def test_prefetch_ends_when_handlers_slow_down(harness):
 
 
 def test_rejected_report_spares_its_batch():
-    accepted = []
+    accepted = queue.SimpleQueue()
 
     class Connection:
         def call(self, _method, request, response, _check):
-            if any(report.result == b"bad" for report in request.reports):
-                raise Error("too large", "payload_too_large")
-            accepted.extend(report.outcome for report in request.reports)
+            results = [report.result for report in request.reports]
+            if b"never" in results:
+                raise Error("message too large", "resource_exhausted")
+            if b"bad" in results:
+                raise Error("not JSON", "invalid")
+            for report in request.reports:
+                accepted.put((report.fence, report.outcome))
             return response()
 
-    reporter = Reporter(Connection())
-    for result in (b"1", b"bad", b"3"):
+    reporter, succeeded = Reporter(Connection()), pb.Report.SUCCEEDED
+    for fence, result in enumerate([b"never", b"1", b"bad", b"3"]):
         attempt = _attempt.Attempt(pb.Assignment(), 1, 0)
-        reporter.add(attempt, pb.Report(outcome=pb.Report.SUCCEEDED, result=result))
-    with pytest.raises(Closed):
-        reporter.run(lambda *_: reporter.close())
-    assert accepted == [pb.Report.SUCCEEDED, pb.Report.PERMANENT, pb.Report.SUCCEEDED]
+        reporter.add(attempt, pb.Report(fence=fence, outcome=succeeded, result=result))
+    Supervisor().spawn("reports", lambda: reporter.run(lambda *_: None))
+    outcomes = dict(accepted.get(timeout=HANG) for _ in range(3))
+    reporter.close()
+    assert outcomes == {1: succeeded, 2: pb.Report.PERMANENT, 3: succeeded}

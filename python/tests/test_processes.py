@@ -124,7 +124,7 @@ HOLDS_GIL = """
 """
 
 
-def test_child_that_holds_gil_is_killed(program):
+def test_long_child_that_holds_gil_is_killed(program):
     p = program(HOLDS_GIL)
     assert p.call("hold", timeout=10**7).error == "run timed out"
 
@@ -160,6 +160,13 @@ def test_ways_to_declare_handlers(node, program):
             logging.getLogger("app").info("saved %s", n)
             return escapement.current().resume()
 
+        @worker.task("sleep")
+        async def sleep(seconds):
+            try:
+                await asyncio.sleep(seconds)
+            finally:
+                escapement.current().log.info("cleaned up")
+
         if __name__ == "__main__":
             import tasks
             logging.basicConfig(level=logging.INFO, format="host: %(message)s")
@@ -184,6 +191,8 @@ def test_ways_to_declare_handlers(node, program):
     assert p.result("async", 5) == 5
     assert node.logged() == ["saved 5"]
     p.wait_for("host: saved 5")
+    assert p.call("sleep", HANG, timeout=10**7).error == "run timed out"
+    assert node.logged() == ["cleaned up"]
 
 
 @pytest.mark.parametrize(
@@ -206,9 +215,19 @@ def test_ways_to_declare_handlers(node, program):
             """,
             "importing the program starts a worker",
         ),
+        (
+            """
+            worker = make(isolation="process")
+            worker.task("task")(lambda _: None)
+            escapement.Client(sys.argv[1]).enqueue("task")
+            worker.run()
+            """,
+            "would enqueue 'task' again",
+        ),
     ],
+    ids=["closure", "unguarded_start", "unguarded_enqueue"],
 )
-def test_unloadable_handler_is_an_error_at_start(node, program, source, error):
+def test_long_unloadable_handler_is_an_error_at_start(node, program, source, error):
     p = program(source)
     assert error in p.output()
     assert p.process.returncode == 1
@@ -249,9 +268,10 @@ def test_new_fork_can_be_terminated(program, monkeypatch, start):
     assert p.process.poll() is None
 
 
-def test_multiprocessing_does_not_start_another_worker(node, program):
-    p = program("""
-        worker = make()
+@pytest.mark.parametrize("isolation", ["thread", "process"])
+def test_long_multiprocessing_does_not_start_another_worker(node, program, isolation):
+    p = program(f"""
+        worker = make(isolation="{isolation}")
 
         def double(n):
             return 2 * n
@@ -263,6 +283,6 @@ def test_multiprocessing_does_not_start_another_worker(node, program):
 
         worker.run()
     """)
-    assert p.result("pool", "spawn") == [2, 4]
+    assert p.result("pool", "spawn") == p.result("pool", "forkserver") == [2, 4]
     node.next("Open")
     assert node.requests["Open"].empty()

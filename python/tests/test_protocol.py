@@ -30,7 +30,8 @@ def test_resent_assignment_is_ignored(node, serve):
     assert calls == [1, 2, 3]
 
 
-def test_reconnect_lists_leases_and_ignores_deposed_leader(node, serve):
+def test_reconnect_lists_leases_and_ignores_deposed_leader(monkeypatch, node, serve):
+    monkeypatch.setattr("escapement._worker._EXCHANGE_TIMEOUT", 0)  # no leader confirms the stop
     node.term = 5
     serve(lambda _: None)
     stream = node.next("Work")

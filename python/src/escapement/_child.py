@@ -48,8 +48,14 @@ def take_over(blocking: bool) -> None:
     """In a child whose import of the program reaches Worker.run, serve there and never return."""
     if _server and _server.importing:
         if not blocking or threading.current_thread() is not threading.main_thread():
-            _server.fail(f"importing the program starts a worker; {GUARD}")
+            _server.fail(f"importing the program starts a worker; do that under {GUARD}")
         _server.serve()
+
+
+def refuse_repetition(what: str) -> None:
+    """Raise if a child's import of the program is about to repeat a side effect."""
+    if _server and _server.importing:
+        raise RuntimeError(f"each child process of the worker would {what} again")
 
 
 def worker_name() -> str | None:
@@ -137,7 +143,7 @@ class _Server:
         if not self.importing:  # from serve, which the import called
             raise error
         trace = "".join(traceback.format_exception(error)).rstrip()
-        self.fail(f"importing the program failed. If it must run only once, {GUARD}.\n{trace}")
+        self.fail(f"importing the program failed; put one-time code under {GUARD}\n{trace}")
 
     def _unpickle(self, tasks: list[str]) -> dict[str, Handler]:
         self.send(("missing", tasks))

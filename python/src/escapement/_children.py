@@ -65,10 +65,12 @@ class Children:
             return
         try:
             child = self._spawn()
-            child.load(check)
+            try:
+                child.load(check)
+            finally:
+                self._put(child)
         except (OSError, _LoadError) as error:
             raise RuntimeError(f"cannot start a child process: {error}") from None
-        self._idle.append(child)
 
     def invoke(
         self, attempt: Attempt, plain: bytes, log: Log, checkpoints: Checkpoints, begin: Check

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 import grpc
 
-from . import _options, _payload, _run, _types
+from . import _child, _options, _payload, _run, _types
 from . import _pb as pb
 from ._blocking import Check, cancelable, until
 from ._connection import Call, Connection, M
@@ -228,6 +228,7 @@ class Client:
         unique: Sequence[str | None] | None,
         options: RunOptions,
     ) -> list[pb.NamedRun]:
+        _child.refuse_repetition(f"enqueue {task!r}")
         if not isinstance(task, str):
             raise TypeError(f"task must be the task's name, got {task!r}")
         if isinstance(values, str | bytes | Mapping):

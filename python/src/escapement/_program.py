@@ -21,7 +21,7 @@ from typing import Any, NamedTuple
 
 from ._invoker import Handler
 
-GUARD = 'start the worker under `if __name__ == "__main__":`'
+GUARD = '`if __name__ == "__main__":`'
 
 _MAIN, _CHILD_MAIN = "__main__", "__mp_main__"
 
@@ -71,7 +71,7 @@ def unavailable(task: str, error: Exception) -> str:
     return (
         f"importing the program does not register task {task!r}, and its handler cannot be "
         f"pickled ({error}). Define the handler at the top level of a module or script file, "
-        'outside `if __name__ == "__main__":`, or pass isolation="thread"'
+        f'outside {GUARD}, or pass isolation="thread"'
     )
 
 

@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import contextlib
 import queue
 from collections.abc import Callable
 
 from . import _pb as pb
 from ._attempt import Attempt, Reason
-from ._blocking import Closed, now
+from ._blocking import Closed, now, spawn
 from ._connection import Backoff, Connection, logger
 from ._errors import Error
 
 _MAX_BATCH = 1024  # reports
 _MAX_BATCH_BYTES = 256 << 10  # the last report may exceed it
 
+_BAD_RESULT = ("invalid", "payload_too_large")
+_REJECTIONS = (*_BAD_RESULT, "resource_exhausted")  # errors that a single report can cause
+
 _Entry = tuple[Attempt, pb.Report]
+_Delivered = Callable[[list[Attempt], float], None]
 
 
 class Reporter:
@@ -32,16 +37,14 @@ class Reporter:
         self._closed = True
         self._pending.put(None)
 
-    def run(self, delivered: Callable[[list[Attempt], float], None]) -> None:
+    def run(self, delivered: _Delivered) -> None:
         """Deliver reports until close. delivered gets their attempts and the seconds taken."""
         while True:
             sessions: dict[int, list[_Entry]] = {}
             for entry in self._take():
                 sessions.setdefault(entry[0].session, []).append(entry)
             for batch in sessions.values():
-                start = now()
-                self._deliver(batch)
-                delivered([attempt for attempt, _ in batch], now() - start)
+                self._deliver(batch, delivered)
 
     def _take(self) -> list[_Entry]:
         batch, size = [], 0
@@ -52,39 +55,54 @@ class Reporter:
                 return batch
         raise Closed
 
-    def _deliver(self, batch: list[_Entry]) -> None:
+    def _deliver(self, batch: list[_Entry], delivered: _Delivered, alone: bool = False) -> None:
         """Send the reports of one session until they are recorded or their leases are lost."""
+        start = now()
+        try:
+            self._send(batch, alone)
+        except Closed:
+            if self._closed:
+                raise
+        except Error as error:
+            if len(batch) == 1:  # it must not hold up other reports
+                _replace_bad_result(batch[0][1], error)
+                spawn("report", lambda: self._deliver_alone(batch, delivered))
+            else:  # the node does not say which report it rejected
+                self._deliver(batch[: len(batch) // 2], delivered)
+                self._deliver(batch[len(batch) // 2 :], delivered)
+            return
+        delivered([attempt for attempt, _ in batch], now() - start)
+
+    def _deliver_alone(self, batch: list[_Entry], delivered: _Delivered) -> None:
+        with contextlib.suppress(Closed):
+            self._deliver(batch, delivered, alone=True)
+
+    def _send(self, batch: list[_Entry], alone: bool) -> None:
+        """Repeat a request. Unless alone is set, a rejection is raised."""
 
         def check() -> None:
             if self._closed or all(attempt.reason is Reason.LEASE_LOST for attempt, _ in batch):
                 raise Closed
 
-        try:
-            self._send(batch, check)
-        except Closed:
-            if self._closed:
-                raise
-
-    def _send(self, batch: list[_Entry], check: Callable[[], None]) -> None:
-        backoff, (first, report) = Backoff("reporting results"), batch[0]
-        while True:
-            request = pb.ReportRequest(session=first.session, reports=[r for _, r in batch])
+        backoff, response = Backoff("reporting results"), None
+        while response is None:
+            request = pb.ReportRequest(session=batch[0][0].session, reports=[r for _, r in batch])
             try:
                 response = self._connection.call(
                     "Workers/Report", request, pb.ReportResponse, check
                 )
-                break
             except Error as error:
-                if error.code in ("invalid", "payload_too_large"):
-                    if len(batch) > 1:  # the node does not say which report it rejected
-                        self._deliver(batch[: len(batch) // 2])
-                        self._deliver(batch[len(batch) // 2 :])
-                        return
-                    if report.result:
-                        report.outcome, report.result = pb.Report.PERMANENT, b""
-                        report.error = f"node rejected the result: {error}"
+                if not alone and error.code in _REJECTIONS:
+                    raise
+                _replace_bad_result(batch[0][1], error)
                 backoff.wait(error, check)
 
         for attempt, late in (batch[i] for i in response.late):
             if late.outcome not in (pb.Report.RELEASED, pb.Report.CANCELED):
                 logger.warning("%s: result discarded, because its lease had ended", attempt)
+
+
+def _replace_bad_result(report: pb.Report, error: Error) -> None:
+    if error.code in _BAD_RESULT and report.result:
+        report.outcome, report.result = pb.Report.PERMANENT, b""
+        report.error = f"node rejected the result: {error}"

@@ -207,7 +207,15 @@ class Session:
             self.retired.set()
 
     def _heartbeat(self) -> None:
+        last = now()
         while not self._closed.wait(POLL):
+            if (gap := now() - last) > _STREAM_TIMEOUT:
+                logger.warning(
+                    "the worker was stalled for %.0f s, which can cost it its runs; if a handler "
+                    'holds the GIL, use isolation="process"',
+                    gap,
+                )
+            last = now()
             self._pool.tick()
             if stream := self._stream:
                 self._update(stream)

@@ -57,7 +57,8 @@ def guard_forks() -> None:
         return
 
     def block() -> None:
-        _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, _SIGNALS)
+        _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
+        signal.pthread_sigmask(signal.SIG_BLOCK, _SIGNALS)  # may raise from a pending signal
 
     def unblock() -> None:
         if (mask := vars(_forking).pop("mask", None)) is not None:

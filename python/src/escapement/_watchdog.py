@@ -24,7 +24,7 @@ def main(worker: int) -> None:
                 break
         elif data := os.read(0, RECORD):
             group = int.from_bytes(data, "big", signed=True)
-            groups.add(group) if group > 0 else groups.discard(-group)
+            groups = groups | {group} if group > 0 else groups - {-group}
         else:
             break
     for group in groups:

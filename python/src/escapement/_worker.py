@@ -203,7 +203,8 @@ class Worker:
         """Return whether to run. A child process that imports the program must not."""
         if _program.importing_for_multiprocessing():
             logger.warning(
-                "not starting a worker in a child of multiprocessing; %s", _program.GUARD
+                "not starting a worker in a child of multiprocessing; start it under %s",
+                _program.GUARD,
             )
             return False
         _child.take_over(blocking)
@@ -254,7 +255,7 @@ class Worker:
         text = f"worker {self._name} started with concurrency {self._concurrency}; tasks: {tasks}"
         if logger.hasHandlers():
             logger.info("%s", text)
-        elif logging.lastResort:  # which would drop anything below a warning
+        elif logging.lastResort and logger.level <= logging.INFO:  # it would take only warnings
             logging.lastResort.handle(logging.makeLogRecord({"msg": text}))
 
     def _open_request(self) -> pb.OpenRequest:
