@@ -62,6 +62,20 @@ echo 'install the working tree from a wheel'
 "$venv/bin/pip" wheel --no-deps --no-build-isolation --wheel-dir "$cache/wheel" ./python
 pip_install --no-deps --force-reinstall "$cache"/wheel/*.whl
 
+# PyPI has an unrelated project of the same name. A local stand-in takes its place.
+echo 'upgrade from an index with a namesake'
+namesake=$cache/namesake
+rm -rf "$namesake"
+mkdir -p "$namesake"
+touch "$namesake/escapement.py"
+cat >"$namesake/pyproject.toml" <<'EOF'
+build-system = { requires = ["flit_core"], build-backend = "flit_core.buildapi" }
+project = { name = "escapement", version = "9999", description = "A stand-in" }
+EOF
+"$venv/bin/pip" wheel --no-deps --no-build-isolation --wheel-dir "$namesake" "$namesake"
+pip_install --no-deps --no-index --find-links "$namesake" --upgrade escapement
+"$venv/bin/python" -c 'from escapement import Worker'
+
 echo 'test with the newest dependencies'
 pytest=(env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$venv/bin/python" -m pytest -q -p no:cacheprovider python/tests)
 if $short; then pytest+=(-k 'not test_long'); fi
