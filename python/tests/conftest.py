@@ -11,7 +11,8 @@ import escapement
 from escapement import _pb as pb
 
 HANG = 120  # seconds
-MESSAGES = {"Await": "Run"}  # methods whose messages have another name
+RECORDED = ("Open", "Declare", "Work", "Report", "Close", "Enqueue", "Get", "Cancel")
+REQUESTS = {"Await": pb.RunRequest, "Get": pb.RunRequest, "Cancel": pb.RunRequest}
 
 
 class Stream:
@@ -43,9 +44,12 @@ class Stream:
 class Node(grpc.GenericRpcHandler):
     def __init__(self):
         self.term = 1
-        self.requests = {
-            name: queue.SimpleQueue() for name in ("Open", "Work", "Report", "Enqueue", "Close")
-        }
+        self.cluster = ""
+        self.runs = {}
+        """The JSON of runs, by ID."""
+        self.pending = []
+        """Why the next declarations must wait."""
+        self.requests = {name: queue.SimpleQueue() for name in RECORDED}
         self.faults = {name: [] for name in self.requests}
         """By method: the (status code, fault name) with which the next calls fail."""
         self._sessions = 0
@@ -69,12 +73,14 @@ class Node(grpc.GenericRpcHandler):
         return [line.text for speech in said for line in speech.lines]
 
     def service(self, details):
+        if not details.method.startswith("/escapement."):
+            return None
         method = details.method.rpartition("/")[2]
         if method == "Work":
             return grpc.stream_stream_rpc_method_handler(self._work, pb.FromWorker.FromString)
         return grpc.unary_unary_rpc_method_handler(
             lambda request, context: self._answer(method, request, context).SerializeToString(),
-            getattr(pb, f"{MESSAGES.get(method, method)}Request").FromString,
+            (REQUESTS.get(method) or getattr(pb, f"{method}Request")).FromString,
         )
 
     def _answer(self, method, request, context):
@@ -94,10 +100,16 @@ class Node(grpc.GenericRpcHandler):
             self._said += request.speeches
         if method == "Open":
             self._sessions += 1
-            return pb.OpenResponse(session=self._sessions, max_payload=1000, defaults_stored=True)
+            return pb.OpenResponse(
+                session=self._sessions, cluster=self.cluster, max_payload=1000, defaults_stored=True
+            )
         if method == "Enqueue":
             return pb.EnqueueResponse(runs=[run.id for run in request.runs])
-        return getattr(pb, f"{MESSAGES.get(method, method)}Response")()
+        if method in ("Get", "Await"):
+            return pb.RunResponse(run=self.runs.get(request.run, b""))
+        if method == "Declare":
+            return pb.DeclareResponse(pending=self.pending.pop() if self.pending else "")
+        return getattr(pb, f"{method}Response")()
 
     def _work(self, requests, _context):
         stream = Stream(next(requests).attach)

@@ -13,10 +13,10 @@ import grpc
 
 from . import _child, _options, _payload, _run, _types
 from . import _pb as pb
-from ._blocking import Check, cancelable, until
+from ._blocking import Check, cancelable, now, until
 from ._connection import Call, Connection, M
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
-from ._execution import check_handler, waiting
+from ._execution import CURRENT, check_handler, waiting
 from ._options import Duration, RunOptions
 from ._run import Run
 
@@ -235,16 +235,17 @@ class Client:
             raise TypeError(f"values must be a list of inputs, got {type(values).__name__}")
         encoded = _options.encode(options) if options else ""
         delay_ns = _options.nanoseconds("delay", delay)
-        at_ns = 0 if at is None else round(_options.aware("at", at).timestamp() * 1e6) * 1000
+        at_ns = 0 if at is None else _options.unix_nanoseconds("at", at)
 
         inputs = [_payload.seal(self._codec, _payload.dumps(value)) for value in values]
         ids = _one_each("run_ids", run_ids, len(inputs))
         keys = _one_each("unique", unique, len(inputs))
         if "" in keys:
             raise ValueError("unique must not be empty")
+        fresh = iter(sorted(new_run_id() for _ in inputs))  # so that IDs sort like the values
         return [
             pb.NamedRun(
-                id=_new_run_id() if run_id is None else _parse_run_id(run_id),
+                id=next(fresh) if run_id is None else parse_run_id(run_id),
                 task=task,
                 input=data,
                 options=encoded,
@@ -281,14 +282,14 @@ class Client:
             raise OutcomeUnknownError(message, ids[0], ids) from None
 
     def _get(self, run_id: str, check: Check) -> Run:
-        return _run.decode(self._fetch(_parse_run_id(run_id), check), self._codec)
+        return _run.decode(self._fetch(parse_run_id(run_id), check), self._codec)
 
     def _fetch(self, run: bytes, check: Check) -> bytes:
         call = Call(self._connection, "Runs/Get", pb.RunRequest(run=run), pb.RunResponse)
         return self._send(call, check).run
 
     def _cancel(self, run_id: str, check: Check) -> bool:
-        run = _parse_run_id(run_id)
+        run = parse_run_id(run_id)
         call = Call(self._connection, "Runs/Cancel", pb.RunRequest(run=run), pb.CancelResponse)
         try:
             self._send(call, check)
@@ -303,15 +304,18 @@ class Client:
 
     def _send(self, call: Call[M], check: Check) -> M:
         """Make a call that fails with the code "unavailable" after enqueue_timeout."""
+        # A handler must notice a request to stop even while a node hangs.
+        deadline = None if CURRENT.get(None) else now() + self._enqueue_timeout
+        check = until(self._enqueue_timeout, check)
         try:
-            return call.run(until(self._enqueue_timeout, check), connect_first=True)
+            return call.run(check, connect_first=True, deadline=deadline)
         except TimeoutError as timeout:
             what = "no node answered" if call.uncertain else "cannot connect to a node"
             cause = f": {call.failure}" if call.failure else ""
             raise Error(f"{what}: {timeout}{cause}", "unavailable") from None
 
     def _wait(self, run_id: str, timeout: Duration | None, result_type: Any, check: Check) -> Any:
-        read, run = _types.reader(result_type), _parse_run_id(run_id)
+        read, run = _types.reader(result_type), parse_run_id(run_id)
         limit = None if timeout is None else _options.seconds("timeout", timeout)
         in_time = until(limit, check)
 
@@ -346,7 +350,7 @@ def _follow(connection: Connection, method: str, run_id: bytes, check: Check) ->
         if not run.done:
             return None
         if run.continued_as:
-            run_id = _parse_run_id(run.continued_as)
+            run_id = parse_run_id(run.continued_as)
         elif run.state == "succeeded":
             return _payload.raw_fields(data).get("result", b"")
         else:
@@ -367,7 +371,7 @@ def _format_run_id(data: bytes) -> str:
     return f"{text[:8]}-{text[8:12]}-{text[12:16]}-{text[16:20]}-{text[20:]}"
 
 
-def _new_run_id() -> bytes:
+def new_run_id() -> bytes:
     """Return a version 7 UUID."""
     data = bytearray((time.time_ns() // 1_000_000).to_bytes(6, "big") + os.urandom(10))
     data[6] = data[6] & 0x0F | 0x70
@@ -375,7 +379,7 @@ def _new_run_id() -> bytes:
     return bytes(data)
 
 
-def _parse_run_id(text: str) -> bytes:
+def parse_run_id(text: str) -> bytes:
     try:
         return uuid.UUID(str(text)).bytes
     except ValueError:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import functools
 import ipaddress
 import logging
 import os
 import random
 import threading
 import urllib.parse
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Generic, TypeVar
 
 import grpc
@@ -76,6 +77,7 @@ class _Node:
     """
 
     def __init__(self, address: str, tls: grpc.ChannelCredentials | None) -> None:
+        self.closed = False
         options = [*_CHANNEL_OPTIONS]
         if _is_loopback(address):  # unlike Go, grpcio would send it through http_proxy
             options.append(("grpc.enable_http_proxy", 0))
@@ -99,6 +101,7 @@ class _Node:
         return bool(state == grpc.ChannelConnectivity.READY.value[0])
 
     def close(self) -> None:
+        self.closed = True
         self.calls.close()
         self.stream.close()
 
@@ -157,6 +160,23 @@ class Connection:
     def start(self, method: str, request: Message, timeout: float) -> tuple[_Node, Any]:
         """Start one try of a call. The result is a grpc.Future of the response's bytes."""
         return self._start(f"/escapement.v1.{method}", request.SerializeToString(), timeout)
+
+    def prepare(self, method: str, request: Message) -> tuple[_Node, Callable[[float], bytes]]:
+        """Return a function that makes one try of a call, given a timeout, and blocks.
+
+        It cannot be abandoned, but it saves the thread that start needs.
+        """
+        link = self._link()
+        with link.lock:
+            node = self._current(link)
+            rpc: Any = node.calls.unary_unary(f"/escapement.v1.{method}")
+
+        def invoke(timeout: float) -> bytes:
+            with _fork.calling():
+                data: bytes = rpc(request.SerializeToString(), timeout, self._metadata)
+            return data
+
+        return node, invoke
 
     def connect(self, check: Check) -> Error | None:
         """Connect to the current node. If that fails, select the next and return the cause."""
@@ -240,10 +260,13 @@ class Call(Generic[M]):
         self.uncertain = False
         """A try without an answer may have taken effect."""
 
-    def run(self, check: Check, *, connect_first: bool = False) -> M:
+    def run(self, check: Check, *, connect_first: bool = False, deadline: float | None = None) -> M:
         """Repeat the request until a node answers or check raises.
 
-        With connect_first, a node that cannot be reached does not make the call uncertain.
+        Args:
+            connect_first: A node that cannot be reached does not make the call uncertain.
+            deadline: When check will raise. If set, check is not called during a try,
+                which makes the call faster.
         """
         backoff = Backoff(self._method)
         while True:
@@ -253,10 +276,14 @@ class Call(Generic[M]):
                 backoff.wait(error, check)
                 continue
 
-            node, future = self._connection.start(self._method, self._request, self._timeout)
+            node, answer = self._try(check, deadline)
             was_uncertain, self.uncertain = self.uncertain, True
             try:
-                return self._response.FromString(_result(future, check))
+                return self._response.FromString(answer())
+            except ValueError as closed:  # another thread closed the channel before the try
+                if not node.closed:
+                    raise
+                error, self.uncertain = Error(str(closed), "unavailable"), was_uncertain
             except grpc.RpcError as failure:
                 error = error_of(failure)
                 if failure.code() not in _FAIL_OVER:
@@ -267,6 +294,14 @@ class Call(Generic[M]):
             self.failure = error
             self._connection.fail_over(node)
             backoff.wait(error, check)
+
+    def _try(self, check: Check, deadline: float | None) -> tuple[_Node, Callable[[], bytes]]:
+        """Return the node of the next try, and a function that waits for its answer."""
+        if deadline is None:
+            node, future = self._connection.start(self._method, self._request, self._timeout)
+            return node, functools.partial(_result, future, check)
+        node, invoke = self._connection.prepare(self._method, self._request)
+        return node, functools.partial(invoke, min(self._timeout, max(POLL, deadline - now())))
 
 
 def _result(future: Any, check: Check) -> bytes:

@@ -1,11 +1,13 @@
 """Detects the forks that gRPC does not survive.
 
 gRPC prepares for a fork only if no thread is in a call. Otherwise the child inherits
-its state without its threads, and even a new channel hangs or aborts the process.
+its state without its threads,
+and even a new channel can hang, abort the child or crash the parent.
 """
 
+import contextlib
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from ._errors import Error
@@ -14,15 +16,22 @@ _calls: dict[object, int] = {}
 """The process ID of each call in progress. One that a child inherits never ends."""
 
 
+@contextlib.contextmanager
+def calling() -> Iterator[None]:
+    """Record a blocking gRPC call."""
+    key = object()
+    _calls[key] = os.getpid()
+    try:
+        yield
+    finally:
+        del _calls[key]
+
+
 def track(start: Callable[[], Any]) -> Any:
     """Start a gRPC call, and record it until it is done."""
-    starting = object()
-    _calls[starting] = os.getpid()
-    try:
+    with calling():
         call = start()
         _calls[call] = os.getpid()
-    finally:
-        del _calls[starting]
     call.add_done_callback(forget)
     return call
 

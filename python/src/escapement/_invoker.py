@@ -38,7 +38,9 @@ class Invoker:
 
         execution = Execution(attempt, log, checkpoints)
         try:
-            return _encode(contextvars.Context().run(self._call, attempt, execution, value, begin))
+            return encode_result(
+                contextvars.Context().run(self._call, attempt, execution, value, begin)
+            )
         except Unstarted as unstarted:
             return unstarted
         except BaseException as error:
@@ -65,7 +67,7 @@ class Invoker:
         return result
 
 
-def _encode(value: object) -> bytes:
+def encode_result(value: object) -> bytes:
     try:
         return b"" if value is None else _payload.dumps(value)
     except Exception as error:  # a retry would repeat the work and fail again

@@ -73,13 +73,17 @@ def nanoseconds(name: str, value: Duration) -> int:
     return round(seconds(name, value) * 1e9)
 
 
-def aware(name: str, value: datetime) -> datetime:
+def _aware(name: str, value: datetime) -> datetime:
     """Validate the time argument called name."""
     if not isinstance(value, datetime):
         raise TypeError(f"{name} must be a datetime, got {value!r}")
     if value.utcoffset() is None:
         raise ValueError(f"{name} must have a time zone, got {value}")
     return value
+
+
+def unix_nanoseconds(name: str, value: datetime) -> int:
+    return round(_aware(name, value).timestamp() * 1e6) * 1000
 
 
 def encode(options: Mapping[str, Any]) -> str:
@@ -102,7 +106,7 @@ def _fields(what: str, types: Mapping[str, Any], options: Mapping[str, Any]) -> 
         elif types[name] in (Duration, Duration | None):
             value = f"{nanoseconds(name, value)}ns"
         elif types[name] is datetime:
-            value = aware(name, value).isoformat()
+            value = _aware(name, value).isoformat()
         elif isinstance(value, Mapping):
             value = dict(value)
             if name == "requires":

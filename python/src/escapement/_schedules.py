@@ -9,7 +9,7 @@ from typing import Any
 
 from . import _options, _payload
 from . import _pb as pb
-from ._blocking import Check, sleep, spawn
+from ._blocking import Check, Closed, sleep, spawn
 from ._connection import Backoff, Call, Connection, logger
 from ._errors import Error
 
@@ -20,18 +20,14 @@ _TIMEOUT = 40.0  # nodes answer Declare within 30 s
 _TRIGGERS = ("cron", "every", "after")
 
 
-class _Abandoned(Exception):
-    """The worker has stopped, or a newer session has taken over the declarations."""
-
-
 class Schedules:
-    """A worker's schedules, which it sends to the cluster as a schedule file."""
+    """A worker's schedules, which it sends to the cluster as schedule files."""
 
     def __init__(self, connection: Connection, app: str, prune: bool) -> None:
         if prune and not app:
             raise ValueError("prune requires app, the name of the schedules' owner")
         self._connection, self._app, self._prune = connection, app, prune
-        self._entries: dict[str, bytes] = {}
+        self._entries: dict[str, pb.ScheduleFile] = {}
         self._stored_in: str | None = None  # the ID of the cluster that has them all
         self._superseded = threading.Event()
 
@@ -47,7 +43,10 @@ class Schedules:
         fields = _options.schedule_fields(options)
         if sum(trigger in fields for trigger in _TRIGGERS) != 1:
             raise TypeError(f"schedule {name!r} requires exactly one of {', '.join(_TRIGGERS)}")
-        self._entries[name] = _payload.dumps({"id": name, "task": task, "input": value, **fields})
+
+        # Each has its own file, because the node's errors name only the file.
+        data = _payload.dumps({"schedules": [{"id": name, "task": task, "input": value, **fields}]})
+        self._entries[name] = pb.ScheduleFile(name=f"schedule {name!r}", data=data)
 
     def declare(self, opened: pb.OpenResponse, check: Check, running: Check) -> bool:
         """Declare the schedules in a new session, unless its cluster already has them.
@@ -81,13 +80,11 @@ class Schedules:
         return True
 
     def _send(self, opened: pb.OpenResponse, check: Check) -> pb.DeclareResponse:
-        # With one schedule per line, the line number in an error identifies it.
-        data = b'{"schedules":[' + b",\n".join(self._entries.values()) + b"]}"
         request = pb.DeclareRequest(
             session=opened.session,
             cluster=opened.cluster,
             prune=self._prune,
-            files=[pb.ScheduleFile(name="schedules.json", data=data)],
+            files=self._entries.values(),
         )
         call = Call(self._connection, "Declarations/Declare", request, pb.DeclareResponse, _TIMEOUT)
         response = call.run(check)
@@ -98,14 +95,11 @@ class Schedules:
     def _repeat(self, opened: pb.OpenResponse, superseded: threading.Event, running: Check) -> None:
         def check() -> None:
             if superseded.is_set():
-                raise _Abandoned
-            try:
-                running()
-            except Exception:
-                raise _Abandoned from None
+                raise Closed
+            running()
 
         logged = ""
-        with contextlib.suppress(_Abandoned):
+        with contextlib.suppress(Closed):
             while True:
                 sleep(_REPEAT_INTERVAL, check)
                 try:
