@@ -50,6 +50,18 @@ def test_exit_in_subtask_on_shared_loop(node):
     asyncio.run(main())
 
 
+def test_closed_loop_stops_worker(node, monkeypatch):
+    monkeypatch.setattr("escapement._worker._EXCHANGE_TIMEOUT", HANG)
+    worker = escapement.Worker(node.address, patience=3600)
+    worker.task("task")(exits_in_subtask)
+    loop = asyncio.new_event_loop()
+    running = loop.create_task(worker.run_async())
+    loop.run_until_complete(asyncio.to_thread(node.next, "Work"))
+    running.get_coro().close()
+    loop.close()
+    assert node.next("Close").session == 1
+
+
 def test_failed_thread_stops_worker(node, serve, monkeypatch):
     def fail(*_):
         raise MemoryError

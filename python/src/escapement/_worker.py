@@ -246,7 +246,8 @@ class Worker:
                 while not self._stopping and not supervisor.failure:
                     time.sleep(POLL)
                     if loop.is_closed():
-                        supervisor.fail(Error("its event loop was closed"))
+                        logger.error("worker %s stops: its event loop was closed", self._name)
+                        self.stop()
             finally:
                 self._drain(session, pool, logs, supervisor)
 
