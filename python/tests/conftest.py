@@ -11,7 +11,7 @@ import escapement
 from escapement import _pb as pb
 
 HANG = 120  # seconds
-RECORDED = ("Open", "Declare", "Work", "Report", "Close", "Enqueue", "Get", "Cancel")
+RECORDED = ("Open", "SetDefaults", "Declare", "Work", "Report", "Close", "Enqueue", "Get", "Cancel")
 REQUESTS = {"Await": pb.RunRequest, "Get": pb.RunRequest, "Cancel": pb.RunRequest}
 
 

@@ -116,6 +116,18 @@ def test_enqueue_many_is_one_repeatable_request(node, client):
     assert json.loads(first.runs[1].options) == {"heartbeat_timeout": "2000000000ns"}
 
 
+@pytest.mark.parametrize(
+    ("status", "code"),
+    [(grpc.StatusCode.UNIMPLEMENTED, "unimplemented"), (grpc.StatusCode.NOT_FOUND, "invalid")],
+)
+def test_older_node_is_told_from_invalid_run(node, client, status, code):
+    node.faults["Enqueue"].append((grpc.StatusCode.INVALID_ARGUMENT, "invalid"))
+    node.faults["SetDefaults"].append((status, status.name.lower()))
+    with pytest.raises(escapement.Error) as error:
+        client.enqueue("task")
+    assert error.value.code == code
+
+
 def test_ids_of_a_batch_ascend(client):
     ids = client.enqueue_many("task", range(100))
     assert ids == sorted(set(ids))

@@ -45,6 +45,17 @@ func TestClient_EnqueuesAndWaits(t *testing.T) {
 	})
 }
 
+// The package's unit tests use a scripted node, which cannot check what it is sent.
+func TestClient_PythonApplication(t *testing.T) {
+	conformIn(t, []string{syncPython}, func(f *fixture) {
+		f.startNode()
+		f.startProcess([]string{python(f.T), "testdata/application.py", f.addresses[0]}).wantExit(0)
+
+		runs := apitest.Collect(f.T, f.s.Runs(f.Context(), scheduler.RunFilter{Tasks: []string{"stamp"}}))
+		apitest.WantEqual(f.T, "enqueued runs", len(runs), 4)
+	})
+}
+
 // A run that is enqueued by name gets the defaults that the worker declared.
 func TestWorker_DeclaresDefaults(t *testing.T) {
 	conform(t, func(f *fixture) {

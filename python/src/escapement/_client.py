@@ -275,11 +275,24 @@ class Client:
             return [_format_run_id(run_id) for run_id in self._send(call, check).runs]
         except Error as error:
             if not call.uncertain:
+                if error.code == "invalid" and self._predates_named_runs(check):
+                    message = "the node's release accepts runs only from Go clients; upgrade it"
+                    raise Error(message, "unimplemented") from None
                 raise
             ids = [_format_run_id(run.id) for run in runs]
             what = f"run {ids[0]}" if len(ids) == 1 else f"{len(ids)} runs"
             message = f"{what} of {runs[0].task!r} may or may not be enqueued: {error}"
             raise OutcomeUnknownError(message, ids[0], ids) from None
+
+    def _predates_named_runs(self, check: Check) -> bool:
+        """Such a node takes any run for invalid. It also lacks SetDefaults, added with them."""
+        request = pb.SetDefaultsRequest()  # without a session, it changes nothing
+        method, check = "Declarations/SetDefaults", until(_MIN_LOOKUP, check)
+        try:
+            self._connection.call(method, request, pb.SetDefaultsResponse, check)
+        except (Error, TimeoutError) as error:
+            return isinstance(error, Error) and error.code == "unimplemented"
+        return False
 
     def _get(self, run_id: str, check: Check) -> Run:
         return _run.decode(self._fetch(parse_run_id(run_id), check), self._codec)

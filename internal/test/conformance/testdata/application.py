@@ -1,0 +1,74 @@
+"""Uses the client, typed inputs and schedules against the node at the given address."""
+
+import concurrent.futures
+import sys
+import threading
+from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
+
+import escapement
+
+ADDRESS = sys.argv[1]
+NOW = datetime.now(timezone.utc)
+
+
+@dataclass
+class Page:
+    html: str
+    stamped: datetime | None = None
+
+
+worker = escapement.Worker(ADDRESS, app="press", prune=True, patience=3600)
+ticked = threading.Event()
+
+
+@worker.task("stamp", typed=True, isolation="process")
+def stamp(page: Page) -> Page:
+    return Page(page.html, datetime(2030, 1, 2, tzinfo=timezone.utc))
+
+
+worker.task("tick")(lambda _: ticked.set())
+worker.schedule("often", "tick", every=1, jitter=0.1, overlap="queue(2)", heartbeat_timeout=3600)
+worker.schedule("paused", "stamp", Page(""), after=1, paused=True, timeout=None)
+worker.schedule(
+    "later",
+    "stamp",
+    Page(""),
+    cron="0 9 * * MON",
+    zone="Europe/Berlin",
+    start=NOW + timedelta(days=10),
+    end=NOW + timedelta(days=100),
+    max_runs=2,
+    catch_up="all",
+    catch_up_age=60,
+    catch_up_count=2,
+)
+
+
+def check(client):
+    large = "<>" * 100_000
+    ids = client.enqueue_many("stamp", [Page("a"), Page(large)])
+    pages = [client.wait(run_id, result_type=Page) for run_id in ids]
+    assert [(page.html, page.stamped.year) for page in pages] == [("a", 2030), (large, 2030)]
+    run = client.get(ids[0])
+    assert (run.state, run.result["html"], run.input["html"]) == ("succeeded", "a", "a")
+    assert run.created <= run.finished
+    assert not client.cancel(ids[0])
+
+    ids = client.enqueue_many("stamp", [Page("")] * 3, unique=["k", "k", None], delay=3600)
+    assert ids[0] == ids[1] != ids[2]
+    assert client.cancel(ids[0])
+    assert client.cancel(ids[0])
+    assert [client.get(run_id).state for run_id in ids[1:]] == ["canceled", "scheduled"]
+
+
+if __name__ == "__main__":
+    with concurrent.futures.ThreadPoolExecutor() as threads, escapement.Client(ADDRESS) as client:
+        running = threads.submit(worker.run)
+        running.add_done_callback(lambda _: ticked.set())
+        ticked.wait()
+        try:
+            check(client)
+        finally:
+            worker.stop()
+            running.result()
