@@ -101,6 +101,7 @@ var features = append([]versionGatedFeature{
 	{"registering task defaults", format.TaskDefaults.Level(), func(c *Command) bool {
 		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil
 	}},
+	{"changing the tasks of a running process", format.SessionUpdates.Level(), func(c *Command) bool { return c.Defaults != nil && c.Defaults.Update != nil }},
 	{"recording a workflow's goroutines", format.ConcurrentWorkflows.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
 	}},

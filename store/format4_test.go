@@ -16,6 +16,8 @@ func format4Records() map[string]record {
 
 	suspicion := &store.Suspicion{Shared: 1, Suspect: true, Group: 2, Struck: true, Window: 3, Confined: 4, Fence: 5, Since: 6}
 	records["purge-meta"] = &store.Meta{PurgeRedacts: true}
+	records["updated-session"] = &store.Session{Updated: true, Warning: "w"}
+	records["session-update"] = &store.SetDefaults{Update: &store.SessionUpdate{Tasks: []string{"t"}, Asks: []string{"a"}, Uses: []string{"q"}, Warning: "w"}}
 	records["crash-run"] = &store.RunMore{Suspicion: suspicion}
 	records["crash-end-lease"] = &store.EndLease{Run: id(1), Fence: 2, Suspicion: suspicion, Blame: store.BlameRun}
 	records["crash-meta"] = &store.Meta{Crashing: []store.TaskCrashes{{Task: "t", Queue: "q", Fence: 1, At: 2, Lost: 3, Crashes: 4, Run: id(5), Pause: 6, Until: 7, Window: 8, LastPause: 9}}}

@@ -17,7 +17,7 @@ const (
 	EventScheduleGone            // Schedule was deleted
 	EventTick                    // Tick was decided
 	EventQueueSet                // Queue was configured
-	EventSessionOpened           // Session is new
+	EventSessionOpened           // Session is new, or a [SessionUpdate] changed it
 	EventSessionEnded            // Session was deleted
 	EventPruned                  // history was dropped
 	EventClusterSet              // cluster metadata or membership changed

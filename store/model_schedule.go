@@ -452,6 +452,9 @@ type Session struct {
 
 	Defaults []uint64 `msg:"td,omitempty"` // sorted IDs of its [TaskVersion] values; immutable; level 3
 
+	Updated bool   `msg:"up,omitempty"` // a [SessionUpdate] has replaced Tasks; level 4
+	Warning string `msg:"wn,omitempty"` // a problem that a remote worker reports; level 4
+
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command
 	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded

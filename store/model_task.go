@@ -25,6 +25,18 @@ type SetDefaults struct {
 	Session uint64         `msg:"s,omitempty"` // ignored in an [OpenSession]
 	Tasks   []TaskDefaults `msg:"t"`
 	Started bool           `msg:"f,omitempty"` // the process has just started, rather than reconnected
+
+	// Update, if set, also changes the session. It requires format level 4, and is
+	// ignored in an [OpenSession].
+	Update *SessionUpdate `msg:"u,omitempty"`
+}
+
+// A SessionUpdate replaces the tasks of an open session, which keeps its leases.
+type SessionUpdate struct {
+	Tasks   []string `msg:"t,omitempty"` // as in [OpenSession], like Asks and Uses
+	Asks    []string `msg:"a,omitempty"`
+	Uses    []string `msg:"q,omitempty"`
+	Warning string   `msg:"w,omitempty"` // see [Session]
 }
 
 // TaskDefaultsSpace is the [Record] namespace of task defaults. The record's key is the

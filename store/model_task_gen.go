@@ -7,11 +7,183 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
+func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Tasks == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Asks == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Uses == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Warning == "" {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Tasks)))
+			for za0001 := range z.Tasks {
+				o = msgp.AppendString(o, z.Tasks[za0001])
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Asks)))
+			for za0002 := range z.Asks {
+				o = msgp.AppendString(o, z.Asks[za0002])
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Uses)))
+			for za0003 := range z.Uses {
+				o = msgp.AppendString(o, z.Uses[za0003])
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendString(o, z.Warning)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SessionUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "t":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tasks")
+				return
+			}
+			if cap(z.Tasks) >= int(zb0002) {
+				z.Tasks = (z.Tasks)[:zb0002]
+			} else {
+				z.Tasks = make([]string, zb0002)
+			}
+			for za0001 := range z.Tasks {
+				z.Tasks[za0001], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Tasks", za0001)
+					return
+				}
+			}
+		case "a":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Asks")
+				return
+			}
+			if cap(z.Asks) >= int(zb0003) {
+				z.Asks = (z.Asks)[:zb0003]
+			} else {
+				z.Asks = make([]string, zb0003)
+			}
+			for za0002 := range z.Asks {
+				z.Asks[za0002], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Asks", za0002)
+					return
+				}
+			}
+		case "q":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Uses")
+				return
+			}
+			if cap(z.Uses) >= int(zb0004) {
+				z.Uses = (z.Uses)[:zb0004]
+			} else {
+				z.Uses = make([]string, zb0004)
+			}
+			for za0003 := range z.Uses {
+				z.Uses[za0003], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Uses", za0003)
+					return
+				}
+			}
+		case "w":
+			z.Warning, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Warning")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SessionUpdate) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Tasks {
+		s += msgp.StringPrefixSize + len(z.Tasks[za0001])
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Asks {
+		s += msgp.StringPrefixSize + len(z.Asks[za0002])
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.Uses {
+		s += msgp.StringPrefixSize + len(z.Uses[za0003])
+	}
+	s += 2 + msgp.StringPrefixSize + len(z.Warning)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -20,6 +192,10 @@ func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Started == false {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Update == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -45,6 +221,19 @@ func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "f"
 			o = append(o, 0xa1, 0x66)
 			o = msgp.AppendBool(o, z.Started)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			if z.Update == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Update.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Update")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -99,6 +288,23 @@ func (z *SetDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Started")
 				return
 			}
+		case "u":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Update = nil
+			} else {
+				if z.Update == nil {
+					z.Update = new(SessionUpdate)
+				}
+				bts, err = z.Update.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Update")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -117,7 +323,12 @@ func (z *SetDefaults) Msgsize() (s int) {
 	for za0001 := range z.Tasks {
 		s += z.Tasks[za0001].Msgsize()
 	}
-	s += 2 + msgp.BoolSize
+	s += 2 + msgp.BoolSize + 2
+	if z.Update == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Update.Msgsize()
+	}
 	return
 }
 

@@ -97,21 +97,25 @@ func (t *sessionTable) open(o *OpenSession) Result {
 	t.queues.slots += t.byID[id].capacity()
 	t.dirtySessions[id] = struct{}{}
 
-	for _, name := range slices.Concat(o.Tasks, o.Asks) {
-		if _, known := t.tasks[name]; !known {
-			t.tasks[name] = struct{}{}
-			t.dirty.Tasks = append(t.dirty.Tasks, name)
-		}
-	}
-
-	for _, name := range o.Uses {
-		t.queues.register(name)
-	}
+	t.register(slices.Concat(o.Tasks, o.Asks), o.Uses)
 	if o.Defaults != nil {
 		t.defaults.register(&t.byID[id].Session, o.Defaults)
 	}
 	t.emit(Event{Kind: EventSessionOpened, Session: id})
 	return Result{N: id}
+}
+
+// register makes tasks and queues known.
+func (t *sessionTable) register(tasks, queues []string) {
+	for _, name := range tasks {
+		if _, known := t.tasks[name]; !known {
+			t.tasks[name] = struct{}{}
+			t.dirty.Tasks = append(t.dirty.Tasks, name)
+		}
+	}
+	for _, name := range queues {
+		t.queues.register(name)
+	}
 }
 
 func (t *sessionTable) setDefaults(c *SetDefaults) Result {
@@ -121,6 +125,14 @@ func (t *sessionTable) setDefaults(c *SetDefaults) Result {
 	}
 	t.defaults.register(&ses.Session, c)
 	t.dirtySessions[c.Session] = struct{}{}
+
+	if u := c.Update; u != nil {
+		t.queues.slots -= ses.capacity()
+		ses.Tasks, ses.Warning, ses.Updated = u.Tasks, u.Warning, true
+		t.queues.slots += ses.capacity()
+		t.register(slices.Concat(u.Tasks, u.Asks), u.Uses)
+		t.emit(Event{Kind: EventSessionOpened, Session: ses.ID})
+	}
 	return Result{}
 }
 

@@ -146,6 +146,10 @@ const IncrementalBackups Gate = 3
 // handler that was declared so. Before, only a node with the handler knew the defaults.
 const TaskDefaults Gate = 3
 
+// SessionUpdates lets a node or worker change its tasks, and report a problem, while it
+// keeps its leases. Before, only a new session could have other tasks.
+const SessionUpdates Gate = 4
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

@@ -301,6 +301,9 @@ func (g *Generator) setDefaults() store.Command {
 	set := &store.SetDefaults{Tasks: []store.TaskDefaults{{Task: spec.Task, Spec: spec.Copy()}}, Started: g.oneIn(2)}
 	if g.oneIn(2) {
 		set.Session = g.pickSession()
+		if spec.AtMostOnce {
+			set.Update = &store.SessionUpdate{Tasks: []string{spec.Task}, Uses: []string{spec.Queue}, Warning: "a warning"}
+		}
 		return store.Command{Kind: store.KindSetDefaults, Defaults: set}
 	}
 	c := g.openSession()

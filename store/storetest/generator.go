@@ -118,7 +118,7 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 		if e.Kind == store.EventScheduleSet && !slices.Contains(g.schedules, e.Schedule.ID) {
 			g.schedules = append(g.schedules, e.Schedule.ID)
 		}
-		if e.Kind == store.EventSessionOpened {
+		if e.Kind == store.EventSessionOpened && !slices.ContainsFunc(g.sessions, func(s *clientSession) bool { return s.id == e.Session }) {
 			g.sessions = append(g.sessions, &clientSession{id: e.Session})
 		}
 	}
