@@ -131,6 +131,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		}
 		return componentsOf(s).reconciler.Start(ctx)
 	}
+	p.Redeclare = func() { componentsOf(s).reconciler.Reload() }
 	p.Undeclared = func() []health.Problem { return componentsOf(s).reconciler.Problems() }
 
 	if c.router != nil {

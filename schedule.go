@@ -226,15 +226,18 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
-		Queues: c.Queues, Tenants: c.Tenants,
+		Queues: c.Queues, Tenants: c.Tenants, Authoritative: c.Feed != nil,
 		Task: func(name string) *reconcile.TaskDefaults {
+			c := c.handlerSource()
 			base := c.taskDefaults[name]
 			if base == nil {
 				return nil
 			}
 			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: c.inputs[name].decodes, UnknownFields: c.inputs[name].unknownFields}
 		},
-		HasTask: func(task string) bool { return c.Handlers[task] != nil || slices.Contains(c.Tasks, task) },
+		HasTask: func(task string) bool {
+			return c.handlerSource().Handlers[task] != nil || slices.Contains(c.Tasks, task)
+		},
 		NoTasks: len(c.Handlers)+len(c.Tasks) == 0,
 	}
 }

@@ -324,6 +324,8 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	},
 	Codec:         func(o Option) worker.Codec { cfg, _ := newSchedulerConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker:        newWorkerConfig,
+	HandlerSet:    newHandlerSet,
+	HandlerFeed:   withHandlerFeed,
 	Override:      withOverrides,
 	Commands:      withCommands,
 	InvalidOption: errorOption,

@@ -15,4 +15,6 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	FlushStreams:    (*Execution).flushStreams,
 	EndStreamReplay: (*Execution).endStreamReplay,
 	LastAppend:      (*Execution).lastAppend,
+
+	SetHandlers: func(pool, handlers any) { pool.(*Pool).setHandlers(handlers.(map[string]Handler)) },
 })

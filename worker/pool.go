@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -238,6 +239,19 @@ func (p *Pool) assign(as []Assignment, now clockReading) {
 	if due, ok := p.delayed.next(); ok && due < p.timers.alarmAt {
 		p.timers.alarmAt = due
 		chansync.Notify(p.wakeTimers)
+	}
+}
+
+// setHandlers adds or replaces handlers for the attempts that have not started. It keeps
+// the others, since runs of their tasks may be on their way.
+func (p *Pool) setHandlers(handlers map[string]Handler) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.Copy(p.cfg.Handlers, handlers)
+	for _, x := range p.live {
+		if x.state == stateWaiting {
+			x.handler = p.cfg.Handlers[x.run.Spec.Task]
+		}
 	}
 }
 

@@ -58,6 +58,11 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Stub          func(handler Option) Option    // see schedulertest.Stub
 	EnqueueOnly   func() Option                  // as the last option, makes a scheduler for schedulertest.Client
 
+	// HandlerSet validates options that register handlers. HandlerFeed makes a node or
+	// remote worker take its handlers from a feed, and a node's schedule files authoritative.
+	HandlerSet  func(handlers []Option) (*node.HandlerSet, error)
+	HandlerFeed func(*node.HandlerFeed) Option
+
 	// Calls encodes calls as an enqueue command. In a handler they inherit the
 	// run's tenant. Set own if they go to the scheduler that runs the handler,
 	// where they must not reuse that run's ID.

@@ -185,10 +185,7 @@ func (d *Dispatcher) armRuns(st *store.State, now clockReading, which func(*stor
 // Attach registers a session's worker with its tasks and slots. Leases that the session
 // already holds stay with it. It gets no new ones until [Dispatcher.SetCapacity].
 func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int) {
-	known := make(map[string]bool, len(tasks))
-	for _, name := range tasks {
-		known[name] = true
-	}
+	known := taskSet(tasks)
 
 	d.mu.Lock()
 	defer d.unlock()

@@ -89,20 +89,25 @@ func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
 }
 
 // loadSessions copies the worker sessions in st into the tracker. Call it before
-// [readyQueue.setWorkers], which needs the capabilities that each session lists.
-func (r *leaseTracker) loadSessions(st *store.State) {
+// [readyQueue.setWorkers], which needs the capabilities that each session lists. It
+// reports whether the tasks of a worker changed.
+func (r *leaseTracker) loadSessions(st *store.State) (changed bool) {
 	if r.sessions == nil {
 		r.sessions = make(map[uint64]*store.Session)
 	}
 	for ses := range st.Sessions() {
-		if r.sessions[ses.ID] == nil {
+		if known := r.sessions[ses.ID]; known == nil || ses.Updated && (!known.Updated || !slices.Equal(known.Tasks, ses.Tasks)) {
 			own := ses
 			r.sessions[ses.ID] = &own
 		}
 	}
 	for session, w := range r.workers {
-		w.capabilities = cmp.Or(r.sessions[session], w.capabilities)
+		if ses := r.sessions[session]; ses != nil && ses != w.capabilities {
+			w.setSession(ses)
+			changed = changed || ses.Updated
+		}
 	}
+	return changed
 }
 
 // lostAfter returns how long (ns) a disconnected session keeps its leases.
@@ -172,7 +177,7 @@ func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 
 // attach registers a worker and resends any leases that its session already holds.
 func (r *leaseTracker) attach(w *workerState) {
-	w.capabilities = cmp.Or(r.sessions[w.session], new(store.Session))
+	w.setSession(cmp.Or(r.sessions[w.session], new(store.Session)))
 	for _, l := range r.leases {
 		if l.session == w.session {
 			w.count(&l, +1)
@@ -204,9 +209,9 @@ func (r *leaseTracker) detach(session uint64) {
 }
 
 // sessionsChanged removes the workers of ended sessions and schedules the
-// revocation of their leases. It reports whether a worker was removed.
-func (r *leaseTracker) sessionsChanged(st *store.State) (gone bool) {
-	r.loadSessions(st)
+// revocation of their leases. It reports whether a worker was removed or has other tasks.
+func (r *leaseTracker) sessionsChanged(st *store.State) (changed bool) {
+	changed = r.loadSessions(st)
 	for ses := range st.Sessions() {
 		r.trackSession(&ses, st.Meta().Elapsed)
 		if !ses.Ended || r.dead[ses.ID] {
@@ -215,12 +220,12 @@ func (r *leaseTracker) sessionsChanged(st *store.State) (gone bool) {
 		r.dead[ses.ID] = true
 		if r.workers[ses.ID] != nil {
 			delete(r.workers, ses.ID)
-			gone = true
+			changed = true
 		}
 		now := r.cfg.now().elapsed
 		r.orphanAll(ses.ID, func(run store.RunID) int64 { return now + r.revokeDelay(st, &ses, st.LiveRun(run)) })
 	}
-	return gone
+	return changed
 }
 
 // revokeDelay returns how long (ns) a run keeps its lease after its worker's session

@@ -37,6 +37,22 @@ type workerState struct {
 	scores map[string]float64 // from the application's router, by task
 }
 
+// setSession sets w's capabilities. An updated session also overrides the tasks that w
+// attached with, which may predate the update.
+func (w *workerState) setSession(ses *store.Session) {
+	if w.capabilities = ses; ses.Updated {
+		w.tasks = taskSet(ses.Tasks)
+	}
+}
+
+func taskSet(tasks []string) map[string]bool {
+	set := make(map[string]bool, len(tasks))
+	for _, name := range tasks {
+		set[name] = true
+	}
+	return set
+}
+
 // expireEarly removes the due times that have passed from w.early. A run that was leased
 // ahead of time counts toward w's capacity only once its entry is removed.
 func (w *workerState) expireEarly(elapsed int64) {

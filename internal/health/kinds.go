@@ -69,6 +69,21 @@ var (
 	DeclarationPending      = define("schedules_not_applied", Warning, Self, message.DeclarationPending)
 )
 
+// The files of "escapement serve".
+var (
+	CommandsRejected   = define("commands_file_rejected", Warning, Self, message.CommandsRejected)
+	CommandsPending    = define("commands_not_applied", Warning, Self, message.CommandsPending)
+	CommandUnavailable = define("command_unavailable", Warning, Task, message.CommandUnavailable)
+	CommandsOutdated   = define("file_outdated/commands", Warning, Self, message.CommandsOutdated)
+	SchedulesOutdated  = define("file_outdated/schedules", Warning, Self, message.SchedulesOutdated)
+	ScheduleUndeclared = define("schedule_undeclared", Warning, Schedule, message.ScheduleUndeclared)
+	WorkerWarning      = define("worker_warning", Warning, Peer, message.WorkerWarning)
+
+	MoreUnavailableCommands = define("omitted/command_unavailable", Warning, Self, message.MoreUnavailableCommands)
+	MoreUndeclared          = define("omitted/schedule_undeclared", Warning, Self, message.MoreUndeclared)
+	MoreWorkerWarnings      = define("omitted/worker_warning", Warning, Self, message.MoreWorkerWarnings)
+)
+
 // Runs, tasks and queues.
 var (
 	StepsIncompatible        = define("workflow_incompatible", Warning, Run, message.StepsIncompatible)

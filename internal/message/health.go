@@ -99,6 +99,20 @@ const (
 	DeclarationPending      = "schedules declared in code or files are not applied yet: %s"
 )
 
+// Health messages about the files of "escapement serve".
+const (
+	CommandsRejected        = "commands file was not applied, so the previous commands stay in effect: %s"
+	CommandsPending         = "added or deleted commands and changed run options are not in effect yet: %s"
+	CommandUnavailable      = "task %q cannot run on this machine, so its runs fail: %s"
+	CommandsOutdated        = "this node runs an older commands file than node %q: copy that file here"
+	SchedulesOutdated       = "schedule files are ignored because node %q has loaded a newer version: copy that version here, or edit these files to replace it"
+	ScheduleUndeclared      = "schedule %q is not in the schedule files but still runs: add it again, or delete it in the console or with escapement schedules delete"
+	WorkerWarning           = "worker %q reports: %s"
+	MoreUnavailableCommands = "additional commands that cannot run: %d"
+	MoreUndeclared          = "additional schedules that are not in the files: %d"
+	MoreWorkerWarnings      = "additional workers that report a problem: %d"
+)
+
 // Health messages that blame a schedule or task, and their notes in a run's explanation.
 const (
 	ScheduleRetrying  = "schedule %q keeps failing (run %v, failed attempts: %d): %s"

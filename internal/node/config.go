@@ -44,6 +44,11 @@ type Config struct {
 
 	Registry
 
+	// Feed, if set, replaces the handlers of Registry while the process runs. Redeclare is
+	// then called, and must not block.
+	Feed      *HandlerFeed
+	Redeclare func()
+
 	Slots        int           // concurrent handlers; 0 disables the worker
 	Labels       []store.Pair  // worker labels, sorted
 	Resources    []store.Use   // worker resources, sorted

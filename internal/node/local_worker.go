@@ -89,19 +89,40 @@ func (w *localWorker) releaseUnstarted(ctx context.Context) error {
 
 func (w *localWorker) sessionRequest() store.OpenSession {
 	open := store.OpenSession{Node: w.replica.ID(), App: w.cfg.App, Gen: w.cfg.Generation, Defaults: w.cfg.SetDefaults()}
-	handled := slices.Sorted(maps.Keys(w.cfg.Handlers))
-	enqueued := slices.Clone(w.cfg.Tasks)
+	tasks := w.cfg.sessionTasks()
+	open.Tasks, open.Asks, open.Uses = tasks.Tasks, tasks.Asks, tasks.Uses
 	if w.cfg.hasWorker() {
-		open.Tasks, open.Slots, open.Packs = handled, uint32(min(w.cfg.Slots, math.MaxInt32)), len(w.cfg.Batched) > 0
+		open.Slots, open.Packs = uint32(min(w.cfg.Slots, math.MaxInt32)), len(w.cfg.Batched) > 0
 		open.Labels, open.Resources = w.cfg.WorkerLabels(), w.cfg.Resources
+	}
+	return open
+}
+
+// sessionTasks returns the tasks and queues that a session of c registers.
+func (c *Config) sessionTasks() *store.SessionUpdate {
+	u := &store.SessionUpdate{Uses: slices.Compact(slices.Sorted(slices.Values(c.HandlerQueues)))}
+	handled := slices.Sorted(maps.Keys(c.Handlers))
+	enqueued := slices.Clone(c.Tasks)
+	if c.hasWorker() {
+		u.Tasks = handled
 	} else {
 		enqueued = append(enqueued, handled...)
 	}
 
-	open.Uses = slices.Compact(slices.Sorted(slices.Values(w.cfg.HandlerQueues)))
 	slices.Sort(enqueued)
-	open.Asks = slices.DeleteFunc(slices.Compact(enqueued), func(name string) bool { return slices.Contains(open.Tasks, name) })
-	return open
+	u.Asks = slices.DeleteFunc(slices.Compact(enqueued), func(name string) bool { return slices.Contains(u.Tasks, name) })
+	return u
+}
+
+// poolConfig is like [Config.Pool], but the handlers also write the attempt journal.
+func (w *localWorker) poolConfig(c *Config) worker.Config {
+	cfg := c.Pool(w.tel)
+	if w.journal != nil {
+		for task, f := range cfg.Handlers {
+			cfg.Handlers[task] = w.withJournal(f)
+		}
+	}
+	return cfg
 }
 
 // open creates the worker pool, which gets no runs until it is attached.
@@ -109,13 +130,8 @@ func (w *localWorker) open(ctx context.Context) error {
 	if !w.cfg.hasWorker() {
 		return nil
 	}
-	cfg := w.cfg.Pool(w.tel)
+	cfg := w.poolConfig(w.cfg)
 	cfg.Log = w.logSender
-	if w.journal != nil {
-		for task, f := range cfg.Handlers {
-			cfg.Handlers[task] = w.withJournal(f)
-		}
-	}
 	cfg.Checkpoint = w.replica.Checkpoint
 	cfg.Append = func(ctx context.Context, appends []store.Append) ([]store.Code, error) {
 		return w.replica.AppendItems(ctx, w.session, appends)

@@ -33,6 +33,7 @@ type Node struct {
 	Workflows     *workflowops.Service
 	Storage       *storageops.Service
 	Locks         *LockService
+	Files         *FileVersions
 	Peers         *PeerClient
 	Triggers      *TriggerService
 	RemoteWorkers *RemoteWorkerService
@@ -77,9 +78,9 @@ func New(cfg Config) (*Node, error) {
 	}
 	r := replica.New(replica.Config{
 		ID: cfg.ID, SingleNode: cfg.Cluster == nil, App: AppAuthor(cfg.App, cfg.Generation), Clock: cfg.Clock, Lifecycle: n.lifecycle,
-		Defaults: func(task string) *store.TaskDefaults { return n.cfg.Defaults[task] },
+		Defaults: func(task string) *store.TaskDefaults { return n.cfg.handlers().Defaults[task] },
 	})
-	n.Replica = r
+	n.Replica, n.Files = r, &FileVersions{r}
 	n.backpressure = &backpressureController{replica: r, disk: storageops.DiskMonitor{FixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
@@ -178,6 +179,9 @@ func (n *Node) Start(ctx context.Context) error {
 		n.Storage.StartBackups()
 		n.startOffsite(ctx)
 		n.attachWorker()
+		if n.cfg.Feed != nil {
+			n.Go(n.followFeed)
+		}
 		n.background.start(ctx)
 	})
 	if err != nil {
@@ -284,7 +288,7 @@ func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
 //
 // Errors: [store.ErrNotFound] if it does not exist.
 func (n *Node) DeleteQueue(ctx context.Context, name string) error {
-	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.HandlerQueues, name)}
+	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.handlers().HandlerQueues, name)}
 	err := n.Replica.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueDelete})
 	if errors.Is(err, store.ErrNotFound) && n.Replica.HasQueue(name) { // it had runs recently, and has no settings
 		return nil

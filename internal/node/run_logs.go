@@ -59,6 +59,9 @@ func (l *runLogService) mayOwn(worker store.Session, run *store.Run, fence uint6
 	if fence == run.Fence {
 		l.replica.View(func(st *store.State) { holder, _ = st.Session(run.Session) })
 	}
+	if holder.ID != 0 && holder.ID == worker.ID { // it may have dropped the task since
+		return true
+	}
 	return fence <= run.Fence && slices.Contains(worker.Tasks, run.Spec.Task) && (holder.ID == 0 || holder.Worker && holder.Node == worker.Node)
 }
 

@@ -276,6 +276,9 @@ func (n *Node) registerDefaults(ctx context.Context) error {
 			if !format.TaskDefaults.Open(n.Replica) {
 				continue
 			}
+			if current := n.cfg.WithInstalled().SetDefaults(); current != nil {
+				set.Tasks = current.Tasks
+			}
 			if err := n.Replica.SetDefaults(ctx, set); err == nil || errors.Is(err, store.ErrNotFound) {
 				return
 			}

@@ -22,14 +22,19 @@ type Operations[E any] struct {
 	FlushStreams    func(E, context.Context) error
 	EndStreamReplay func(E)
 	LastAppend      func(E) (uint64, bool)
+
+	SetHandlers func(pool, handlers any)
 }
 
-var registered any
+var (
+	registered  any
+	setHandlers func(pool, handlers any)
+)
 
 // Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
 // the empty result.
 func Register[E any](ops Operations[E]) struct{} {
-	registered = &ops
+	registered, setHandlers = &ops, ops.SetHandlers
 	return struct{}{}
 }
 
@@ -63,3 +68,7 @@ func LastAppend[E any](x E) (position uint64, skipped bool) { return operations[
 
 // EndStreamReplay stops a retried attempt x from skipping the items of earlier attempts.
 func EndStreamReplay[E any](x E) { operations[E]().EndStreamReplay(x) }
+
+// SetHandlers adds a map[string]worker.Handler to a *worker.Pool that already has handlers.
+// They replace those of the same tasks, except in attempts that have started.
+func SetHandlers(pool, handlers any) { setHandlers(pool, handlers) }

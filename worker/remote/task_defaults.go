@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -19,15 +21,30 @@ import (
 const declareInterval = 10 * time.Second
 
 // encodeDefaults returns the value of OpenRequest.default_records.
-func (w *Worker) encodeDefaults() ([]byte, error) {
-	return store.EncodeCommand(store.Command{Kind: store.KindSetDefaults, Defaults: w.opts.SetDefaults()})
+func encodeDefaults(c *node.Config) ([]byte, error) {
+	return store.EncodeCommand(store.Command{Kind: store.KindSetDefaults, Defaults: cmp.Or(c.SetDefaults(), new(store.SetDefaults))})
+}
+
+// decodeDefaults reverses [encodeDefaults]. Without records, the result is empty.
+func decodeDefaults(records []byte) (*store.SetDefaults, error) {
+	if len(records) == 0 {
+		return new(store.SetDefaults), nil
+	}
+	entry, err := store.DecodeBatch(records)
+	if err == nil && (len(entry.Commands) != 1 || entry.Commands[0].Defaults == nil) {
+		err = errors.New("want exactly one command that sets defaults")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("decode task defaults: %w: %w", scheduler.ErrInvalid, err)
+	}
+	return entry.Commands[0].Defaults, nil
 }
 
 // registerDefaults stores the task defaults of each session that was opened before the
 // cluster could store them, until ctx is done.
 func (w *Worker) registerDefaults(ctx context.Context) {
-	records, _ := w.encodeDefaults() // open has reported any error
 	for id := w.lacksDefaults.Load(); id != 0 && clock.Sleep(ctx, declareInterval); id = w.lacksDefaults.Load() {
+		records, _ := encodeDefaults(w.opts.WithInstalled()) // open has reported any error
 		req := &pb.SetDefaultsRequest{Session: id, DefaultRecords: records}
 		if _, err := w.client.nodes.invoke(ctx, callTimeout, pb.Declarations_SetDefaults_FullMethodName, req, new(pb.SetDefaultsResponse)); err == nil {
 			w.lacksDefaults.CompareAndSwap(id, 0)
@@ -59,10 +76,22 @@ func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRe
 	if err == nil {
 		err = s.admitAs(ctx, Access{Method: "Open", Worker: ses.Node, Tasks: ses.Tasks})
 	}
+	var update *store.SessionUpdate
+	if err == nil {
+		update, err = readUpdate(q.DefaultRecords)
+	}
+	if err == nil && update != nil {
+		ses.Tasks = update.Tasks
+		err = s.admitAs(ctx, Access{Method: "Open", Worker: ses.Node, Tasks: ses.Tasks})
+	}
 	if err != nil {
 		return nil, statusOf(err)
 	}
 	set, err := s.readDefaults(q.Defaults, q.DefaultRecords, ses.Tasks)
+	if err == nil && update != nil {
+		set = cmp.Or(set, new(store.SetDefaults))
+		set.Update, set.Started = update, true
+	}
 	if err == nil && set != nil {
 		ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 		defer cancel()
@@ -78,17 +107,11 @@ func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRe
 // readDefaults decodes and validates the defaults that a worker sends in either form. They
 // must belong to the tasks that it handles. It returns nil if there are none.
 func (s *service) readDefaults(asJSON map[string]string, records []byte, handled []string) (*store.SetDefaults, error) {
-	set := new(store.SetDefaults)
-	if len(records) > 0 {
-		entry, err := store.DecodeBatch(records)
-		if err == nil && (len(entry.Commands) != 1 || entry.Commands[0].Defaults == nil) {
-			err = errors.New("want exactly one command that sets defaults")
-		}
-		if err != nil {
-			return nil, fmt.Errorf("decode task defaults: %w: %w", scheduler.ErrInvalid, err)
-		}
-		set.Tasks = entry.Commands[0].Defaults.Tasks
+	sent, err := decodeDefaults(records)
+	if err != nil {
+		return nil, err
 	}
+	set := &store.SetDefaults{Tasks: sent.Tasks}
 	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
 		opts, err := parseRunOptions(asJSON[task])
 		var d *store.TaskDefaults

@@ -190,6 +190,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	wg.Go(func() { client.Run(work) })
 	wg.Go(func() { w.logs.Run(work) })
 	wg.Go(func() { w.registerDefaults(work) })
+	wg.Go(func() { w.followFeed(work) })
 	lost := make(chan error, 1)
 	wg.Go(func() { lost <- w.maintainSession(work) })
 
@@ -241,14 +242,15 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 
 // open opens a worker session with the cluster. last is the previous session, or 0.
 func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error) {
-	defaults, err := w.encodeDefaults()
+	current := w.opts.WithInstalled()
+	defaults, err := encodeDefaults(current)
 	if err != nil {
 		return nil, err
 	}
 	res := new(pb.OpenResponse)
 	req := &pb.OpenRequest{
-		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(w.opts.Handlers)), Slots: uint32(w.opts.Slots),
-		Queues: w.opts.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: len(w.opts.Batched) > 0,
+		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(current.Handlers)), Slots: uint32(w.opts.Slots),
+		Queues: current.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: len(w.opts.Batched) > 0,
 		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
 		DefaultRecords: defaults,
 	}

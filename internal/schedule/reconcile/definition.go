@@ -127,6 +127,11 @@ type Config struct {
 	StrictFiles bool // fail Start if the files or sources are rejected
 	Calendars   map[string][]store.Exclusion
 
+	// Authoritative makes File the definition of the cluster's jobs, as a crontab is:
+	// removing a schedule deletes it, a schedule may precede its task, and an outdated
+	// copy is not applied. It must not be combined with Schedules or Sources.
+	Authoritative bool
+
 	Queues, Tenants map[string]store.Queue // by name; the node stores them
 
 	// Task returns the defaults of a task with a local handler, or nil.

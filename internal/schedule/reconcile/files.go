@@ -2,7 +2,11 @@ package reconcile
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
+	"hash"
 	"maps"
 	"os"
 	"path/filepath"
@@ -21,6 +25,13 @@ type DeclaredSchedules struct {
 	Prune       bool
 	Definitions []*ScheduleDefinition
 	Warnings    []schedfile.Warning
+
+	digest       string // of the files' contents and generation
+	keepsRemoved bool   // a file has "prune: false"
+
+	// What authoritative files delete without Prune; see [Reconciler.recordVersion].
+	prunesAll bool
+	previous  map[string]bool // by ID
 
 	icsPaths       []string // referenced iCalendar files
 	icsFingerprint string   // taken before they were read
@@ -48,8 +59,9 @@ func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*Declar
 	if path != "" && len(names) == 0 { // the volume may not be mounted or populated yet
 		r.errs = append(r.errs, fmt.Errorf("directory %s has no schedule files (*.yaml, *.yml, *.json): %w", path, store.ErrInvalid))
 	}
+	digest := sha256.New()
 	for _, name := range names {
-		f, err := readFile(name)
+		f, err := readFile(name, digest)
 		r.add(f, err, r.resolveICS)
 	}
 	for _, source := range sources {
@@ -66,6 +78,8 @@ func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*Declar
 		d.Schedule.App, d.Schedule.Gen = set.Owner, set.Generation
 		d.Author = fmt.Sprintf("%s/%d", set.Owner, set.Generation)
 	}
+	digest.Write(binary.AppendUvarint(nil, set.Generation))
+	set.digest = hex.EncodeToString(digest.Sum(nil)[:12])
 	set.icsFingerprint = r.icsFingerprint.String()
 	return set, schedfile.Join(r.errs...)
 }
@@ -100,7 +114,7 @@ func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsFile
 		set.Owner, b.owner = f.Owner, f.OwnerAt
 	}
 	set.Generation = max(f.Generation, set.Generation)
-	set.Prune = set.Prune || f.Prune
+	set.Prune, set.keepsRemoved = set.Prune || f.Prune, set.keepsRemoved || f.NoPrune
 	set.Warnings = append(set.Warnings, f.Warnings...)
 
 	for _, e := range f.Schedules {
@@ -158,11 +172,13 @@ func (b *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, 
 	return result.file, result.err
 }
 
-func readFile(name string) (*schedfile.File, error) {
+// readFile parses a schedule file, and adds its content to digest.
+func readFile(name string, digest hash.Hash) (*schedfile.File, error) {
 	data, err := schedfile.Read(name, schedfile.MaxBytes)
 	if err != nil {
 		return nil, err
 	}
+	digest.Write(data)
 	return schedfile.Parse(name, data)
 }
 

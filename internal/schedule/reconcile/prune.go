@@ -90,7 +90,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 	}
 
 	list := findUndeclared(slices.Values(stored), r.cfg.InCode(), files)
-	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(orphan orphanedSchedule) bool { return orphan.owner.Prune }) {
+	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, files.deletes) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {
 			return true, nil //nolint:nilerr // delete nothing on incomplete input; watchFiles reports the error
 		}
@@ -98,9 +98,9 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 
 	var ids []string
 	for _, orphan := range list {
-		if !orphan.owner.Prune {
+		if !files.deletes(orphan) {
 			ids = append(ids, orphan.sc.ID)
-			if warn && orphan.sc.Next != 0 && !orphan.sc.Paused && len(ids) <= maxUndeclaredWarnings {
+			if warn && !r.cfg.Authoritative && orphan.sc.Next != 0 && !orphan.sc.Paused && len(ids) <= maxUndeclaredWarnings {
 				r.log.Warn("schedule is no longer declared but is still active; remove it with DeleteSchedule or WithPrune", keyScheduleID, orphan.sc.ID)
 			}
 			continue
@@ -115,6 +115,9 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 		switch {
 		case err == nil:
 			r.log.Info("schedule deleted because it is no longer declared", keyScheduleID, orphan.sc.ID)
+			if r.cfg.Authoritative {
+				r.deleted.Store(orphan.sc.ID, orphan.sc)
+			}
 		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict): // ignore concurrent deletions and declarations
 			return deferred, fmt.Errorf("delete schedule %q: %w", orphan.sc.ID, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,6 +40,10 @@ type Reconciler struct {
 
 	sourcesErr atomic.Pointer[error] // why sources are failing
 
+	loaded  atomic.Pointer[DeclaredSchedules] // the last valid files, if they are authoritative
+	reload  atomic.Bool                       // see Reload
+	deleted sync.Map                          // of pruned *store.Schedule by ID; see cancelStranded
+
 	follower defaultsFollower
 
 	// Owned by Start, and then by watchFiles.
@@ -47,6 +52,8 @@ type Reconciler struct {
 	icsPaths     []string                                 // referenced iCalendar files
 	fingerprints map[string]scheduleDefinitionFingerprint // last declared from files, by schedule ID
 	deferred     []*ScheduleDefinition                    // file declarations to retry
+	awaiting     map[string]*ScheduleDefinition           // those of them whose task is unknown, by ID
+	fileIDs      map[string]bool                          // of the schedules in the files that were last applied
 	cancelPrune  context.CancelFunc                       // cancels background pruning
 }
 
@@ -61,6 +68,7 @@ const (
 	keyVersion    = "version"
 	keyError      = "error"
 	keyWorker     = "worker"
+	keyPeer       = "peer"
 	keyPath       = "path"
 	keySchedules  = "schedules" // a count
 )
@@ -109,7 +117,7 @@ func (r *Reconciler) Problems() (problems []health.Problem) {
 			problems = append(problems, health.DeclarationPending.New("", (*cause).Error()))
 		}
 	}
-	return problems
+	return append(problems, r.describeDifferences()...)
 }
 
 // declareCalendars creates the declared calendars that do not exist yet.
@@ -137,11 +145,11 @@ func (r *Reconciler) declareCalendars(ctx context.Context) error {
 }
 
 // isRetryable reports whether a rejected definition may succeed unchanged: its
-// custom trigger is unavailable, its tenant or the cluster is at capacity, or a newer
-// release has dropped or renamed it.
+// custom trigger is unavailable, its tenant or the cluster is at capacity, a newer
+// release has dropped or renamed it, or it waits for its task.
 func isRetryable(err error) bool {
 	_, busy := errors.AsType[*nodeerr.OverloadedError](err)
-	return node.IsTriggerUnavailable(err) || busy || errors.Is(err, errNewerRelease)
+	return node.IsTriggerUnavailable(err) || busy || errors.Is(err, errNewerRelease) || errors.Is(err, errAwaitsTask)
 }
 
 // declareAll stores the declared schedules. It returns those that failed with a
@@ -182,6 +190,9 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 
 // declare stores a schedule, unless it is unchanged since it was last declared.
 func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
+	if err := r.checkTasksKnown(d); err != nil {
+		return err
+	}
 	d, err := r.cfg.Complete(d)
 	if err != nil {
 		return err

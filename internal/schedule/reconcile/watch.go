@@ -44,6 +44,9 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 		if time.Since(r.polledAt) >= sourcePollInterval {
 			r.pollSources(ctx)
 		}
+		if r.reload.Swap(false) || r.taskArrived() {
+			applied = ""
+		}
 		current := fingerprint(r.cfg.File, r.sources, r.icsPaths)
 		if idle++; current != previous || current != applied || len(r.deferred) > 0 {
 			idle = 0
@@ -57,8 +60,9 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 			current = fingerprint(r.cfg.File, r.sources, r.icsPaths) // the referenced files may have changed
 		}
 		previous = current
+		r.cancelStranded(ctx)
 
-		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay {
+		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay && r.newerFilesOn() == "" {
 			lastRetry, retryDelay = time.Now(), min(2*retryDelay, maxRetryDelay)
 			if remaining, err := r.declareAll(ctx, r.deferred, &r.filesDeferred); err == nil {
 				r.deferred = remaining
@@ -80,7 +84,7 @@ func (r *Reconciler) pollSources(ctx context.Context) {
 // applyFiles applies the schedule files and returns their fingerprint. It returns
 // "" after a failure that should be retried even if the files do not change.
 func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
-	r.icsPaths, r.deferred = nil, nil
+	r.icsPaths, r.deferred, r.awaiting = nil, nil, make(map[string]*ScheduleDefinition)
 	handled = fingerprint(r.cfg.File, r.sources, nil)
 	set, err := r.readFiles(ctx)
 	r.icsPaths, handled = set.icsPaths, handled+set.icsFingerprint
@@ -89,6 +93,17 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 		if errors.Is(err, store.ErrUnknownTask) || errors.Is(err, store.ErrConflict) || errors.Is(err, trigger.ErrUnknown) {
 			return "" // may be resolved without editing the files
 		}
+		return handled
+	}
+
+	if err := r.recordVersion(ctx, set); err != nil {
+		r.rejectFiles(err)
+		return ""
+	}
+	if newer := r.newerFilesOn(); newer != "" {
+		r.log.Warn("schedule files ignored because another node has loaded a newer version", keyPath, r.cfg.File, keyPeer, newer)
+		r.filesErr.Store(nil)
+		r.filesDeferred.Store(nil)
 		return handled
 	}
 
@@ -106,6 +121,7 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	for _, w := range set.Warnings[:min(len(set.Warnings), schedfile.MaxReported)] {
 		r.log.Warn("possible mistake in schedule file", keyPath, w.Pos.String(), keyError, w.Text)
 	}
+	r.fileIDs = set.ids()
 	r.fileWarnings.Store(new(set.Warnings))
 	r.filesErr.Store(nil)
 	r.log.Info("schedule files applied", keyPath, r.cfg.describeFileSources(), keySchedules, len(set.Definitions))
@@ -181,6 +197,9 @@ func (r *Reconciler) validate(ctx context.Context, defs []*ScheduleDefinition) (
 		}
 
 		for _, err := range p.errs {
+			if r.cfg.Authoritative && errors.Is(err, store.ErrUnknownTask) {
+				continue // see checkTasksKnown
+			}
 			at := p.def.At
 			if inner, ok := errors.AsType[*schedfile.Error](err); ok { // use the more precise position
 				at, err = inner.Pos, inner.Err

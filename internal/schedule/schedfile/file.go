@@ -55,6 +55,7 @@ type File struct {
 	Owner      string
 	Generation uint64
 	Prune      bool
+	NoPrune    bool // prune is false, rather than absent
 	Schedules  []*Schedule
 	Warnings   []Warning
 }
@@ -124,7 +125,7 @@ func Parse(name string, data []byte) (*File, error) {
 		"$schema":    func(n *yaml.Node) { p.parseString(n) }, // for editors
 		"owner":      func(n *yaml.Node) { f.Owner, f.OwnerAt = p.parseString(n), p.pos(n) },
 		"generation": func(n *yaml.Node) { f.Generation = uint64(p.parseCount(n)) },
-		"prune":      func(n *yaml.Node) { f.Prune = p.parseBool(n) },
+		"prune":      func(n *yaml.Node) { f.Prune = p.parseBool(n); f.NoPrune = !f.Prune },
 	})
 	// A null list is an error, because with prune it would delete every schedule.
 	parsers["schedules"] = func(n *yaml.Node) {

@@ -1,0 +1,150 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// FileVersions orders the copies of a file that the nodes of a cluster have loaded, so
+// that a node can detect that its own is outdated. It compares contents, because a
+// deploy or a mount gives an old copy a new modification time.
+//
+// A version that no node has loaded before is the newest. An earlier version becomes the
+// newest again only if a node goes back to it from the newest, which is a rollback.
+// A single node's copy is always the newest.
+type FileVersions struct {
+	replica *replica.Replica
+}
+
+// A TrackedFile identifies a file of which each node has a copy.
+type TrackedFile struct {
+	Name string
+
+	// Shared means that all copies should be equal. Otherwise two versions are compared
+	// only if a node has gone from one to the other.
+	Shared bool
+}
+
+const (
+	fileVersionsSpace = "escapement.file-versions"
+	maxFileVersions   = 200 // an older copy counts as new
+)
+
+// A fileHistory is the stored record of a [TrackedFile].
+type fileHistory struct {
+	Versions []fileVersion     `json:"versions"` // oldest first
+	Nodes    map[string]string `json:"nodes"`    // the digest that each member loaded last
+}
+
+type fileVersion struct {
+	Digest string `json:"digest"`
+	Series string `json:"series,omitempty"` // versions of different series are unrelated
+	Node   string `json:"node"`             // that introduced it
+}
+
+// Record notes that this node has loaded the version of file with the given digest. It
+// reports whether every member has that version.
+func (v *FileVersions) Record(ctx context.Context, file TrackedFile, digest string) (everywhere bool, _ error) {
+	if v.replica.SingleNode() {
+		return true, nil
+	}
+	for {
+		if err := v.replica.AwaitAllWrites(ctx); err != nil {
+			return false, err
+		}
+		var err error
+		h, version := v.read(file)
+		members := v.replica.Members()
+
+		if h.Nodes[v.replica.ID()] != digest || h.index(digest) < 0 {
+			h.add(file, v.replica.ID(), digest)
+			maps.DeleteFunc(h.Nodes, func(id, _ string) bool {
+				return !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == id })
+			})
+			data, _ := json.Marshal(h) // it holds only strings
+			put := &store.PutRecord{Record: store.Record{Space: fileVersionsSpace, Key: file.Name, Version: version, Data: data}}
+			err = v.replica.Call(ctx, store.Command{Kind: store.KindPutRecord, Record: put})
+			if errors.Is(err, store.ErrConflict) && v.changedSince(ctx, file, version) {
+				continue
+			}
+			if err == nil {
+				err = v.replica.AwaitOwnWrites(ctx) // for NewerOn
+			}
+		}
+		return err == nil && !slices.ContainsFunc(members, func(m cluster.Member) bool { return h.Nodes[m.ID] != digest }), err
+	}
+}
+
+// changedSince tells a concurrent write from a full record store, which is a conflict too.
+func (v *FileVersions) changedSince(ctx context.Context, file TrackedFile, version uint64) bool {
+	if v.replica.AwaitAllWrites(ctx) != nil {
+		return false
+	}
+	_, current := v.read(file)
+	return current != version
+}
+
+// NewerOn returns the node that introduced the newest version of file, or "" if that
+// version has the given digest.
+func (v *FileVersions) NewerOn(file TrackedFile, digest string) (node string) {
+	if v.replica.SingleNode() {
+		return ""
+	}
+	h, _ := v.read(file)
+	if own := h.index(digest); own >= 0 && h.newest(own) != own {
+		return h.Versions[h.newest(own)].Node
+	}
+	return ""
+}
+
+func (v *FileVersions) read(file TrackedFile) (h *fileHistory, version uint64) {
+	var r *store.Record
+	v.replica.View(func(st *store.State) { r = st.Record(fileVersionsSpace, file.Name) })
+	h = &fileHistory{Nodes: make(map[string]string)}
+	if r == nil {
+		return h, 0
+	}
+	_ = json.Unmarshal(r.Data, h) // only Record writes it
+	return h, r.Version
+}
+
+func (h *fileHistory) add(file TrackedFile, node, digest string) {
+	previous, known := h.index(h.Nodes[node]), h.index(digest)
+	h.Nodes[node] = digest
+
+	next := fileVersion{Digest: digest, Node: node}
+	if previous >= 0 {
+		next.Series = h.Versions[previous].Series
+	}
+	if !file.Shared {
+		next.Series = cmp.Or(next.Series, digest)
+	}
+	if known >= 0 {
+		if previous != h.newest(known) {
+			return
+		}
+		h.Versions = slices.Delete(h.Versions, known, known+1)
+	}
+	h.Versions = append(h.Versions[max(len(h.Versions)+1-maxFileVersions, 0):], next)
+}
+
+func (h *fileHistory) index(digest string) int {
+	return slices.IndexFunc(h.Versions, func(v fileVersion) bool { return v.Digest == digest })
+}
+
+// newest returns the index of the last version in the series of version i.
+func (h *fileHistory) newest(i int) int {
+	last := len(h.Versions) - 1
+	for h.Versions[last].Series != h.Versions[i].Series {
+		last--
+	}
+	return last
+}

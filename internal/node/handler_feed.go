@@ -1,0 +1,242 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"reflect"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// A HandlerSet is one version of all the handlers of a process. It is immutable.
+type HandlerSet struct {
+	Registry        // only Handlers, Defaults and HandlerQueues are used
+	Digest   string // of the file that declares them; empty without one
+	Source   any    // the root package's configuration of these handlers
+}
+
+// A HandlerFeed replaces the handlers of one running node or remote worker. Attempts
+// that have started keep their handler. It is safe for concurrent use.
+type HandlerFeed struct {
+	initial   *HandlerSet
+	latest    atomic.Pointer[HandlerSet]
+	installed atomic.Pointer[HandlerSet]
+	problems  atomic.Pointer[[]health.Problem]
+	failure   atomic.Pointer[error] // why the cluster does not have the installed set
+	changed   chan struct{}
+}
+
+// NewHandlerFeed returns the feed of a process that starts with the given handlers.
+func NewHandlerFeed(initial *HandlerSet) *HandlerFeed {
+	f := &HandlerFeed{initial: initial, changed: make(chan struct{}, 1)}
+	f.latest.Store(initial)
+	f.installed.Store(initial)
+	f.problems.Store(new([]health.Problem))
+	return f
+}
+
+// Publish replaces the handlers without waiting for the change to take effect. A node
+// then applies its schedule files again, since they inherit the tasks' defaults.
+func (f *HandlerFeed) Publish(set *HandlerSet) {
+	f.latest.Store(set)
+	chansync.Notify(f.changed)
+}
+
+// Report replaces the problems of the handlers' source. A node lists them in its health,
+// and a remote worker sends them to the cluster.
+func (f *HandlerFeed) Report(problems []health.Problem) {
+	f.problems.Store(&problems)
+	chansync.Notify(f.changed)
+}
+
+// Installed returns the set that the process executes.
+func (f *HandlerFeed) Installed() *HandlerSet { return f.installed.Load() }
+
+func (f *HandlerFeed) describeProblems() (problems []health.Problem) {
+	if err := f.failure.Load(); err != nil {
+		problems = append(problems, health.CommandsPending.New("", (*err).Error()))
+	}
+	return append(problems, *f.problems.Load()...)
+}
+
+// handlers returns the registry that holds c's current handlers, without the built-in ones
+// if they come from a feed.
+func (c *Config) handlers() *Registry {
+	if c.Feed == nil {
+		return &c.Registry
+	}
+	return &c.Feed.Installed().Registry
+}
+
+// WithInstalled returns c with the handlers that its feed has installed. It returns c
+// itself if there is no feed.
+func (c *Config) WithInstalled() *Config {
+	if c.Feed == nil {
+		return c
+	}
+	return c.withHandlers(c.Feed.Installed())
+}
+
+func (c *Config) withHandlers(set *HandlerSet) *Config {
+	next := *c
+	next.Handlers, next.Defaults, next.HandlerQueues = maps.Clone(set.Handlers), set.Defaults, set.HandlerQueues
+	for task, h := range c.Handlers {
+		if c.Defaults[task] == nil { // built in
+			next.Handlers[task] = h
+		}
+	}
+	return &next
+}
+
+// A FeedTarget connects a [HandlerFeed] to a worker pool and its session.
+type FeedTarget struct {
+	Remote bool
+	Logger *slog.Logger
+
+	// Install adds the handlers of a configuration to the pool.
+	Install func(*Config)
+	// Session returns the ID of the current session.
+	Session func() uint64
+	// Register commits a change to that session.
+	Register func(context.Context, *store.SetDefaults) error
+	// Applied, if set, is called once for each set, after the first attempt to register it.
+	// It is called again if it fails.
+	Applied func(ctx context.Context, set *HandlerSet) error
+}
+
+// feedRetryInterval is how often a failed registration is retried, and how soon a new
+// session is noticed.
+const feedRetryInterval = time.Second
+
+// FollowFeed applies the changes of c.Feed to t until ctx is done. The pool gets new
+// handlers before the leader does, so that it has one for every run that it is assigned.
+func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
+	f, ticker := c.Feed, time.NewTicker(feedRetryInterval)
+	defer ticker.Stop()
+
+	var applied *HandlerSet
+	registration := sessionRegistration{last: c.withHandlers(f.initial).sessionChange()}
+	for {
+		set := f.latest.Load()
+		current := c.withHandlers(set)
+		if set != f.Installed() {
+			t.Install(current)
+			f.installed.Store(set)
+		}
+
+		change := current.sessionChange()
+		if t.Remote {
+			change.Update.Warning = worker.CutError(strings.Join(health.Reasons(*f.problems.Load()), "; "))
+		}
+		err := registration.sync(ctx, &t, change)
+		if set != applied && t.Applied != nil && t.Applied(ctx, set) == nil {
+			applied = set
+		}
+
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			f.failure.Store(nil)
+		case f.failure.Swap(&err) == nil:
+			t.Logger.Error("cannot register the changed tasks with the cluster; will retry", keyError, err)
+		}
+
+		select {
+		case <-ctx.Done():
+		case <-f.changed:
+		case <-ticker.C:
+		}
+	}
+}
+
+// sessionChange returns the command that gives a session the tasks and defaults of c.
+func (c *Config) sessionChange() *store.SetDefaults {
+	change := c.SetDefaults()
+	if change == nil {
+		change = &store.SetDefaults{Started: true}
+	}
+	change.Update = c.sessionTasks()
+	return change
+}
+
+// A sessionRegistration tracks what the cluster has stored for a process's session.
+type sessionRegistration struct {
+	last    *store.SetDefaults // nil if unknown
+	session uint64             // that last was sent to; 0 if nothing has changed since startup
+}
+
+// sync registers change unless the session already has it.
+func (r *sessionRegistration) sync(ctx context.Context, t *FeedTarget, change *store.SetDefaults) error {
+	session := t.Session()
+	if reflect.DeepEqual(change, r.last) && (r.session == 0 || r.session == session) {
+		return nil
+	}
+
+	command := *change
+	command.Session = session
+	err := t.Register(ctx, &command)
+	if err == nil {
+		r.last, r.session = change, session
+	} else if !errors.Is(err, store.ErrFormatLevel) || t.Remote { // it may have been applied, now or with a new session
+		r.last = nil
+	}
+	return err
+}
+
+// followFeed applies the changes of the node's feed until ctx is done.
+func (n *Node) followFeed(ctx context.Context) {
+	w := n.worker
+	n.cfg.FollowFeed(ctx, FeedTarget{
+		Logger:   n.log,
+		Session:  func() uint64 { return w.session },
+		Register: n.Replica.SetDefaults,
+		Install: func(c *Config) {
+			if w.pool != nil {
+				workerbridge.SetHandlers(w.pool, w.poolConfig(c).Handlers)
+			}
+		},
+		Applied: func(ctx context.Context, set *HandlerSet) error {
+			if set != n.cfg.Feed.initial {
+				n.cfg.Redeclare()
+			}
+			if set.Digest == "" {
+				return nil
+			}
+			_, err := n.Files.Record(ctx, commandsFile, set.Digest)
+			return err
+		},
+	})
+}
+
+// commandsFile is not shared: each node may have commands of its own.
+var commandsFile = TrackedFile{Name: "commands"}
+
+// describeFeed returns the problems of the node's feed, and those that remote workers
+// report about theirs.
+func (n *Node) describeFeed() (problems []health.Problem) {
+	for ses := range Walk(n, (*store.State).Sessions) {
+		if ses.Warning != "" && !ses.Ended {
+			problems = append(problems, health.WorkerWarning.New(ses.Node, ses.Node, ses.Warning))
+		}
+	}
+	problems = health.Summarize(problems, health.MoreWorkerWarnings)
+
+	f := n.cfg.Feed
+	if f == nil {
+		return problems
+	}
+	if newer := n.Files.NewerOn(commandsFile, f.Installed().Digest); newer != "" {
+		problems = append(problems, health.CommandsOutdated.New("commands", newer))
+	}
+	return append(problems, f.describeProblems()...)
+}

@@ -1,0 +1,258 @@
+package schedules_test
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// reloadDelay covers two polls of a file and a retry.
+const reloadDelay = 5 * time.Second
+
+// returning handles a task by returning result, after as many seconds as its input.
+func returning(task, result string, defaults ...scheduler.RunOption) scheduler.Option {
+	return scheduler.WithHandler(scheduler.NewTask[int, string](task, defaults...), func(ctx context.Context, seconds int) (string, error) {
+		select {
+		case <-time.After(time.Duration(seconds) * time.Second):
+			return result, nil
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	})
+}
+
+func handlerSet(t *testing.T, digest string, handlers ...scheduler.Option) *node.HandlerSet {
+	t.Helper()
+	set, err := apitest.Root.HandlerSet(handlers)
+	apitest.NoError(t, err)
+	set.Digest = digest
+	return set
+}
+
+func feedOf(t *testing.T, handlers ...scheduler.Option) (*node.HandlerFeed, scheduler.Option) {
+	t.Helper()
+	feed := node.NewHandlerFeed(handlerSet(t, "first", handlers...))
+	return feed, apitest.Root.HandlerFeed(feed)
+}
+
+func enqueueNamed(t *testing.T, s *scheduler.Scheduler, task string, seconds int) scheduler.Future[string] {
+	t.Helper()
+	return apitest.Enqueue(t, s, scheduler.NewTask[int, string](task), seconds)
+}
+
+func wantFirstResult(t *testing.T, s *scheduler.Scheduler, f scheduler.Future[string], want string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	got, err := f.Wait(ctx)
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, "result", got, want)
+	apitest.WantEqual(t, "attempts", int(apitest.Get(t, s, f.ID()).Attempt), 1)
+}
+
+func wantProblems(t *testing.T, s *scheduler.Scheduler, want ...string) {
+	t.Helper()
+	var got []string
+	for _, p := range apitest.Root.Node(s).Health().Problems {
+		got = append(got, strings.TrimSpace(p.Kind+" "+p.Subject))
+	}
+	apitest.WantLines(t, "health problems", got, want...)
+}
+
+func wantSchedules(t *testing.T, s *scheduler.Scheduler, want ...string) {
+	t.Helper()
+	var got []string
+	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+		got = append(got, sc.ID)
+	}
+	apitest.WantLines(t, "schedules", got, want...)
+}
+
+// dailyFile returns a schedule file with a schedule for each "id" or "id=task".
+func dailyFile(entries ...string) string {
+	text := "schedules:\n"
+	for _, e := range entries {
+		id, task, named := strings.Cut(e, "=")
+		if !named {
+			task = "job"
+		}
+		text += "  - {id: " + id + ", task: " + task + ", cron: '@daily', input: 0}\n"
+	}
+	return text
+}
+
+func editFile(t *testing.T, path, text string) {
+	t.Helper()
+	time.Sleep(time.Second)
+	writeFile(t, path, text)
+	time.Sleep(reloadDelay)
+}
+
+// checkReplacement replaces the handlers "job" and "gone" while both are running.
+func checkReplacement(t *testing.T, s *scheduler.Scheduler, feed *node.HandlerFeed) {
+	t.Helper()
+	edited, deleted := enqueueNamed(t, s, "job", 30), enqueueNamed(t, s, "gone", 30)
+	time.Sleep(time.Second)
+	feed.Publish(handlerSet(t, "second", returning("job", "new"), returning("added", "added", scheduler.InQueue("extra"))))
+	time.Sleep(reloadDelay)
+
+	stranded := enqueueNamed(t, s, "gone", 0)
+	wantFirstResult(t, s, enqueueNamed(t, s, "job", 0), "new")
+	wantFirstResult(t, s, apitest.Enqueue(t, s, scheduler.NewTask[int, string]("added", scheduler.InQueue("extra")), 0), "added")
+	wantFirstResult(t, s, edited, "old")
+	wantFirstResult(t, s, deleted, "old")
+	apitest.WantEqual(t, "attempts of a deleted task", int(apitest.Get(t, s, stranded.ID()).Attempt), 0)
+}
+
+func TestHandlerFeed_ReplacesHandlersOfNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		feed, option := feedOf(t, returning("job", "old"), returning("gone", "old"))
+		checkReplacement(t, apitest.Start(t, option), feed)
+	})
+}
+
+func TestLongHandlerFeed_SurvivesLeaderChange(t *testing.T) {
+	feeds := make(map[string]*node.HandlerFeed)
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+		feed, option := feedOf(t)
+		feeds[id] = feed
+		return []scheduler.Option{option}
+	}, func(w *apitest.SimCluster) {
+		t, followers := w.T, w.Followers()
+		s, feed := w.Nodes[followers[0]], feeds[followers[0]]
+		time.Sleep(reloadDelay) // every node records the first version
+		feed.Publish(handlerSet(t, "own", returning("job", "old"), returning("gone", "old")))
+		time.Sleep(reloadDelay)
+		checkReplacement(t, s, feed)
+		wantProblems(t, w.Nodes[followers[1]], "file_outdated commands")
+
+		w.Stop(w.Leader())
+		w.Leader()
+		wantFirstResult(t, s, enqueueNamed(t, s, "job", 0), "new")
+	})
+}
+
+func TestHandlerFeed_EditsCommandsAtOlderFormatLevel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		feed, option := feedOf(t, returning("job", "old"))
+		s := apitest.Start(t, option, apitest.WithMaxLevel(store.Level3))
+		feed.Publish(handlerSet(t, "added", returning("job", "new"), returning("added", "")))
+		time.Sleep(reloadDelay)
+		wantProblems(t, s, "commands_not_applied")
+		wantFirstResult(t, s, enqueueNamed(t, s, "job", 0), "new")
+
+		feed.Publish(handlerSet(t, "edited", returning("job", "newer")))
+		time.Sleep(reloadDelay)
+		wantProblems(t, s)
+		wantFirstResult(t, s, enqueueNamed(t, s, "job", 0), "newer")
+	})
+}
+
+func TestAuthoritativeFiles_ScheduleWaitsForItsTaskAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		writeFile(t, path, dailyFile("a=later", "b"))
+		feed, option := feedOf(t, returning("job", ""))
+		s := apitest.Start(t, option, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path))
+		time.Sleep(2 * time.Minute)
+		wantSchedules(t, s, "b")
+		wantProblems(t, s, "schedules_not_applied")
+
+		feed.Publish(handlerSet(t, "second", returning("job", "", scheduler.Timeout(time.Hour)), returning("later", "", scheduler.Timeout(time.Hour))))
+		time.Sleep(reloadDelay)
+		wantSchedules(t, s, "a", "b")
+		wantProblems(t, s)
+		apitest.Root.Node(s).Replica.View(func(st *store.State) {
+			for _, id := range []string{"a", "b"} {
+				apitest.WantEqual(t, "timeout of "+id, time.Duration(st.Schedule(id).Spec.Timeout), time.Hour)
+			}
+		})
+	})
+}
+
+func TestLongAuthoritativeFiles_DeleteRemovedSchedules(t *testing.T) {
+	for name, tc := range map[string]struct {
+		header                       string
+		running, restarted, problems []string
+	}{
+		"by default":   {"", []string{"a", "b"}, []string{"a"}, nil},
+		"prune: false": {"prune: false\n", []string{"a", "b", "c"}, []string{"a", "b", "c"}, nil},
+		"an owner":     {"owner: shop\n", []string{"a", "b"}, []string{"a", "b"}, []string{"schedule_undeclared b"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir, path := t.TempDir(), filepath.Join(t.TempDir(), "schedules.yaml")
+				start := func() *scheduler.Scheduler {
+					_, option := feedOf(t, returning("job", ""))
+					return apitest.Start(t, option, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path), scheduler.WithDataDir(dir))
+				}
+				writeFile(t, path, tc.header+dailyFile("a", "b", "c"))
+				s := start()
+				apitest.NoError(t, s.Schedule(t.Context(), "manual", scheduler.Cron("@daily"), scheduler.NewTask[int, string]("job").With(0)))
+				editFile(t, path, tc.header+dailyFile("a", "b"))
+				wantSchedules(t, s, slices.Concat(tc.running, []string{"manual"})...)
+				apitest.Shutdown(t, s)
+
+				writeFile(t, path, tc.header+dailyFile("a"))
+				s = start()
+				wantSchedules(t, s, slices.Concat(tc.restarted, []string{"manual"})...)
+				wantProblems(t, s, tc.problems...)
+			})
+		})
+	}
+}
+
+func TestAuthoritativeFiles_CancelRetriesOfDeletedJob(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		writeFile(t, path, "schedules: [{id: a, task: job, cron: '* * * * *', input: 5}]")
+		feed, option := feedOf(t, returning("job", "", scheduler.Timeout(time.Second), apitest.ExactBackoff(time.Hour, 3)))
+		s := apitest.Start(t, option, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path))
+		time.Sleep(70 * time.Second)
+
+		editFile(t, path, "schedules: []")
+		apitest.WantEqual(t, "live runs while the command exists", apitest.Live(t, s), 1)
+		feed.Publish(handlerSet(t, "empty"))
+		time.Sleep(reloadDelay)
+		apitest.WantEqual(t, "live runs", apitest.Live(t, s), 0)
+	})
+}
+
+func TestLongAuthoritativeFiles_OlderCopyDoesNotRevertCluster(t *testing.T) {
+	dir := t.TempDir()
+	path := func(id string) string { return filepath.Join(dir, id+".yaml") }
+	first, second := "prune: true\n"+dailyFile("a", "b"), "prune: true\n"+dailyFile("a", "c")
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+		writeFile(t, path(id), first) // a restart restores the old copy, with a new time
+		_, option := feedOf(t, returning("job", ""))
+		return []scheduler.Option{option, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path(id))}
+	}, func(w *apitest.SimCluster) {
+		t, editor, stale := w.T, w.Leader(), w.Followers()[0]
+		editFile(t, path(editor), second)
+		wantSchedules(t, w.Nodes[editor], "a", "c")
+
+		w.Stop(stale)
+		apitest.NoError(t, w.NewNode(stale, cluster.Config{Peers: w.Peers()}).Start(t.Context()))
+		time.Sleep(reloadDelay)
+		wantSchedules(t, w.Nodes[editor], "a", "c")
+		wantProblems(t, w.Nodes[stale], "file_outdated schedules")
+		wantProblems(t, w.Nodes[editor])
+
+		editFile(t, path(stale), second)
+		wantProblems(t, w.Nodes[stale])
+
+		editFile(t, path(stale), first) // a rollback
+		wantSchedules(t, w.Nodes[editor], "a", "b")
+		wantProblems(t, w.Nodes[editor], "file_outdated schedules")
+	})
+}
