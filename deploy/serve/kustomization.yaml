@@ -4,8 +4,9 @@ kind: Kustomization
 namespace: escapement
 resources: [../kubernetes]
 configMapGenerator:
-  - name: jobs # its name changes with its content, which restarts the pods
+  - name: jobs
     files: [jobs/commands.conf, jobs/schedules.yaml]
+    options: {disableNameSuffixHash: true} # an edit is reloaded, and restarts no pod
 patches:
   - target: {kind: StatefulSet|Deployment}
     patch: |

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"runtime/debug"
 	"strings"
 
@@ -28,6 +29,9 @@ type Env struct {
 	Getenv         func(name string) string
 	IsTerminal     func(stream any) bool // called with Stdin, Stdout or Stderr
 	Transport      http.RoundTripper     // nil uses the network
+
+	// NotifyReload, if set, starts to deliver the signals that make serve reload its files.
+	NotifyReload func() <-chan os.Signal
 }
 
 // An app holds the state of one CLI invocation.

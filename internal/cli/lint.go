@@ -24,11 +24,14 @@ import (
 // command's result.
 type scheduleLinter struct {
 	Schedules []scheduleLintResult `json:"schedules,omitempty"`
+	Commands  []string             `json:"commands,omitempty"` // task names
 	Findings  []scheduler.Finding  `json:"findings,omitempty"`
 	Errors    []string             `json:"errors,omitempty"`
 
 	zone, dialect string
 	tasks         []string
+	handlers      []scheduler.Option // of the commands files
+	getenv        func(string) string
 	from          time.Time
 	ticks         uint8
 	strict        bool
@@ -41,17 +44,17 @@ type scheduleLintResult struct {
 }
 
 func (a *app) lintCommand() *cobra.Command {
-	l := &scheduleLinter{from: time.Now()}
-	cmd := newCommand("lint PATH|EXPRESSION...", "Check schedule files or cron expressions, and list their next ticks", func(ctx context.Context, args []string) error {
+	l := &scheduleLinter{from: time.Now(), getenv: a.Getenv}
+	cmd := newCommand("lint PATH|EXPRESSION...", "Check schedule files, commands files or cron expressions, and list the next ticks", func(ctx context.Context, args []string) error {
 		err := l.lint(ctx, args)
 		return errors.Join(a.print(l, l.rows), err)
 	})
-	cmd.Example = "  escapement lint schedules.yaml --strict\n  escapement lint '30 2 * * *' --zone Europe/Berlin"
+	cmd.Example = "  escapement lint schedules.yaml --strict\n  escapement lint commands.conf schedules.yaml\n  escapement lint '30 2 * * *' --zone Europe/Berlin"
 
 	flags := cmd.Flags()
 	flags.StringVar(&l.zone, "zone", "UTC", "default time zone, as set by WithZone")
 	flags.StringVar(&l.dialect, "dialect", "standard|seconds?", "syntax of expression arguments, such as quartz")
-	flags.StringSliceVar(&l.tasks, "tasks", nil, "valid task names (default any)")
+	flags.StringSliceVar(&l.tasks, "tasks", nil, "valid task names besides those of commands files (default any, without such a file)")
 	flags.Uint8VarP(&l.ticks, "ticks", "n", 3, "`number` of ticks to list")
 	flags.BoolVar(&l.strict, "strict", false, "fail on warnings too")
 	timeFlag(cmd, &l.from, "from", "list the ticks after this `time` (default now)")
@@ -59,7 +62,7 @@ func (a *app) lintCommand() *cobra.Command {
 }
 
 func (l *scheduleLinter) lint(ctx context.Context, args []string) error {
-	for _, arg := range args {
+	for _, arg := range l.lintCommandsFiles(args) {
 		var err error
 		if isCronExpression(arg) {
 			err = l.lintExpression(arg)
@@ -112,7 +115,8 @@ func (l *scheduleLinter) lintExpression(expr string) error {
 }
 
 func (l *scheduleLinter) lintFile(ctx context.Context, path string) error {
-	s, err := scheduler.New(scheduler.WithZone(l.zone), scheduler.WithTasks(l.tasks...), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	opts := []scheduler.Option{scheduler.WithZone(l.zone), scheduler.WithTasks(l.tasks...), scheduler.WithLogger(slog.New(slog.DiscardHandler))}
+	s, err := scheduler.New(append(opts, l.handlers...)...)
 	if err != nil {
 		return err
 	}
@@ -146,6 +150,9 @@ func (l *scheduleLinter) rows(json.RawMessage) [][]string {
 		for _, t := range sc.Next {
 			rows = append(rows, []string{t.Format("  Mon 2006-01-02 15:04:05 MST")})
 		}
+	}
+	if len(l.Commands) > 0 {
+		rows = append(rows, []string{"Commands: " + strings.Join(l.Commands, ", ")})
 	}
 	for _, text := range l.Errors {
 		problems = append(problems, []string{text})

@@ -4,25 +4,27 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/service"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
-const keyError = "error" // in the log
-
 // serveVariables are the settings that serve has besides those of every service.
 var serveVariables = []service.Variable{
-	{Name: "COMMANDS", Usage: "`file` that declares shell, container and HTTP tasks; read at startup"},
+	{Name: "COMMANDS", Usage: "`file` that declares shell, container and HTTP tasks; reloaded when it changes"},
 }
 
 func (a *app) serveCommand() *cobra.Command {
@@ -46,6 +48,9 @@ func (a *app) serveCommand() *cobra.Command {
 		return a.serve(ctx, cfg, getenv)
 	})
 	cmd.Long = cmd.Short + `.
+
+Edits of the commands and schedule files take effect within seconds, or on
+SIGHUP. Running commands are not interrupted.
 
 Each flag overrides the environment variable of the same name, such as DATA_DIR
 for --data-dir. Lists are comma-separated. Credentials are read only from the
@@ -78,20 +83,31 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string
 		log = slog.New(slog.NewTextHandler(a.Stderr, logOptions))
 	}
 
-	catalog := new(taskinfo.Catalog)
-	handlers, err := a.loadCommands(strings.TrimSpace(getenv("COMMANDS")), catalog, log)
+	var requests <-chan os.Signal
+	if a.NotifyReload != nil {
+		requests = a.NotifyReload()
+	}
+	commands, err := a.loadCommands(strings.TrimSpace(getenv("COMMANDS")), log)
 	if err != nil {
 		return err
 	}
-	if cfg.Worker && len(handlers) == 0 {
+	if cfg.Worker && len(commands.File().Commands) == 0 {
 		return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
 	}
 
+	catalog := new(taskinfo.Catalog)
+	commands.OnChange(func(file *commandfile.File) { catalog.Set(file.Describe(a.Getenv)) })
 	reporting, err := a.reportingOptions(cfg, getenv, catalog, log)
 	if err != nil {
 		return err
 	}
-	handlers = append(handlers, reporting...)
+	handlers := append([]scheduler.Option{commands.Option()}, reporting...)
+
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watchCtx, stop := context.WithCancel(ctx)
+	defer stop()
+	watching.Go(func() { commands.Watch(watchCtx, requests) })
 
 	var generated string
 	if cmp.Or(cfg.Console.Password, cfg.Console.Token) == "" {
@@ -105,28 +121,13 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string
 	}})
 }
 
-func (a *app) loadCommands(path string, catalog *taskinfo.Catalog, log *slog.Logger) ([]scheduler.Option, error) {
-	if path == "" {
-		return nil, nil
+func (a *app) loadCommands(path string, log *slog.Logger) (*reload.Commands, error) {
+	read := func() ([]byte, error) { return readText(path, a.Stdin) }
+	commands, err := reload.Load(reload.Config{Path: path, Read: read, Getenv: a.Getenv, Logger: log})
+	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
+		err = &exitError{err, exitUsage}
 	}
-	text, err := readText(path, a.Stdin)
-	if err != nil {
-		return nil, err
-	}
-	file, err := commandfile.Parse(text)
-	if err != nil {
-		return nil, exitErrorf(exitUsage, "%s: %w", path, err)
-	}
-	opts, err := file.Options(a.Getenv)
-	if err != nil {
-		return nil, exitErrorf(exitUsage, "%s: %w", path, err)
-	}
-	// This is not fatal: the file may appear later, or only workers may have the secret.
-	for _, err := range file.CheckSecrets(a.Getenv) {
-		log.Warn("secret is unavailable, so runs of its task fail in this process", keyError, err)
-	}
-	catalog.Set(file.Describe(a.Getenv))
-	return opts, nil
+	return commands, err
 }
 
 func (a *app) printConsoleAccess(addr net.Addr, password string) {

@@ -22,7 +22,7 @@ import (
 )
 
 // Options returns the options that register f's tasks, or all errors together. getenv
-// supplies the secrets. [scheduler.New] makes further checks, such as for unknown users.
+// supplies the secrets. [scheduler.New] makes further checks; see also [File.CheckHost].
 func (f *File) Options(getenv func(string) string) ([]scheduler.Option, error) {
 	var opts []scheduler.Option
 	var errs []error
@@ -77,7 +77,7 @@ func (c *converter) option() scheduler.Option {
 		}, c.program())
 	}
 	c.require(c.Shell != "" || c.Path != "", "one of shell, path, container and http is required")
-	return exec.WithCommand(task, c.program())
+	return c.programOption(task)
 }
 
 func (c *converter) defaults() (opts []scheduler.RunOption) {
@@ -122,7 +122,7 @@ func (c *converter) program() exec.Program {
 	}
 	if c.Shell != "" {
 		c.require(len(c.Args) == 0, "shell cannot be combined with args")
-		p.Path, p.Args, p.LiteralArgs = cmp.Or(p.Path, "/bin/sh"), []string{"-c", string(c.Shell)}, true
+		p.Path, p.Args, p.LiteralArgs = cmp.Or(p.Path, defaultShell), []string{"-c", string(c.Shell)}, true
 	}
 	if c.Login {
 		addLogin(&p)
@@ -136,7 +136,7 @@ func addLogin(p *exec.Program) {
 	if p.User != "" {
 		account, err = user.Lookup(p.User)
 	}
-	if err == nil { // scheduler.New reports an unknown user
+	if err == nil { // an unknown user fails the attempt
 		p.Env["HOME"] = cmp.Or(p.Env["HOME"], account.HomeDir)
 		p.Env["USER"] = cmp.Or(p.Env["USER"], account.Username)
 		p.Env["LOGNAME"] = account.Username

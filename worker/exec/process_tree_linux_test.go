@@ -435,7 +435,7 @@ func TestCommand_RunsAsUser(t *testing.T) {
 		return
 	}
 	_, err := scheduler.New(exec.WithCommand(exec.Command("t"), exec.Program{Path: "id"}))
-	contains(t, "error", fmt.Sprint(err), "requires an explicit Program.User")
+	contains(t, "error", fmt.Sprint(err), "set Program.User")
 
 	task := exec.Command("t")
 	p := sh(`id -u; id -G; echo 1 > "$ESCAPEMENT_RESULT"; ` + spawnDaemons)

@@ -92,15 +92,10 @@ type Limits struct {
 
 // WithCommand registers a handler that runs p for each attempt of the task.
 func WithCommand(task scheduler.Task[Args, Exit], p Program) scheduler.Option {
-	path, err := findProgram(p.Path)
-	declared, errs := p.compile()
-	box, checkErr := newSandbox(&p)
-	if err := invalid(task.Name(), err, errs, checkErr); err != nil {
-		return root.InvalidOption(err)
+	c, err := newCommandRunner(p)
+	if err != nil {
+		return root.InvalidOption(invalid(task.Name(), err))
 	}
-
-	declared.Path = path
-	c := &commandRunner{declared, box}
 	return scheduler.WithHandler(task, c.run)
 }
 

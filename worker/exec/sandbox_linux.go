@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // A sandbox is the user and parent cgroup that a command runs under.
@@ -36,7 +37,7 @@ func findUser(name string) (*syscall.Credential, error) {
 	own := os.Geteuid()
 	if name == "" {
 		if own == 0 {
-			return nil, fmt.Errorf("running as root requires an explicit Program.User, or the field \"user\" in a commands file: %w", scheduler.ErrInvalid)
+			return nil, fmt.Errorf("%w; set Program.User: %w", bridge.ErrUserRequired, scheduler.ErrInvalid)
 		}
 		return nil, nil
 	}

@@ -138,7 +138,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
 			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
-			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold",
+			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
@@ -176,11 +176,12 @@ var Escapement = ImportPolicy{
 		{Path: "cmd/escapement", May: []string{"internal/cli"}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
-			"internal/commandfile", "internal/service", "internal/runspec",
+			"internal/commandfile", "internal/reload", "internal/service", "internal/runspec",
 			"internal/notify", "internal/notify/mail",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
-		{Path: "internal/commandfile", May: []string{".", "worker/exec", "internal/schedule/yamllimit"}},
+		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node"}},
+		{Path: "internal/commandfile", May: []string{".", "internal/bridge", "worker/exec", "internal/schedule/yamllimit"}},
 		// Applications start from a copy of internal/service, so it uses only the public API.
 		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+)
+
+// actAsInit runs "escapement serve" as a child if this is the first process of a
+// container, and then exits with its status. Otherwise it returns.
+//
+// The first process inherits every orphan and must reap it. The scheduler cannot do that
+// itself: waiting for any child would take exit statuses from os/exec.
+func actAsInit() {
+	if os.Getpid() != 1 || !slices.Contains(os.Args[1:], "serve") {
+		return
+	}
+	code, err := superviseSelf()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "Warning: orphaned processes will not be reaped:", err)
+		return
+	}
+	os.Exit(code)
+}
+
+// superviseSelf starts this program again, and forwards signals and reaps children until
+// it exits. An error means that it did not start.
+func superviseSelf() (code int, err error) {
+	self, err := os.Executable()
+	if err != nil {
+		return 0, err
+	}
+	forwarded := []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT}
+	signals := make(chan os.Signal, len(forwarded)) // so that none displaces another
+	signal.Notify(signals, forwarded...)
+	defer signal.Stop(signals)
+
+	// In this session, a terminal would send the child its own copy of each signal.
+	pid, err := syscall.ForkExec(self, os.Args, &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}, Sys: &syscall.SysProcAttr{Setsid: true}})
+	if err != nil {
+		return 0, err
+	}
+	go func() { // ends with the process
+		for sig := range signals {
+			_ = syscall.Kill(pid, sig.(syscall.Signal)) // it may have exited
+		}
+	}()
+
+	for {
+		var status syscall.WaitStatus
+		switch reaped, err := syscall.Wait4(-1, &status, 0, nil); {
+		case err != nil && !errors.Is(err, syscall.EINTR):
+			return 1, nil //nolint:nilerr // no child is left
+		case reaped != pid:
+		case status.Signaled():
+			return 128 + int(status.Signal()), nil
+		default:
+			return status.ExitStatus(), nil
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package cli_test
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/reload"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func writeText(t *testing.T, path, text string) {
+	t.Helper()
+	apitest.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+}
+
+// requestsFile returns a commands file with an HTTP task of each name.
+func requestsFile(tasks ...string) string {
+	text := "commands:\n"
+	for _, task := range tasks {
+		text += "  - {task: " + task + ", http: {url: 'http://127.0.0.1:1/'}}\n"
+	}
+	return text
+}
+
+func TestCommands_KeepLastValidVersion(t *testing.T) {
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		const path = "commands.conf"
+		writeText(t, path, requestsFile("a"))
+		commands, err := reload.Load(reload.Config{Path: path, Read: func() ([]byte, error) { return os.ReadFile(path) }, Logger: slog.New(slog.DiscardHandler)})
+		apitest.NoError(t, err)
+		s, requests := apitest.Start(t, commands.Option()), make(chan os.Signal)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go commands.Watch(ctx, requests)
+
+		want := func(task, problem string) {
+			t.Helper()
+			synctest.Wait()
+			var kinds []string
+			for _, p := range apitest.Root.Node(s).Health().Problems {
+				kinds = append(kinds, p.Kind)
+			}
+			apitest.WantEqual(t, "problems", strings.Join(kinds, " "), problem)
+			apitest.WantEqual(t, "task", string(commands.File().Commands[0].Task), task)
+		}
+		for _, broken := range []string{"", "commands: [", requestsFile("b", "b"), "commands: [{task: b}]"} {
+			writeText(t, path, broken)
+			time.Sleep(3 * time.Second)
+			want("a", "commands_file_rejected")
+			writeText(t, path, requestsFile("a"))
+			time.Sleep(3 * time.Second)
+			want("a", "")
+		}
+
+		apitest.NoError(t, os.Remove(path))
+		time.Sleep(3 * time.Second)
+		want("a", "commands_file_rejected")
+
+		writeText(t, path, requestsFile("b"))
+		requests <- syscall.SIGHUP
+		want("b", "")
+
+		if runtime.GOOS == "linux" { // elsewhere, no command may have a user
+			writeText(t, path, "commands: [{task: c, shell: id, user: no-such-account}]")
+			requests <- syscall.SIGHUP
+			want("c", "command_unavailable")
+		}
+	})
+}
+
+func TestServe_RejectsMissingFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, flag := range []string{"--schedules", "--commands"} {
+		if code, out := runCLI(apitest.Context(t), nil, "", "serve", "--http-addr", "127.0.0.1:0", flag, "typo"); code == 0 || !strings.Contains(out, "typo") {
+			t.Errorf("%s: got exit code %d and %q, want an error that names the file", flag, code, out)
+		}
+	}
+}
+
+func TestLint_ChecksCommandsWithSchedules(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeText(t, "schedules.yaml", "schedules: [{id: nightly, task: a, cron: '0 9 * * *'}]")
+	for _, tc := range []struct {
+		commands, flags string
+		code            int
+		want            string
+	}{
+		{requestsFile("a", "b"), "--strict", 0, "Commands: a, b"},
+		{`{"commands": [{"task": "a", "shell": "id", "user": "no-such-account"}]}`, "--strict", 0, `commands.conf:1: note: host: task "a" cannot run`},
+		{requestsFile("b"), "", 1, `unknown task "a"`},
+		{"commands: []", "", 1, `unknown task "a"`},
+		{requestsFile("b"), "--tasks=a", 0, "nightly"},
+		{requestsFile("a", "a"), "", 1, `commands.conf: task "a"`},
+		{"commands:\n  - {task: a, shel: id}", "", 1, `commands.conf: line 2: unknown field "shel"`},
+	} {
+		writeText(t, "commands.conf", tc.commands)
+		code, out := runCLI(t.Context(), nil, "", strings.Fields("lint schedules.yaml commands.conf "+tc.flags)...)
+		if code != tc.code || !strings.Contains(out, tc.want) {
+			t.Errorf("%s %s: got exit code %d and\n%s\nwant %d and %q", tc.commands, tc.flags, code, out, tc.code, tc.want)
+		}
+	}
+}

@@ -1,0 +1,250 @@
+// Package reload keeps the handlers of "escapement serve" up to date with its commands
+// file. The file is the only source of commands: nothing reaches them through the API.
+package reload
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node"
+)
+
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
+
+const (
+	pollInterval      = time.Second // as for schedule files
+	hostCheckInterval = 10 * time.Second
+
+	keyError    = "error"
+	keyPath     = "path"
+	keyCommands = "commands" // a count
+	keyReason   = "reason"
+)
+
+// Config locates a commands file.
+type Config struct {
+	Path   string                 // empty if there is none
+	Read   func() ([]byte, error) // returns its text; called again only for a regular file
+	Getenv func(string) string    // supplies secrets
+	Logger *slog.Logger
+}
+
+// Commands holds the last valid version of a commands file.
+type Commands struct {
+	cfg     Config
+	feed    *node.HandlerFeed
+	file    atomic.Pointer[commandfile.File]
+	watched bool // it is a regular file, which unlike a pipe can be read again
+
+	// Owned by Watch.
+	observers   []func(*commandfile.File)
+	text        []byte           // of file
+	set         *node.HandlerSet // of file
+	rejected    error            // why the file on disk is not in effect
+	unavailable []health.Problem
+}
+
+// Load reads a commands file. A command that this machine cannot execute is not an error:
+// it is reported, and its runs fail.
+func Load(cfg Config) (*Commands, error) {
+	c := &Commands{cfg: cfg}
+	var text []byte
+	if cfg.Path != "" {
+		info, err := os.Stat(cfg.Path)
+		c.watched = err == nil && info.Mode().IsRegular() && cfg.Path != "-"
+		if text, err = cfg.Read(); err != nil {
+			return nil, err
+		}
+	}
+
+	set, err := c.accept(text)
+	if err != nil {
+		return nil, err
+	}
+	c.feed = node.NewHandlerFeed(set)
+	c.report()
+	return c, nil
+}
+
+// Option returns the option that makes one node or remote worker execute the commands.
+func (c *Commands) Option() scheduler.Option { return root.HandlerFeed(c.feed) }
+
+// File returns the version that is in effect. It is safe for concurrent use, and the
+// caller must not modify the result.
+func (c *Commands) File() *commandfile.File { return c.file.Load() }
+
+// OnChange calls f with the current version, and with each later one just before its
+// handlers take effect. Call it before [Commands.Watch].
+func (c *Commands) OnChange(f func(*commandfile.File)) {
+	c.observers = append(c.observers, f)
+	f(c.File())
+}
+
+// A snapshot is the result of reading the file.
+type snapshot struct {
+	text []byte
+	err  error
+}
+
+func (s snapshot) equal(other snapshot) bool {
+	return bytes.Equal(s.text, other.text) && fmt.Sprint(s.err) == fmt.Sprint(other.err)
+}
+
+// Watch applies each edit once the file is unchanged for one poll, until ctx is done. A
+// value from requests applies the file at once, and makes a node read its schedule files.
+func (c *Commands) Watch(ctx context.Context, requests <-chan os.Signal) {
+	poll, hostCheck := time.NewTicker(pollInterval), time.NewTicker(hostCheckInterval)
+	defer poll.Stop()
+	defer hostCheck.Stop()
+
+	handled := snapshot{text: c.text}
+	for previous := handled; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-hostCheck.C:
+			c.report()
+		case <-requests:
+			c.cfg.Logger.Info("reloading the files")
+			handled = c.read()
+			previous = handled
+			c.apply(handled)
+		case <-poll.C:
+			current := c.read()
+			if current.equal(previous) && !current.equal(handled) {
+				handled = current
+				c.apply(handled)
+			}
+			previous = current
+		}
+	}
+}
+
+func (c *Commands) read() snapshot {
+	if !c.watched {
+		return snapshot{text: c.text}
+	}
+	text, err := c.cfg.Read()
+	return snapshot{text, err}
+}
+
+func (c *Commands) apply(s snapshot) {
+	set, err := (*node.HandlerSet)(nil), s.err
+	if err == nil {
+		set, err = c.accept(s.text)
+	}
+
+	if c.rejected = err; err != nil {
+		c.cfg.Logger.Error("commands file rejected; keeping the previous commands", keyPath, c.cfg.Path, keyError, err)
+		set = new(*c.set) // the schedule files are still reloaded
+	} else if c.cfg.Path != "" {
+		c.cfg.Logger.Info("commands file applied", keyPath, c.cfg.Path, keyCommands, len(c.File().Commands))
+	}
+	c.feed.Publish(set)
+	c.report()
+}
+
+// accept makes text the current version, if it is valid, and returns its handlers.
+func (c *Commands) accept(text []byte) (set *node.HandlerSet, err error) {
+	file := new(commandfile.File)
+	if c.cfg.Path != "" {
+		file, err = commandfile.Parse(text)
+	}
+	if err == nil {
+		_, set, err = Handlers(file, c.cfg.Getenv)
+	}
+	if err == nil {
+		err = checkUsersNamed(file)
+	}
+	if err != nil {
+		return nil, &InvalidError{c.cfg.Path, err}
+	}
+
+	if c.cfg.Path != "" {
+		sum := sha256.Sum256(text)
+		set.Digest = hex.EncodeToString(sum[:12])
+	}
+	// This is not fatal: the file may appear later, or only workers may have the secret.
+	for _, err := range file.CheckSecrets(c.cfg.Getenv) {
+		c.cfg.Logger.Warn("secret is unavailable, so runs of its task fail in this process", keyError, err)
+	}
+	c.text, c.set = text, set
+	c.file.Store(file)
+	for _, f := range c.observers {
+		f(file)
+	}
+	return set, nil
+}
+
+// Handlers validates the commands of file, without regard to this machine, and returns
+// them as options and as a set.
+func Handlers(file *commandfile.File, getenv func(string) string) ([]scheduler.Option, *node.HandlerSet, error) {
+	opts, err := file.Options(getenv)
+	if err != nil {
+		return nil, nil, err
+	}
+	set, err := root.HandlerSet(opts)
+	if err != nil {
+		return nil, nil, errors.New(Reword(err))
+	}
+	return opts, set, nil
+}
+
+// checkUsersNamed rejects a command that would run as root by omission. Unlike a missing
+// account, only an edit can correct that.
+func checkUsersNamed(file *commandfile.File) error {
+	var errs []error
+	for _, e := range file.CheckHost(false) {
+		if errors.Is(e.Err, bridge.ErrUserRequired) {
+			errs = append(errs, fmt.Errorf(`line %d: task %q: %w; add the field "user"`, e.Line, e.Task, bridge.ErrUserRequired))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// report publishes the current problems, and logs the commands that became unavailable.
+func (c *Commands) report() {
+	var problems []health.Problem
+	for _, e := range c.File().CheckHost(true) {
+		p := health.CommandUnavailable.New(e.Task, e.Task, Reword(e.Err))
+		if !slices.ContainsFunc(c.unavailable, func(old health.Problem) bool { return old.Reason == p.Reason }) {
+			c.cfg.Logger.Error("command is unavailable, so its runs fail in this process", keyReason, p.Reason)
+		}
+		problems = append(problems, p)
+	}
+	c.unavailable = problems
+
+	problems = health.Summarize(slices.Clone(problems), health.MoreUnavailableCommands)
+	if c.rejected != nil {
+		problems = slices.Insert(problems, 0, health.CommandsRejected.New("", c.rejected.Error()))
+	}
+	c.feed.Report(problems)
+}
+
+// Reword returns the text of a library error without the parts that only help Go callers.
+func Reword(err error) string {
+	invalid := scheduler.ErrInvalid.Error()
+	return strings.NewReplacer("scheduler: ", "", invalid+": ", "", ": "+invalid, "").Replace(err.Error())
+}
+
+// An InvalidError reports a mistake in a commands file.
+type InvalidError struct {
+	Path string
+	Err  error
+}
+
+func (e *InvalidError) Error() string { return e.Path + ": " + e.Err.Error() }
