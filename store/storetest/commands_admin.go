@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -333,6 +334,12 @@ func (g *Generator) prune(s *store.State) store.Command {
 	for _, sc := range s.DeletedSchedules() {
 		if g.oneIn(3) {
 			p.Schedules = append(p.Schedules, sc.ID)
+		}
+	}
+	if format.AuditRedaction.Open(s) && g.oneIn(2) {
+		p.RedactThrough = 1 + g.rng.Uint64N(g.index+1)
+		for range g.rng.IntN(20) {
+			p.Gone = append(p.Gone, g.pickRun())
 		}
 	}
 	return store.Command{Kind: store.KindPrune, Prune: p}

@@ -289,10 +289,16 @@ func (g *Generator) retryPaused(s *store.State) (c store.Command, ok bool) {
 	return store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: row.ID, Row: cloneRun(row)}}, true
 }
 
-func (g *Generator) expire() store.Command {
+func (g *Generator) expire(s *store.State) store.Command {
 	e := &store.Expire{}
 	for range 8 {
 		e.Runs = append(e.Runs, g.pickRun())
+	}
+	if format.CanaryAttempts.Open(s) {
+		e.Overdue = append(e.Overdue, g.pickRun()) // most likely not a canary's
+		if sc := s.Schedule(g.scheduleID()); sc != nil {
+			e.Overdue = append(e.Overdue, sc.Live...)
+		}
 	}
 	return store.Command{Kind: store.KindExpire, Expire: e}
 }

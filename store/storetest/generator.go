@@ -187,6 +187,9 @@ func (g *Generator) sessionCommand(s *store.State) store.Command {
 		if s.AtLevel(store.Level2) { // mix in routine calls and bulk operations
 			cmd.By.Note, cmd.By.Operation = []string{"", "why"}[c.seq%2], c.seq%3
 		}
+		if format.AuditRedaction.Open(s) && c.seq%4 == 0 {
+			cmd.By.Filter = "task=a text=secret"
+		}
 	}
 	if g.oneIn(3) {
 		c.acked = c.seq - min(c.seq, uint64(g.rng.IntN(4)))
@@ -239,7 +242,7 @@ func (g *Generator) command(s *store.State) store.Command {
 		}
 		return g.runCommand(pickOf(g.rng, store.KindRetryNow, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun))
 	case n < 77:
-		return g.expire()
+		return g.expire(s)
 	case n < 80:
 		return g.putSchedule(s)
 	case n < 82:
