@@ -245,6 +245,11 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys, Requests: w.Requests.forSuccessor(st.Signals)},
 		}},
 	}
+	lowest := w.LowestID
+	if w.Origin.IsZero() && format.ChainLowestID.Open(f) || next.ID.Compare(lowest) < 0 { // a worker's clock may be behind
+		lowest = next.ID
+	}
+	next.More.Steps.Waits.LowestID = lowest
 	if n.Spec.SharedTrace {
 		next.More.Trace = n.More.Trace
 	}
@@ -302,5 +307,9 @@ func (t *runTable) LiveSuccessor(id RunID) *Run {
 	if r := t.LiveRun(t.successors[chainid.Of(id)]); r != nil && r.Waits().Origin == id {
 		return r
 	}
-	return t.LiveRun(t.successors[chainid.In(id)])
+	// A lower ID belongs to an earlier chain that began with the same ID.
+	if r := t.LiveRun(t.successors[chainid.In(id)]); r != nil && id.Compare(r.Waits().LowestID) >= 0 {
+		return r
+	}
+	return nil
 }

@@ -33,6 +33,7 @@ func format4Records() map[string]record {
 	batch.Level = store.Level4
 
 	records["redacting-prune"] = &store.Prune{RedactThrough: 1, Gone: []store.RunID{id(2)}}
+	records["chain-waits"] = &store.Waits{Origin: id(1), LowestID: id(2)}
 	records["superseded-debounce"] = &store.DebounceState{Key: "k", Superseded: true}
 	records["overdue-attempts"] = &store.Expire{Overdue: []store.RunID{{1}}}
 	records["retried-canary"] = &store.Canary{Version: 1, Spec: goldenSpec, Retried: 2}

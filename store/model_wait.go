@@ -52,6 +52,10 @@ type Waits struct {
 	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
+
+	// LowestID is the lowest of the chain's IDs after Origin. It is zero if the chain first
+	// continued below level 4.
+	LowestID RunID `msg:"lo,omitzero"`
 }
 
 // A ReleaseOrder lists the outcomes that a workflow's waits returned, in order. In a

@@ -1966,8 +1966,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(20)
-	var zb0001Mask uint32 /* 20 bits */
+	zb0001Len := uint32(21)
+	var zb0001Mask uint32 /* 21 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -2048,6 +2048,10 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x80000
+	}
+	if z.LowestID.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x100000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2264,6 +2268,15 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o, err = z.ContinuedAs.MarshalMsg(o)
 			if err != nil {
 				err = msgp.WrapError(err, "ContinuedAs")
+				return
+			}
+		}
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+			// string "lo"
+			o = append(o, 0xa2, 0x6c, 0x6f)
+			o, err = z.LowestID.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "LowestID")
 				return
 			}
 		}
@@ -2634,6 +2647,12 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ContinuedAs")
 				return
 			}
+		case "lo":
+			bts, err = z.LowestID.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LowestID")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2692,7 +2711,7 @@ func (z *Waits) Msgsize() (s int) {
 	} else {
 		s += z.Next.Msgsize()
 	}
-	s += 2 + z.ContinuedAs.Msgsize()
+	s += 2 + z.ContinuedAs.Msgsize() + 3 + z.LowestID.Msgsize()
 	return
 }
 

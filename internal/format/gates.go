@@ -77,6 +77,10 @@ const AuditRedaction Gate = 4
 // debounce key. Before, only the newer run's record showed that one was superseded.
 const KeyOutcomes Gate = 4
 
+// ChainLowestID records the lowest ID that a continue-as-new chain has generated. Before, the
+// IDs of a finished chain addressed any later chain that began with the same ID.
+const ChainLowestID Gate = 4
+
 // ConcurrentWorkflows lets a workflow record that its handler has goroutines. Its steps
 // then record their position when they finish, so that a replay can keep the goroutines
 // in order. Before, such a handler could not be suspended safely.

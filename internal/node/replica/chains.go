@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -23,16 +24,21 @@ func (r *RunReader) Latest(ctx context.Context, id store.RunID) (*store.Run, err
 
 // FindLatest is like [RunReader.Latest], but does not wait for this node to catch up.
 func (r *RunReader) FindLatest(id store.RunID) (*store.Run, error) {
-	for origin := id; ; {
-		if run := r.LiveSuccessor(origin); run != nil {
-			return r.Load(run)
-		}
-		run, err := r.Find(id)
-		if err != nil || run.Waits().ContinuedAs.IsZero() {
-			return run, err
-		}
-		id, origin = run.Waits().ContinuedAs, cmp.Or(run.Waits().Origin, id)
+	if run := r.LiveSuccessor(id); run != nil {
+		return r.Load(run)
 	}
+	run, err := r.Find(id)
+	for err == nil && !run.Waits().ContinuedAs.IsZero() {
+		// Once its run is deleted, any ID of the chain may have been used for another run.
+		next, origin := run.Waits().ContinuedAs, cmp.Or(run.Waits().Origin, run.ID)
+		if live := r.LiveSuccessor(origin); live != nil && live.Waits().Origin == origin && next.Compare(live.Waits().LowestID) >= 0 {
+			return r.Load(live)
+		}
+		if run, err = r.Find(next); err == nil && run.Waits().Origin != origin {
+			return nil, fmt.Errorf("run %v, which continued it, is no longer retained: %w", next, store.ErrNotFound)
+		}
+	}
+	return run, err
 }
 
 // Resolve is like [RunReader.Get], but if retention has deleted the run, it returns

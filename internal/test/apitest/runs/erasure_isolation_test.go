@@ -2,13 +2,19 @@ package runs_test
 
 import (
 	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/records"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -57,6 +63,130 @@ func TestDeleteRun_KeepsIDOfUnfinishedChainInUse(t *testing.T) {
 		apitest.Enqueue(t, s, waits, "other", scheduler.WithID(id))
 		apitest.WantErr(t, "RetryNow of the earlier chain", s.RetryNow(t.Context(), last), scheduler.ErrConflict)
 	})
+}
+
+// startChains starts a scheduler on which waits continues as new once per "+" in its input.
+func startChains(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
+	t.Helper()
+	return apitest.Start(t, append(opts, scheduler.WithHandler(waits, func(ctx context.Context, in string) (string, error) {
+		if rest, found := strings.CutPrefix(in, "+"); found {
+			return "", waits.ContinueAsNew(ctx, rest)
+		}
+		return answer.Receive(ctx, "answer").Wait(ctx)
+	}))...)
+}
+
+// enqueueChain returns the four IDs of a chain whose last run waits for answer.
+func enqueueChain(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.RunOption) (ids []scheduler.RunID) {
+	t.Helper()
+	id := apitest.Enqueue(t, s, waits, "+++", opts...).ID()
+	for time.Sleep(time.Second); !id.IsZero(); id = apitest.Get(t, s, id).ContinuedAs {
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+func TestDeleteRun_KeepsChainsWithOneFirstIDApart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, s := t.Context(), startChains(t)
+		old := enqueueChain(t, s)
+		apitest.NoError(t, answer.Send(ctx, s, old[0], "old"))
+		time.Sleep(time.Second)
+		apitest.NoError(t, s.DeleteRun(ctx, old[0]))
+		apitest.NoError(t, s.DeleteRun(ctx, old[1]))
+
+		current := enqueueChain(t, s, scheduler.WithID(old[0]))
+		apitest.WantErr(t, "Get of a deleted run", apitest.ErrOf(s.Get(ctx, old[1])), scheduler.ErrNotFound)
+		for id, want := range map[scheduler.RunID]error{old[1]: scheduler.ErrNotFound, old[2]: scheduler.ErrConflict, old[3]: scheduler.ErrConflict} {
+			apitest.WantErr(t, "Send", answer.Send(ctx, s, id, "misdirected"), want)
+			apitest.WantErr(t, "Cancel", s.Cancel(ctx, id), want)
+		}
+
+		apitest.NoError(t, s.DeleteRun(ctx, current[1]))
+		apitest.NoError(t, answer.Send(ctx, s, current[1], "current"))
+		for id, want := range map[scheduler.RunID]string{old[2]: "old", current[2]: "current"} {
+			got, err := waits.Future(s, id).Wait(ctx)
+			apitest.NoError(t, err)
+			apitest.WantEqual(t, "result", got, want)
+		}
+	})
+}
+
+func TestDeleteRun_KeepsChainFromRunThatReusesLaterID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, s := t.Context(), startChains(t)
+		ids := enqueueChain(t, s)
+		apitest.NoError(t, answer.Send(ctx, s, ids[0], "done"))
+		time.Sleep(time.Second)
+		apitest.NoError(t, s.DeleteRun(ctx, ids[1]))
+
+		apitest.Enqueue(t, s, waits, "unrelated", scheduler.WithID(ids[1]))
+		apitest.WantErr(t, "Cancel", s.Cancel(ctx, ids[0]), scheduler.ErrConflict)
+		if state := apitest.Get(t, s, ids[1]).State; state.Final() {
+			t.Errorf("the unrelated run is %v", state)
+		}
+	})
+}
+
+func TestContinueAsNew_ChainOfEarlierLevelKeepsItsIDs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startChains(t, apitest.WithMaxLevel(store.Level3))
+		ids := enqueueChain(t, s)
+		apitest.NoError(t, s.DeleteRun(t.Context(), ids[1]))
+		apitest.WantEqual(t, "run", apitest.Get(t, s, ids[1]).ID, ids[3])
+		apitest.WantEqual(t, "stored bound", apitest.Root.Node(s).Runs.InMemory(store.RunID(ids[3])).Waits().LowestID, store.RunID{})
+	})
+}
+
+func TestLongSendOrStart_OnPartlyDeletedChain(t *testing.T) {
+	for _, by := range []string{"first ID", "second ID", "key", "held key"} {
+		for _, finished := range []bool{false, true} {
+			t.Run(fmt.Sprint(by, " finished=", finished), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					s := startChains(t)
+					for deleted := range 1 << 4 { // a bit for each run
+						if finished || deleted < 1<<3 {
+							checkSendOrStart(t, s, by, finished, deleted)
+						}
+					}
+				})
+			})
+		}
+	}
+}
+
+func checkSendOrStart(t *testing.T, s *scheduler.Scheduler, by string, finished bool, deleted int) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	key := fmt.Sprint("key", deleted)
+	opts := map[string][]scheduler.RunOption{"key": {scheduler.Unique(key)}, "held key": {scheduler.Unique(key), scheduler.UniqueFor(day)}}[by]
+	ids := enqueueChain(t, s, opts...)
+	if finished {
+		apitest.NoError(t, answer.Send(ctx, s, ids[3], "earlier"))
+		time.Sleep(time.Second)
+	}
+	for i, id := range ids {
+		if deleted&(1<<i) != 0 {
+			apitest.NoError(t, s.DeleteRun(ctx, id))
+		}
+	}
+
+	inUse := by == "held key"
+	if i := slices.Index([]string{"first ID", "second ID"}, by); i >= 0 {
+		opts, inUse = []scheduler.RunOption{scheduler.WithID(ids[i])}, deleted&(1<<i) == 0
+	}
+	what := fmt.Sprintf("deleted %04b", deleted)
+	recipient, err := answer.SendOrStart(ctx, s, waits.With("new", opts...), "sent")
+	if finished && inUse {
+		apitest.WantErr(t, what, err, scheduler.ErrConflict)
+		return
+	}
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, what+": sent to the chain", recipient == ids[3], !finished)
+	got, err := waits.Future(s, recipient).Wait(ctx)
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, what+": result", got, "sent")
 }
 
 func TestRetention_LeavesNoStepsToRunThatReusesID(t *testing.T) {
@@ -127,5 +257,34 @@ func TestLongPurge_RedactsAuditRecordsOfEarlierLevel(t *testing.T) {
 			got = append(got, e.Action+":"+e.Filter+e.Value)
 		}
 		apitest.WantLines(t, "audit log", got, "signal:", "cancel:key=… meta.user=… text=…", "purge:", `signal:"retained"`, "purge:")
+	})
+}
+
+func TestLongPurge_RedactsOperationRecordsOfEarlierRelease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(dir))
+		operations := records.Open[map[string]any](s, node.OperationRecords)
+		omitted := url.QueryEscape("…")
+		filters := map[string]string{
+			"state=failed&text=" + marker:                     "state=failed&text=" + omitted,
+			"key=" + marker + "&meta.user=<" + marker + ">":   "key=" + omitted + "&meta.user=" + omitted,
+			"task=job&text=%zz" + marker + "&text=;" + marker: "task=job",
+			"task=job": "task=job",
+		}
+		operation := func(filter string) map[string]any {
+			return map[string]any{"action": "cancel", "filter": filter, "done": 3.0}
+		}
+		for i, filter := range slices.Sorted(maps.Keys(filters)) {
+			apitest.NoError(t, apitest.ErrOf(operations.Put(t.Context(), fmt.Sprint(i), operation(filter), 0)))
+		}
+
+		apitest.NoError(t, s.Purge(t.Context()))
+		wantErased(t, s, dir)
+		for i, filter := range slices.Sorted(maps.Keys(filters)) {
+			got, err := operations.Get(t.Context(), fmt.Sprint(i))
+			apitest.NoError(t, err)
+			apitest.WantEqual(t, filter, got.Value, operation(filters[filter]))
+		}
 	})
 }
