@@ -104,9 +104,9 @@ func (s *Service) runBackups(ctx context.Context) {
 	}
 }
 
-// reviewOnly is [Service.review] without deleting anything.
+// reviewOnly is [Service.review] between backups.
 func (s *Service) reviewOnly(ctx context.Context) {
-	if err := s.review(ctx, time.Time{}); err != nil {
+	if _, err := s.review(ctx); err != nil {
 		s.log.Warn("cannot check the other histories in the backup directory", keyError, err) // the next backup reports it
 	}
 }
@@ -172,8 +172,8 @@ func (s *Service) write(ctx context.Context) (status Status, err error) {
 	at, err := s.writeFile(ctx, tempPath)
 	if err != nil {
 		_ = os.Remove(tempPath) // the next attempt overwrites it
-		if ctx.Err() == nil {
-			_ = pruneParts(dir, s.replica.ID(), archive.Newest) // the disk may be full; the next attempt prunes too
+		if files, err := s.listSeries(dir); err == nil && ctx.Err() == nil {
+			_ = Collect(ctx, files, files.series, nil) // the disk may be full; the next attempt prunes too
 		}
 		return status, err
 	}
@@ -191,77 +191,46 @@ func (s *Service) write(ctx context.Context) (status Status, err error) {
 	}
 	status.File, status.Time = filepath.Join(dir, name), started
 	err = disk.SyncDir(dir)
-	retained, pruneErr := s.prune(dir)
-	s.inventory = nil
+	others, reviewErr := s.review(ctx)
+	pruneErr := s.prune(ctx, dir, others)
+	s.inventory, s.reviewedAt = nil, time.Time{} // pruning may have resolved a finding
 	s.inspect()
-	return status, errors.Join(err, pruneErr, s.review(ctx, retained))
+	return status, errors.Join(err, reviewErr, pruneErr)
 }
 
-// prune deletes the backups in excess of Policy.Keep, and then the parts that only they
-// used and the archived log that precedes the oldest remaining backup. It also deletes
-// the expired files of removed nodes. It returns the oldest time that the policy retains.
-func (s *Service) prune(dir string) (before time.Time, err error) {
-	backups, err := archive.List(dir, archive.BackupSuffix)
-	if backups = archive.OfNode(s.replica.ID(), backups); len(backups) == 0 {
-		return before, err
+// prune deletes the expired files of the node's branch in dir, and of the other branches.
+func (s *Service) prune(ctx context.Context, dir string, others []*dirBranch) error {
+	files, err := s.listSeries(dir)
+	if err != nil {
+		return err
 	}
-	times := make([]time.Time, len(backups)) // the times in the names may be in the future
-	for i, f := range backups {
-		if info, err := os.Stat(f.Path); err == nil {
-			times[i] = info.ModTime()
-		}
+	for _, b := range others {
+		_, addErr := files.add(b.files.Dir, &b.Branch)
+		err = errors.Join(err, addErr)
 	}
-
-	for len(backups) > s.policy.Keep {
-		i := s.policy.nextToDelete(times)
-		err = errors.Join(err, os.Remove(backups[i].Path))
-		backups, times = slices.Delete(backups, i, i+1), slices.Delete(times, i, i+1)
-	}
-	members := s.replica.Log().Members()
-	isRemoved := func(node string) bool {
-		return node != s.replica.ID() && !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == node })
-	}
-
-	// A new node has no old backups, so retain those of the node it replaced for
-	// the full window.
-	before = backups[0].Started
-	if planned := s.clock.Now().Add(-s.policy.window()); planned.Before(before) {
-		before = planned
-	}
-	return before, errors.Join(err, pruneParts(dir, s.replica.ID(), archive.Newest), archive.Prune(dir, s.replica.ID(), backups[0].Index),
-		pruneRemovedNodes(dir, isRemoved, before))
+	return errors.Join(err, Collect(ctx, files, files.series, s.policy.retention().Plan(files.series, s.clock.Now())))
 }
 
-// pruneRemovedNodes deletes the files that removed nodes wrote before a time.
-func pruneRemovedNodes(dir string, isRemoved func(node string) bool, before time.Time) error {
-	err := errors.Join(archive.PruneRemovedNodes(dir, isRemoved, before), pruneHeartbeats(dir, isRemoved, before))
-	for _, node := range nodesWithParts(dir) {
-		if isRemoved(node) {
-			err = errors.Join(err, pruneParts(dir, node, before))
-		}
+// listSeries describes the node's branch in dir. The node must not be writing a backup.
+func (s *Service) listSeries(dir string) (*dirSeriesStore, error) {
+	files, members := new(dirSeriesStore), s.replica.Log().Members()
+	all, err := files.add(dir, new(Branch)) // its writer does not let it expire
+	for _, series := range all {
+		series.Own = series.Writer == s.replica.ID()
+		series.Settled = series.Own
+		series.Departed = !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == series.Writer })
 	}
-	return err
+	return files, err
 }
 
-// window returns how long it takes to create as many backups as the policy retains.
-func (p *Policy) window() time.Duration {
-	if p.Every > math.MaxInt64/time.Duration(p.Keep) {
-		return math.MaxInt64
+// retention returns what the policy retains. A new node has no old backups, so those of
+// the node that it replaced stay for as long as it takes to write p.Keep.
+func (p *Policy) retention() Retention {
+	r := Retention{Window: math.MaxInt64, Keep: p.Keep, Every: p.Every}
+	if p.Every <= math.MaxInt64/time.Duration(p.Keep) {
+		r.Window = p.Every * time.Duration(p.Keep)
 	}
-	return p.Every * time.Duration(p.Keep)
-}
-
-// nextToDelete chooses a backup to delete and returns its index in times, which is
-// ordered oldest first. It prefers a backup whose removal leaves a gap of at most
-// p.Every, and otherwise chooses the oldest. This keeps a burst of extra backups,
-// as after archiving failures, from pushing out all the old ones.
-func (p *Policy) nextToDelete(times []time.Time) int {
-	for i := 1; i < len(times)-1; i++ {
-		if gap := times[i+1].Sub(times[i-1]); gap >= 0 && gap <= p.Every { // negative if the clock was set back
-			return i
-		}
-	}
-	return 0
+	return r
 }
 
 // writeFile writes, syncs and verifies a backup, and returns its log position.

@@ -4,42 +4,11 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/escapement-go/scheduler/store"
 )
-
-func TestPolicy_ExtraBackupsDoNotEvictOldOnes(t *testing.T) {
-	policy := Policy{Every: 24 * time.Hour, Keep: 7}
-	var kept []time.Time
-	add := func(at time.Time) {
-		kept = append(kept, at)
-		for len(kept) > policy.Keep {
-			i := policy.nextToDelete(kept)
-			kept = slices.Delete(kept, i, i+1)
-		}
-	}
-
-	first := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
-	for day := range 10 {
-		add(first.AddDate(0, 0, day))
-	}
-	if want := first.AddDate(0, 0, 3); len(kept) != 7 || !kept[0].Equal(want) {
-		t.Fatalf("after ten days: got %v, want seven backups starting at %v", kept, want)
-	}
-
-	last := kept[len(kept)-1]
-	for range 100 { // one archive gap per minute
-		last = last.Add(time.Minute)
-		add(last)
-	}
-	if want := first.AddDate(0, 0, 4); !kept[0].Equal(want) || !kept[len(kept)-1].Equal(last) {
-		t.Errorf("after 100 gaps: got %v, want %v through %v", kept, want, last)
-	}
-}
 
 func TestArchiver_ReleasesLogWhenDiskIsFull(t *testing.T) {
 	free := int64(minFreeBytes)

@@ -13,15 +13,15 @@ import (
 
 // A Branch is a sequence of backups that one instance of a scheduler wrote: a subdirectory of
 // a backup directory, or a stream in a bucket. Both kinds of location only describe their
-// branches. A [Survey] decides which is current and which have expired, and a [Custodian]
-// decides where a node may write.
+// branches. A [Survey] decides which is current, a [Custodian] where a node may write, and a
+// [Retention] what has expired.
 //
 // Times are Unix ns. Began orders the branches of a lineage even if clocks are wrong, because
 // a writer chooses it to follow every write that it found.
 type Branch struct {
 	ID      string
 	Lineage string // shared by a cluster, its copies and the clusters restored from it
-	Cluster string // short ID
+	Cluster string // short ID; empty if unknown
 	Key     string // ID of the key that encrypts the latest writes, or ""
 
 	Head     Position  // end of the log
@@ -34,6 +34,7 @@ type Branch struct {
 
 	Restorable bool // it has a snapshot
 	Held       bool // it has changes that a later writer lacked, and does not expire
+	Kept       bool // it does not expire either: a directory keeps replaced branches unless they are released
 	Superseded bool // set by [NewSurvey]
 
 	// These describe the branch to the node that wants to write.
@@ -60,8 +61,10 @@ func (b *Branch) takeover() int64 {
 func (b *Branch) Current() bool { return b.Restorable && !b.Superseded }
 
 // Expired reports whether b may be deleted if the location retains the times since cutoff.
-// However old a branch is, it stays unless it was replaced and is not held.
-func (b *Branch) Expired(cutoff int64) bool { return b.Superseded && !b.Held && b.LastWrite < cutoff }
+// However old a branch is, it stays unless it was replaced and is neither held nor kept.
+func (b *Branch) Expired(cutoff int64) bool {
+	return b.Superseded && !b.Held && !b.Kept && b.LastWrite < cutoff
+}
 
 // A Survey lists the branches of a location in the order in which they began.
 type Survey []*Branch

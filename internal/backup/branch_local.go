@@ -19,6 +19,7 @@ import (
 const (
 	holdFile     = "hold"
 	releasedFile = "released" // overrides the hold that is implied for an earlier release's branch
+	expiresFile  = "expires"  // an operator has released it; see [Branch].Kept
 
 	holdText = "This backup history has changes that the cluster lost. Run `escapement backups release` to let it expire.\n"
 )
@@ -60,6 +61,7 @@ func surveyDir(all []*archive.Archive) dirSurvey {
 func newDirBranch(a *archive.Archive) *dirBranch {
 	b := &dirBranch{files: a, heartbeats: readHeartbeats(a.Dir), claims: readClaims(a.Dir)}
 	b.ID, b.Cluster, b.Held = filepath.Base(a.Dir), a.Cluster(), exists(filepath.Join(a.Dir, holdFile))
+	b.Kept = !b.isManaged() || !exists(filepath.Join(a.Dir, expiresFile))
 	b.From, b.To = a.Extent()
 	b.Head.Index, b.Head.Wall = a.LogEnd()
 	b.Index, _ = a.End()
@@ -158,22 +160,6 @@ func (s dirSurvey) nextName(cluster string) string {
 	return archive.BranchName(cluster, last+1)
 }
 
-// deleteBranchDir deletes the files that nodes wrote to dir, except for the parts of renamed backups.
-func deleteBranchDir(dir string) error {
-	everyNode := func(string) bool { return true }
-	if err := pruneRemovedNodes(dir, everyNode, archive.Newest); err != nil {
-		return err
-	}
-	var err error
-	for _, pattern := range []string{"*" + claimSuffix, "*" + unfinishedSuffix, "*" + archive.BeginningSuffix, holdFile, releasedFile} {
-		for _, path := range disk.Glob(dir, pattern) {
-			err = errors.Join(err, removeIfExists(path))
-		}
-	}
-	_ = os.Remove(dir) // fails if it holds other files
-	return err
-}
-
 // branchDir returns the directory of a branch, which may be d itself.
 func (d DirSource) branchDir(id string) string {
 	if id == filepath.Base(d.Dir) && !exists(filepath.Join(d.Dir, id)) {
@@ -191,7 +177,7 @@ func (d DirSource) SetHold(_ context.Context, id string, held bool) error {
 	if err := disk.WriteFile(filepath.Join(d.branchDir(id), write), strings.NewReader(text)); err != nil {
 		return err
 	}
-	return removeIfExists(filepath.Join(d.branchDir(id), remove))
+	return errors.Join(removeIfExists(filepath.Join(d.branchDir(id), remove)), removeIfExists(filepath.Join(d.branchDir(id), expiresFile)))
 }
 
 // HeldProblem implements [Location].

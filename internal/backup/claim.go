@@ -147,6 +147,7 @@ func (c *claim) lock(node string, record claimRecord) (err error) {
 
 	data, _ := json.Marshal(record)
 	_, err = c.file.WriteAt(data, 0)
+	err = errors.Join(err, removeIfExists(filepath.Join(c.dir, expiresFile))) // it did not cover the writes to come
 	if err = errors.Join(err, c.file.Truncate(int64(len(data))), c.file.Sync(), disk.SyncDir(c.dir)); err != nil {
 		c.release()
 	}

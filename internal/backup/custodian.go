@@ -50,6 +50,7 @@ type Custodian struct {
 
 	mu       sync.Mutex
 	findings []health.Problem // of the last review
+	warnedOf []string         // IDs of branches
 	loss     health.Problem
 	lostAt   time.Time
 }
@@ -230,6 +231,8 @@ func (c *Custodian) holdDiverged(ctx context.Context, log RaftLogReader, others 
 		case b.Cluster == own.Cluster: // the log is compacted past a branch during an outage of the location
 			how := compareWithLog(log, b)
 			return how == diverged || how == compacted && b.LastWrite > own.Began
+		case b.Cluster == "": // the file that names it was lost
+			return compareWithLog(log, b) != contained
 		case origin != nil && b.Cluster == archive.ReplacedCluster(origin): // of several branches, it may have come from another
 			rivals := others.where(func(o *Branch) bool { return o != b && o.Cluster == b.Cluster && (o.Current() || o.Held) })
 			return b.Index > origin.Index || b.Index < origin.Index && len(rivals) > 0
@@ -263,7 +266,21 @@ func (c *Custodian) Begin(ctx context.Context, s Survey, a *Admission) {
 func (c *Custodian) Review(ctx context.Context, log RaftLogReader, s Survey, own *Branch, keyIDs []string) error {
 	err := c.holdDiverged(ctx, log, s.ofLineage(own.Lineage).where(func(b *Branch) bool { return b.ID != own.ID }), own)
 	c.report(s, own, keyIDs)
+	c.warnOfPurged(s.ofLineage(own.Lineage), metaOf(log).Purge)
 	return err
+}
+
+// warnOfPurged logs, once each, the kept branches that ended before the last purge request. They
+// are not a problem, since every restore leaves one.
+func (c *Custodian) warnOfPurged(lineage Survey, purge uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, b := range lineage {
+		if b.Superseded && b.Kept && !b.Held && b.Index < purge && !slices.Contains(c.warnedOf, b.ID) {
+			c.warnedOf = append(c.warnedOf, b.ID)
+			c.log.Warn("replaced backup history may hold purged data until you run `escapement backups delete`", keyLocation, c.location.String(), keyHistory, b.ID)
+		}
+	}
 }
 
 func (c *Custodian) report(s Survey, own *Branch, keyIDs []string) {

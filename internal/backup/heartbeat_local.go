@@ -17,6 +17,10 @@ import (
 // heartbeatSuffix follows the node's ID in the name of its heartbeat file.
 const heartbeatSuffix = ".heartbeat"
 
+func heartbeatPath(dir, node string) string {
+	return filepath.Join(dir, archive.Escape(node)+heartbeatSuffix)
+}
+
 // beat writes the node's heartbeat if one is due. It follows an attempt to archive
 // the log, which began at started and returned archiveErr.
 func (a *logArchiver) beat(started time.Time, archiveErr error, running bool) error {
@@ -54,7 +58,7 @@ func writeHeartbeat(dir string, h *Heartbeat) error {
 		return err
 	}
 	data = append(data, bytes.Repeat([]byte(" "), max(320+6*len(h.Node)-len(data), 0))...)
-	f, err := os.OpenFile(filepath.Join(dir, archive.Escape(h.Node)+heartbeatSuffix), os.O_CREATE|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(heartbeatPath(dir, h.Node), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -80,15 +84,4 @@ func readHeartbeats(dir string) (list []Heartbeat) {
 	}
 	slices.SortStableFunc(list, func(a, b Heartbeat) int { return b.Time.Compare(a.Time) })
 	return list
-}
-
-// pruneHeartbeats deletes the heartbeats that removed nodes wrote before a time.
-func pruneHeartbeats(dir string, isRemoved func(node string) bool, before time.Time) (err error) {
-	for _, h := range readHeartbeats(dir) {
-		if !isRemoved(h.Node) || !h.Time.Before(before) {
-			continue
-		}
-		err = errors.Join(err, removeIfExists(filepath.Join(dir, archive.Escape(h.Node)+heartbeatSuffix))) // another node may have deleted it
-	}
-	return err
 }

@@ -93,65 +93,49 @@ func (d partDir) put(_ context.Context, name string, data []byte) error {
 	return os.Rename(f.Name(), d.Path(name))
 }
 
-// pruneParts deletes the parts that a node wrote before a time, unless a backup in the cluster's
-// directory uses them. That includes backups that an operator has renamed to keep them.
-func pruneParts(dir, node string, before time.Time) error {
-	own := partDirOf(dir, node)
-	files, err := own.files()
-	if err != nil || len(files) == 0 {
-		return err
-	}
-	used, err := usedParts(dir, node)
-	if err != nil {
-		return err
-	}
-
-	// A power loss must not bring back a deleted backup without its parts.
-	if err := disk.SyncDir(dir); err != nil {
-		return err
-	}
-	for _, f := range files {
-		if _, found := used[f.Name()]; !found && f.ModTime().Before(before) {
-			err = errors.Join(err, removeIfExists(own.Path(f.Name())))
-		}
-	}
-	if len(used) == 0 {
-		_ = os.Remove(string(own)) // fails unless it is empty
-	}
-	return err
-}
-
 // usedParts returns the names of a node's parts that the backups in dir list, each with the
 // modification time of the newest such backup.
 func usedParts(dir, node string) (map[string]time.Time, error) {
+	indexes, err := readIndexes(dir, node)
+	used := make(map[string]time.Time)
+	for path, index := range indexes {
+		var written time.Time
+		if info, err := os.Lstat(path); err == nil {
+			written = info.ModTime()
+		}
+		for _, p := range index.Parts {
+			if !used[p.Name].After(written) {
+				used[p.Name] = written
+			}
+		}
+	}
+	return used, err
+}
+
+// readIndexes returns the backups in dir that use a node's parts, by path. That includes
+// backups that an operator has renamed to keep them.
+func readIndexes(dir, node string) (map[string]*parts.Index, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	used, own := make(map[string]time.Time), filepath.Base(string(partDirOf(dir, node)))
+	indexes, own := make(map[string]*parts.Index), filepath.Base(string(partDirOf(dir, node)))
 	for _, e := range entries {
 		writer, known := archive.NodeOf(e.Name())
 		if known && writer != node || !slices.Contains([]fs.FileMode{0, fs.ModeSymlink}, e.Type()) {
 			continue
 		}
-		switch index, err := readIndex(filepath.Join(dir, e.Name())); {
+		path := filepath.Join(dir, e.Name())
+		switch index, err := readIndex(path); {
 		case index != nil && index.Dir == own:
-			var written time.Time
-			if info, err := e.Info(); err == nil {
-				written = info.ModTime()
-			}
-			for _, p := range index.Parts {
-				if !used[p.Name].After(written) {
-					used[p.Name] = written
-				}
-			}
+			indexes[path] = index
 		case errors.Is(err, store.ErrCorrupt), errors.Is(err, fs.ErrNotExist): // it cannot be restored
 		case errors.Is(err, fs.ErrPermission) && !strings.HasSuffix(e.Name(), archive.BackupSuffix): // another user's file
 		case err != nil:
 			return nil, err
 		}
 	}
-	return used, nil
+	return indexes, nil
 }
 
 func removeIfExists(path string) error {

@@ -123,9 +123,11 @@ func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archiv
 func (s *Service) Dir() string { return s.archiver.dir() }
 
 const (
-	keyError  = "error"
-	keyFile   = "file"
-	keyNext   = "next"
-	keyReason = "reason"
-	keyTook   = "took"
+	keyError    = "error"
+	keyFile     = "file"
+	keyHistory  = "history"
+	keyLocation = "location"
+	keyNext     = "next"
+	keyReason   = "reason"
+	keyTook     = "took"
 )

@@ -10,11 +10,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -172,7 +174,7 @@ func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt [
 }
 
 // DeleteHistory implements [HistoryEditor]. It leaves unknown files in place.
-func (d DirSource) DeleteHistory(_ context.Context, id string) error {
+func (d DirSource) DeleteHistory(ctx context.Context, id string) error {
 	all, err := archive.OpenAll(d.Dir, d.Keys)
 	if err != nil {
 		return err
@@ -186,7 +188,16 @@ func (d DirSource) DeleteHistory(_ context.Context, id string) error {
 	if earlier := b.files.Predecessor(); earlier != nil && continued { // the times between them would be restored from it
 		return fmt.Errorf("delete the earlier history %s first: %w", filepath.Base(earlier.Dir), store.ErrConflict)
 	}
-	return deleteBranchDir(b.files.Dir)
+
+	files, plan := new(dirSeriesStore), make(Plan)
+	series, err := files.add(b.files.Dir, &b.Branch)
+	if err != nil {
+		return err
+	}
+	for _, s := range series {
+		plan.Discard(s)
+	}
+	return Collect(ctx, files, series, plan)
 }
 
 // ReleaseHold implements [HistoryEditor].
@@ -195,7 +206,10 @@ func (d DirSource) ReleaseHold(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	return surveyDir(all).Release(ctx, d, id)
+	if err := surveyDir(all).Release(ctx, d, id); err != nil {
+		return err
+	}
+	return disk.WriteFile(filepath.Join(d.branchDir(id), expiresFile), strings.NewReader(""))
 }
 
 // RunChecks runs file integrity checks concurrently and collects their

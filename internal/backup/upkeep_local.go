@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -120,20 +119,18 @@ func (s *Service) inspect() (backupNeeded bool) {
 	return !inv.complete
 }
 
-// review checks the other branches of the directory, and deletes those of this node's lineage
-// that have expired, given the oldest time that the node retains.
-func (s *Service) review(ctx context.Context, cutoff time.Time) error {
+// review checks the other branches of the directory, and returns those of this node's lineage.
+func (s *Service) review(ctx context.Context) (others []*dirBranch, err error) {
 	s.reviewedAt = time.Now()
 	c, files := s.archiver.claim.Load(), s.archiver.files.Load()
 	if c == nil || files == nil {
-		return nil
+		return nil, nil
 	}
 
 	own, survey := c.branch, dirSurvey{}
 	if entries, _ := os.ReadDir(s.policy.Dir); len(entries) > 1 { // a survey reads the end of every log
-		var err error
 		if survey, err = s.archiver.survey(); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	found := survey.find(own.ID)
@@ -148,14 +145,12 @@ func (s *Service) review(ctx context.Context, cutoff time.Time) error {
 		keyIDs = append(keyIDs, segment.Key)
 	}
 	if err := s.archiver.custodian.Review(ctx, s.replica.Log(), survey.Survey, &own, keyIDs); err != nil {
-		return err
+		return nil, err
 	}
-
-	var err error
 	for _, b := range survey.ofLineage(own.Lineage) {
-		if other := survey.byID[b.ID]; !cutoff.IsZero() && b != found && b.Expired(cutoff.UnixNano()) && other.isManaged() {
-			err = errors.Join(err, deleteBranchDir(other.files.Dir))
+		if b != found {
+			others = append(others, survey.byID[b.ID])
 		}
 	}
-	return err
+	return others, nil
 }

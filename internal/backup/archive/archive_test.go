@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -353,34 +355,7 @@ func TestBackupFor_ReportsCorruptionInNewestSegment(t *testing.T) {
 	}
 }
 
-func TestPruneRemovedNodes_DeletesExpiredFiles(t *testing.T) {
-	dir := t.TempDir()
-	day := time.Date(2026, 10, 1, 0, 0, 0, 0, time.UTC)
-	for node, started := range map[string]time.Time{"gone:1": day, "just gone": day.Add(48 * time.Hour), "here": day} {
-		for i, suffix := range []string{archive.BackupSuffix, ".log"} {
-			name := archive.FileName{Started: started.Add(-time.Duration(i) * time.Hour), Index: 7, Node: node}.File(suffix)
-			if strings.ContainsAny(name, `:*?<>|"\\/`) {
-				t.Errorf("file name %s is invalid on Windows", name)
-			}
-			writeFile(t, filepath.Join(dir, name), nil)
-		}
-	}
-	gone := func(node string) bool {
-		if node == "gone:1" { // another node removes the same files
-			_ = os.Remove(filepath.Join(dir, archive.FileName{Started: day, Index: 7, Node: node}.File(archive.BackupSuffix)))
-		}
-		return node != "here"
-	}
-	if err := archive.PruneRemovedNodes(dir, gone, day.Add(24*time.Hour)); err != nil {
-		t.Fatal(err)
-	}
-	left, err := archive.List(dir, archive.BackupSuffix)
-	if err != nil || len(left) != 2 || left[0].Node != "here" || left[1].Node != "just gone" {
-		t.Errorf("left: %v, %v", left, err)
-	}
-}
-
-func TestPrune_RetainsSegmentsNeededByBackup(t *testing.T) {
+func TestSegmentsBefore_OmitsThoseThatBackupNeeds(t *testing.T) {
 	w := newFixture(t, 4)
 	dir := t.TempDir()
 	to := archive.New(dir, "a", crypt.Keys{})
@@ -391,15 +366,21 @@ func TestPrune_RetainsSegmentsNeededByBackup(t *testing.T) {
 		}
 		w.begin(to)
 	}
-	if err := archive.Prune(dir, "a", 25); err != nil {
-		t.Fatal(err)
+	segments := open(t, dir).Segments // they start at 10, 20, 30 and 40
+	for index, n := range map[uint64]int{5: 0, 25: 1, 30: 2, 100: 3, math.MaxUint64: 4} {
+		var want []string
+		for _, s := range segments[:n] {
+			want = append(want, s.Path)
+		}
+		if got, err := archive.SegmentsBefore(dir, "a", index); err != nil || !slices.Equal(got, want) {
+			t.Errorf("before %d: got %q, %v, want %q", index, got, err, want)
+		}
 	}
-	var left []string
-	for _, p := range open(t, dir).Segments {
-		left = append(left, fmt.Sprint(p.Index))
-	}
-	if got := strings.Join(left, " "); got != "20 30 40" {
-		t.Errorf("segments start at %s, want 20 30 40", got)
+}
+
+func TestFileName_IsValidOnWindows(t *testing.T) {
+	if name := (archive.FileName{Index: 7, Node: "host:1"}).File(archive.BackupSuffix); strings.ContainsAny(name, `:*?<>|"\/`) {
+		t.Errorf("got %s", name)
 	}
 }
 

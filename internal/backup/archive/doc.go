@@ -6,7 +6,7 @@
 //	7f3a9c21/20261019T030000Z-1234567-a.backup   backup
 //	7f3a9c21/a.parts/                            data of incremental backups; see package parts
 //	7f3a9c21/20261019T020411Z-1230001-a.log      segment
-//	7f3a9c21/a.heartbeat, a.writer, hold         written by package backup
+//	7f3a9c21/a.heartbeat, a.writer, hold, ...    written by package backup
 //	7f3a9c21.branch2/                            written by a data directory whose log differs
 //
 // A segment holds a state snapshot at its index and the entries that follow, so that

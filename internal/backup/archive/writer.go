@@ -7,10 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
@@ -320,31 +319,15 @@ func decodeEntry(body []byte) (e store.Entry, err error) {
 	return e, nil
 }
 
-// Prune deletes a node's archived log files that end before a log index.
-func Prune(dir, node string, before uint64) error {
+// SegmentsBefore returns the paths of a node's segments that a restore from the backup at index
+// does not need, oldest first. That excludes the newest, unless index is [math.MaxUint64].
+func SegmentsBefore(dir, node string, index uint64) (paths []string, err error) {
 	segments, err := List(dir, SegmentSuffix)
 	segments = OfNode(node, segments)
-	for i := 0; i+1 < len(segments) && segments[i+1].Index <= before; i++ {
-		err = errors.Join(err, os.Remove(segments[i].Path))
-	}
-	return err
-}
-
-// PruneRemovedNodes deletes the backups and archived logs of nodes that have left
-// the cluster, as reported by isRemoved. It deletes a node's files only if
-// all of them are older than the given time.
-func PruneRemovedNodes(dir string, isRemoved func(node string) bool, before time.Time) error {
-	backups, err := List(dir, BackupSuffix)
-	segments, otherErr := List(dir, SegmentSuffix)
-	all := append(backups, segments...)
-	for _, f := range all {
-		recent := func(o File) bool { return o.Node == f.Node && !o.Started.Before(before) }
-		if !isRemoved(f.Node) || slices.ContainsFunc(all, recent) {
-			continue
-		}
-		if otherErr := os.Remove(f.Path); !errors.Is(otherErr, fs.ErrNotExist) { // another node may have deleted it
-			err = errors.Join(err, otherErr)
+	for i, s := range segments {
+		if index == math.MaxUint64 || i+1 < len(segments) && segments[i+1].Index <= index {
+			paths = append(paths, s.Path)
 		}
 	}
-	return errors.Join(err, otherErr)
+	return paths, err
 }

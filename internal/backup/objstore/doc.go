@@ -26,7 +26,7 @@
 // back to a snapshot. Copies of one data directory therefore fork into separate
 // streams, and their entries are never mixed.
 //
-// Each stream is a [backup.Branch]. Package backup decides which one a leader continues,
-// which are current or held, and when they expire. A long term is split into several streams,
-// to limit the versions of one heartbeat.
+// Each stream is a [backup.Branch] with one [backup.Series]. Package backup decides which one a
+// leader continues, which are current or held, and which objects to delete. A long term is split
+// into several streams, to limit the versions of one heartbeat.
 package objstore

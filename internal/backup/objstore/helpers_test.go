@@ -38,8 +38,9 @@ type memBucket struct {
 
 	hang, loseReplies, rejectSnapshots atomic.Bool
 
-	mu      sync.Mutex
-	objects map[string][]byte
+	mu       sync.Mutex
+	objects  map[string][]byte
+	archived sync.Map // keys of the objects in an archive storage class
 }
 
 var versionField = regexp.MustCompile(`^{"version":\d+`)
@@ -80,6 +81,7 @@ func (b *memBucket) Put(ctx context.Context, key string, r io.Reader, _ int64) e
 func (b *memBucket) swap(key string, data []byte) (old []byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.archived.Delete(key)
 	if old, b.objects[key] = b.objects[key], data; data == nil {
 		delete(b.objects, key)
 	}
@@ -91,6 +93,9 @@ func (b *memBucket) Get(_ context.Context, key string, offset int64) (io.ReadClo
 	defer b.mu.Unlock()
 	if b.objects[key] == nil {
 		return nil, fs.ErrNotExist
+	}
+	if _, archived := b.archived.Load(key); archived {
+		return nil, objstore.ErrArchived
 	}
 	return io.NopCloser(bytes.NewReader(b.objects[key][offset:])), nil
 }
@@ -110,7 +115,8 @@ func (b *memBucket) List(ctx context.Context, dir, after string, _ int) iter.Seq
 		}
 		for _, key := range b.keys(dir) {
 			if key = dir + strings.SplitAfter(key[len(dir):], "/")[0]; key > after {
-				if after = key; !yield(objstore.Object{Key: key, Size: int64(len(b.get(key)))}, nil) {
+				_, archived := b.archived.Load(key)
+				if after = key; !yield(objstore.Object{Key: key, Size: int64(len(b.get(key))), Archived: archived}, nil) {
 					return
 				}
 			}

@@ -2,8 +2,10 @@ package objstore_test
 
 import (
 	"bytes"
+	"context"
 	"io/fs"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,6 +29,7 @@ type location struct {
 	source backup.RestoreSource
 	opts   []scheduler.Option
 	files  func() []string
+	read   func(file string) []byte
 	remove func(file string)
 
 	// age makes the present files old, and returns a test of whether one has stayed so.
@@ -46,7 +49,7 @@ func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
 				}
 				return func(key string) bool { return old[key] != nil && bytes.Equal(old[key], b.get(key)) }
 			}
-			test(t, &location{t, b.source(), b.options(), func() []string { return b.keys("") }, func(key string) { b.swap(key, nil) }, age})
+			test(t, &location{t, b.source(), b.options(), func() []string { return b.keys("") }, b.get, func(key string) { b.swap(key, nil) }, age})
 		})
 	})
 	t.Run("directory", func(t *testing.T) {
@@ -72,8 +75,13 @@ func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
 					return time.Since(info.ModTime()) > 7*24*time.Hour
 				}
 			}
+			read := func(path string) []byte {
+				data, err := os.ReadFile(path)
+				noError(t, err)
+				return data
+			}
 			opts := []scheduler.Option{apitest.Quiet, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(dir, policy.SnapshotInterval, 2)}
-			test(t, &location{t, backup.DirSource{Dir: dir}, opts, files, func(path string) { noError(t, os.Remove(path)) }, age})
+			test(t, &location{t, backup.DirSource{Dir: dir}, opts, files, read, func(path string) { noError(t, os.Remove(path)) }, age})
 		})
 	})
 }
@@ -102,8 +110,10 @@ type restored struct {
 	warnings []string
 }
 
-func (l *location) restore(history string) (r restored, err error) {
-	plan, err := l.source.Open(l.t.Context(), history, latest)
+func (l *location) restore(history string) (restored, error) { return l.restoreAt(history, latest) }
+
+func (l *location) restoreAt(history string, at time.Time) (r restored, err error) {
+	plan, err := l.source.Open(l.t.Context(), history, at)
 	if err != nil {
 		return r, err
 	}
@@ -183,19 +193,148 @@ func TestLongLocation_CopyThatStartsFirstDestroysNothing(t *testing.T) {
 	})
 }
 
-func TestLongLocation_ReplacedHistoryExpires(t *testing.T) {
+// remaining returns those of files that are still there, except for a bucket's parts, which a lineage shares.
+func (l *location) remaining(files []string) []string {
+	_, isDir := l.source.(backup.DirSource)
+	return slices.DeleteFunc(l.files(), func(file string) bool {
+		return !slices.Contains(files, file) || !isDir && strings.Contains(file, ".parts/")
+	})
+}
+
+// snapshots returns those of all histories, and checks that the location has exactly their parts.
+func (l *location) snapshots() (list []backup.Snapshot) {
+	l.t.Helper()
+	histories, err := l.source.Histories(l.t.Context())
+	noError(l.t, err)
+	noError(l.t, l.source.Measure(l.t.Context(), histories))
+	var indexes []byte
+	for _, h := range histories {
+		for _, s := range h.Snapshots {
+			apitest.WantEqual(l.t, "parts missing from "+s.Name, s.MissingParts, 0)
+			list, indexes = append(list, s), append(indexes, l.read(s.Name)...)
+		}
+	}
+	for _, file := range l.files() {
+		if name, _, _ := strings.Cut(filepath.Base(file), "-"); strings.Contains(file, ".parts/") && !bytes.Contains(indexes, []byte(name)) {
+			l.t.Errorf("no snapshot lists %s", file)
+		}
+	}
+	return list
+}
+
+func (l *location) onlyHistory() string {
+	l.t.Helper()
+	histories, err := l.source.Histories(l.t.Context())
+	if err != nil || len(histories) != 1 {
+		l.t.Fatalf("got histories %v and error %v, want one", histories, err)
+	}
+	return histories[0].ID
+}
+
+func TestLongLocation_RetainsWindowAndCollectsTheRest(t *testing.T) {
 	inEachLocation(t, func(t *testing.T, l *location) {
-		l.stop(l.start(t.TempDir(), 1))
-		replaced := l.files()
-		s := l.start(l.wantRuns(1).dir, 1)
-		time.Sleep(3 * policy.Retention)
+		s := l.start(t.TempDir(), 1)
+		finish(t, s, 5)
+		time.Sleep(policy.SnapshotInterval)
+		expired, early := time.Now(), slices.DeleteFunc(l.files(), func(file string) bool {
+			return !strings.Contains(filepath.Base(filepath.Dir(file))+filepath.Ext(file), "log")
+		})
+		noError(t, apitest.ErrOf(s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"echo"}})))
+		noError(t, s.Purge(t.Context()))
+
+		for range 5 {
+			enqueue(t, s, 1)
+			time.Sleep(policy.SnapshotInterval)
+		}
+		retained := time.Now().Add(-policy.SnapshotInterval)
 		wantReason(t, s, "")
-		for _, file := range l.files() {
-			if slices.Contains(replaced, file) && !strings.Contains(file, ".parts/") { // a bucket's lineage shares its parts
-				t.Errorf("%s remains", file)
+		synctest.Wait()
+
+		snapshots := l.snapshots()
+		if n := len(snapshots); n < 2 || n > 4 {
+			t.Errorf("got %d snapshots, want those of %v", n, policy.Retention)
+		}
+		for _, snapshot := range snapshots {
+			if bytes.Contains(l.read(snapshot.Name), []byte(".seg")) {
+				t.Errorf("%s lists the deleted runs", snapshot.Name)
 			}
 		}
+		apitest.WantLines(t, "log files from before the purge", l.remaining(early))
+		apitest.WantErr(t, "expired time", apitest.ErrOf(l.source.Open(t.Context(), "", expired)), scheduler.ErrNotFound)
+		r, err := l.restoreAt("", retained)
+		noError(t, err)
+		apitest.WantEqual(t, "runs", len(r.runs), 6)
+	})
+}
+
+func TestLongLocation_ReplacedHistoryExpiresOnlyInBucket(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		var log apitest.LogBuffer
+		l.opts = append(l.opts, log.Capture(slog.LevelWarn))
+		l.stop(l.start(t.TempDir(), 1))
+		id, replaced := l.onlyHistory(), l.files()
+		s := l.start(l.wantRuns(1).dir, 1)
+		noError(t, s.Purge(t.Context()))
+		time.Sleep(3 * policy.Retention)
+		wantReason(t, s, "")
+
+		if dir, isDir := l.source.(backup.DirSource); isDir {
+			apitest.WantLines(t, "kept files", l.remaining(replaced), replaced...)
+			apitest.WantEqual(t, "warnings", log.CountLines("may hold purged data"), 1)
+			noError(t, dir.DeleteHistory(t.Context(), id))
+		}
+		apitest.WantLines(t, "remaining files", l.remaining(replaced))
+		l.snapshots()
 		l.wantRuns(2)
+	})
+}
+
+func TestLongLocation_HeldHistoryStaysUntilReleasedOrDeleted(t *testing.T) {
+	for name, remove := range map[string]func(backup.HistoryEditor, context.Context, string) error{
+		"release": backup.HistoryEditor.ReleaseHold, "delete": backup.HistoryEditor.DeleteHistory,
+	} {
+		t.Run(name, func(t *testing.T) {
+			inEachLocation(t, func(t *testing.T, l *location) {
+				s := l.start(t.TempDir(), 1)
+				earlier := l.wantRuns(1).dir
+				finish(t, s, 5)
+				time.Sleep(policy.SnapshotInterval + time.Minute)
+				l.stop(s)
+				id, held := l.onlyHistory(), l.files()
+
+				s = l.start(earlier, 1)
+				time.Sleep(2 * policy.Retention)
+				wantReason(t, s, "changes that the cluster lost")
+				r, err := l.restore(id)
+				noError(t, err)
+				apitest.WantEqual(t, "finished runs of the held history", r.finished, 5)
+
+				noError(t, remove(l.source.(backup.HistoryEditor), t.Context(), id))
+				time.Sleep(policy.Retention + time.Minute)
+				wantReason(t, s, "")
+				apitest.WantLines(t, "remaining files", l.remaining(held))
+				l.snapshots()
+				l.wantRuns(2)
+			})
+		})
+	}
+}
+
+func TestLongLocation_FilesOfFormerNodeExpire(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		o, in := &operator{location: l, random: rand.New(rand.NewPCG(0, 0))}, newInstance(t.TempDir(), nil)
+		o.work(in)
+		former := slices.DeleteFunc(l.files(), func(file string) bool { return strings.HasSuffix(file, ".writer") })
+		o.handOver(in)
+		time.Sleep(policy.SnapshotInterval + time.Minute)
+		r, err := l.restoreAt("", in.acked[0].at)
+		noError(t, err)
+		apitest.WantEqual(t, "runs at a time of the former node", len(r.runs), 1)
+
+		time.Sleep(2 * policy.Retention)
+		apitest.WantLines(t, "remaining files", l.remaining(former))
+		l.snapshots()
+		l.wantRuns(len(in.acked))
 	})
 }
 

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
@@ -164,13 +166,38 @@ func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 	}
 
 	bucket := &deletionTrackingBucket{Bucket: w.Bucket}
-	c = c.ofLineage(own.lineage)
-	err = errors.Join(w.sweepParts(ctx, bucket, stored, c), w.checkComplete(ctx, own, uploaded))
-	if !w.replaceBase { // otherwise a restore needs the older snapshots
-		err = errors.Join(err, c.prune(ctx, bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano()))
-	}
+	err = w.prune(ctx, bucket, stored, c.ofLineage(own.lineage), uploaded)
 	if ctx.Err() != nil && bucket.deleted.Load() { // slow but working; the next round continues
 		return nil
+	}
+	return err
+}
+
+// prune looks for lost objects of the lineage c, and deletes the expired ones.
+func (w *leaderTermBackupWriter) prune(ctx context.Context, b Bucket, stored *storedParts, c backupCatalog, uploaded uint64) error {
+	files, err := newSeriesStore(b, c)
+	if err != nil {
+		return errors.Join(err, w.checkComplete(ctx, c.find(w.id), uploaded))
+	}
+	own := files.find(w.id)
+	own.Own, own.Settled = true, !w.snapshotFailed
+
+	// The indexes are downloaded only after a change, so some parts go one round after their snapshots.
+	listing := xxhash.Sum64(fmt.Append(nil, stored.objects, c.snapshots(), w.snapshotFailed))
+	if listing != w.swept {
+		var indexes snapshotIndexes
+		if indexes, err = files.addParts(ctx, stored); err == nil {
+			w.countMissing(c, indexes, stored)
+		}
+	}
+	err = errors.Join(err, w.checkComplete(ctx, c.find(w.id), uploaded))
+
+	var plan backup.Plan
+	if !w.replaceBase { // otherwise a restore needs the older snapshots
+		plan = backup.Retention{Window: w.policy.Retention}.Plan(files.series, w.node.Clock.Now())
+	}
+	if err = errors.Join(err, backup.Collect(ctx, files, files.series, plan)); err == nil {
+		w.swept = listing
 	}
 	return err
 }

@@ -1,10 +1,12 @@
 package objstore_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,14 +33,29 @@ func TestLongLocation_RandomOperatorActions(t *testing.T) {
 // finishedRuns precede every backup, and fill a history file that the backups share.
 const finishedRuns = 5
 
-// An instance is a data directory and the runs that its log has acknowledged.
+// An instance is a cluster of one or three nodes, and the runs that its log has acknowledged.
 type instance struct {
-	dir   string
-	acked []ack
+	members []*member
+	acked   []ack
+	network *sim.Network // reaches no other instance; nil while stopped
+}
 
-	s       *scheduler.Scheduler // nil while stopped
-	network *sim.Network         // reaches no other instance
-	address string
+type member struct {
+	dir      string
+	id, host string // of the last start
+	s        *scheduler.Scheduler
+}
+
+func newInstance(dir string, acked []ack) *instance {
+	return &instance{members: []*member{{dir: dir}}, acked: acked}
+}
+
+// reasons returns the problems of all nodes.
+func (in *instance) reasons(ctx context.Context) (all []string) {
+	for _, m := range in.members {
+		all = append(all, m.s.Health(ctx).Reasons...)
+	}
+	return all
 }
 
 type ack struct {
@@ -62,13 +79,13 @@ type operator struct {
 
 // run applies each action once if eachOnce is true, and otherwise draws them independently.
 func (o *operator) run(eachOnce bool) {
-	o.all = []*instance{{dir: o.t.TempDir()}}
-	s := apitest.Start(o.t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithDataDir(o.all[0].dir))
+	o.all = []*instance{newInstance(o.t.TempDir(), nil)}
+	s := apitest.Start(o.t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithDataDir(o.all[0].members[0].dir))
 	finish(o.t, s, finishedRuns)
 	o.stop(s)
 
 	o.work(o.all[0])
-	actions := []string{"work", "work", "stop", "copy", "restore", "stop and restore", "replace", "delete", "age", "wait"}
+	actions := []string{"work", "work", "stop", "copy", "restore", "stop and restore", "hand over", "replace", "delete", "age", "wait"}
 	for _, i := range o.random.Perm(len(actions)) {
 		if !eachOnce {
 			i = o.random.IntN(len(actions))
@@ -90,7 +107,7 @@ func (o *operator) run(eachOnce bool) {
 	time.Sleep(time.Minute)
 	o.work(last)
 	next, r := o.checkedRestore("")
-	reasons := last.s.Health(o.t.Context()).Reasons
+	reasons := last.reasons(o.t.Context())
 	if _, complete := last.matches(r, time.Now()); next != nil && !complete {
 		o.t.Errorf("the restore lacks runs of the only running node, which reports %q", reasons)
 	} else if next == nil && len(reasons) == 0 {
@@ -105,7 +122,11 @@ func (o *operator) apply(action string, in *instance) {
 	case "stop":
 		o.halt(in)
 	case "copy":
-		o.all = append(o.all, &instance{dir: apitest.CrashCopy(o.t, in.dir), acked: slices.Clone(in.acked)})
+		copied := &instance{acked: slices.Clone(in.acked)}
+		for _, m := range in.members {
+			copied.members = append(copied.members, &member{dir: apitest.CrashCopy(o.t, m.dir), id: m.id, host: m.host})
+		}
+		o.all = append(o.all, copied)
 	case "restore", "stop and restore":
 		if action != "restore" {
 			o.halt(in)
@@ -114,6 +135,8 @@ func (o *operator) apply(action string, in *instance) {
 			o.all = append(o.all, next)
 			o.work(next)
 		}
+	case "hand over":
+		o.handOver(in)
 	case "replace":
 		o.replace(in)
 	case "delete":
@@ -126,48 +149,112 @@ func (o *operator) apply(action string, in *instance) {
 	}
 }
 
-// boot starts the node of in.dir, which hands its cluster over if another node has joined.
-func (o *operator) boot(in *instance, join ...string) {
-	o.hosts++
-	host := fmt.Sprint("host", o.hosts)
-	in.address = host + ":1"
-	cfg := cluster.Config{Bind: in.address, Join: join, Secret: apitest.Secret, Network: in.network.Host(host), Handover: true}
-	in.s = apitest.Start(o.t, append(slices.Clone(o.opts), scheduler.WithDataDir(in.dir), scheduler.WithCluster(cfg))...)
+// boot starts nodes of an instance together, which join the others if their directories are empty.
+func (o *operator) boot(in *instance, handover bool, members ...*member) {
+	var started sync.WaitGroup
+	for _, m := range members {
+		if m.host == "" {
+			o.hosts++
+			m.host = fmt.Sprint("host", o.hosts)
+		}
+		cfg := cluster.Config{ID: m.id, Bind: m.host + ":1", Secret: apitest.Secret, Network: in.network.Host(m.host), Handover: handover}
+		for _, other := range in.members {
+			if other != m && other.host != "" {
+				cfg.Join = append(cfg.Join, other.host+":1")
+			}
+		}
+		s := apitest.NewScheduler(o.t, append(slices.Clone(o.opts), scheduler.WithDataDir(m.dir), scheduler.WithCluster(cfg))...)
+		o.t.Cleanup(func() { apitest.Shutdown(o.t, s) })
+		started.Go(func() {
+			if err := s.Start(apitest.Context(o.t)); err != nil {
+				o.t.Errorf("start %s: %v", m.host, err)
+			}
+		})
+		m.s = s
+	}
+	if started.Wait(); o.t.Failed() {
+		o.t.FailNow()
+	}
+
 	time.Sleep(2500 * time.Millisecond)
+	for _, m := range members {
+		m.id = apitest.Root.Node(m.s).Replica.ID()
+		for started := time.Now(); !m.s.Health(o.t.Context()).OK; time.Sleep(100 * time.Millisecond) {
+			if time.Since(started) > time.Minute {
+				o.t.Fatalf("node %s is not ready: %q", m.id, m.s.Health(o.t.Context()).Reasons)
+			}
+		}
+	}
+}
+
+// resume starts an instance unless it is running.
+func (o *operator) resume(in *instance, handover bool) {
+	if in.network == nil {
+		in.network = sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
+		o.boot(in, handover, in.members...)
+	}
 }
 
 func (o *operator) work(in *instance) {
-	if in.s == nil {
-		in.network = sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
-		o.boot(in)
-	}
+	o.resume(in, false)
 	for range 1 + o.random.IntN(3) {
 		time.Sleep(time.Millisecond)
-		run := apitest.Enqueue(o.t, in.s, apitest.Echo, "input", scheduler.In(1000*time.Hour))
+		run := apitest.Enqueue(o.t, in.members[0].s, apitest.Echo, "input", scheduler.In(1000*time.Hour))
 		in.acked = append(in.acked, ack{run.ID(), time.Now()})
 		time.Sleep(policy.SyncInterval + time.Millisecond)
 	}
 }
 
 func (o *operator) halt(in *instance) {
-	if in.s != nil {
-		o.stop(in.s)
-		in.s = nil
+	if in.network == nil {
+		return
 	}
+	var stopped sync.WaitGroup
+	for _, m := range in.members {
+		stopped.Go(func() { o.stop(m.s) })
+	}
+	stopped.Wait()
+	in.network = nil
 }
 
-// replace moves an instance to a new node with an empty data directory.
-func (o *operator) replace(in *instance) {
-	o.work(in)
-	old := in.s
-	in.dir = o.t.TempDir()
-	o.boot(in, in.address)
-	for started := time.Now(); !in.s.Health(o.t.Context()).OK; time.Sleep(100 * time.Millisecond) {
-		if time.Since(started) > time.Minute {
-			o.t.Fatalf("the new node is not ready: %q", in.s.Health(o.t.Context()).Reasons)
-		}
+// handOver moves a single node's cluster to a new node with an empty data directory.
+func (o *operator) handOver(in *instance) {
+	if len(in.members) > 1 {
+		o.replace(in)
+		return
 	}
-	o.stop(old)
+	o.halt(in)
+	o.resume(in, true)
+	o.work(in)
+	in.members = append(in.members, &member{dir: o.t.TempDir()})
+	o.boot(in, false, in.members[1])
+	o.stop(in.members[0].s)
+	in.members = in.members[1:]
+	o.work(in)
+}
+
+// replace grows an instance to three nodes, and replaces one of them, which may be the leader.
+// The new node has an empty data directory, and either the old one's ID or a new one.
+func (o *operator) replace(in *instance) {
+	for o.work(in); len(in.members) < 3; {
+		in.members = append(in.members, &member{dir: o.t.TempDir()})
+		o.boot(in, false, in.members[len(in.members)-1])
+	}
+	o.work(in)
+
+	i := o.random.IntN(len(in.members))
+	old := in.members[i]
+	o.stop(old.s)
+	in.members = slices.Delete(in.members, i, i+1)
+	o.work(in)
+
+	next := &member{dir: o.t.TempDir(), id: old.id, host: old.host}
+	if o.random.IntN(2) == 0 {
+		noError(o.t, in.members[0].s.RemoveNode(o.t.Context(), old.id))
+		next.id, next.host = "", ""
+	}
+	in.members = slices.Insert(in.members, 0, next)
+	o.boot(in, false, next)
 	o.work(in)
 }
 
@@ -180,7 +267,8 @@ func (o *operator) cleanUpByAge(in *instance) {
 	synctest.Wait()
 
 	_, isDir := o.source.(backup.DirSource)
-	mustSurvive := isDir && in.s != nil && o.restoresAllOf(in) && in.s.Health(o.t.Context()).Backup.Error == ""
+	failing := func(m *member) bool { return m.s.Health(o.t.Context()).Backup.Error != "" }
+	mustSurvive := isDir && in.network != nil && o.restoresAllOf(in) && !slices.ContainsFunc(in.members, failing)
 	o.removeFiles(isOld)
 	if mustSurvive && !o.restoresAllOf(in) {
 		o.t.Error("a cleanup by age broke a running node's newest backup")
@@ -233,7 +321,7 @@ func (o *operator) checkedRestore(history string) (*instance, restored) {
 	named := time.Unix(0, r.meta.Wall)
 	for _, in := range o.all {
 		if acked, ok := in.matches(r, named); ok {
-			return &instance{dir: r.dir, acked: acked}, r
+			return newInstance(r.dir, acked), r
 		}
 	}
 	o.t.Fatalf("no instance had the runs %v at %v", r.runs, named)

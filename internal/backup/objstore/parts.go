@@ -105,27 +105,6 @@ func (s *storedParts) Get(ctx context.Context, name string) ([]byte, error) {
 	return data, errors.Join(err, r.Close())
 }
 
-// sweep deletes the parts that no snapshot of their lineage c lists, if their stream is gone or
-// satisfies finished. It returns the indexes that it read.
-func (s *storedParts) sweep(ctx context.Context, b Bucket, c backupCatalog, finished func(*leaderTermBackup) bool) (map[snapshotObject]*parts.Index, error) {
-	if err := c.checkVersion(); err != nil {
-		return nil, err
-	}
-	indexes, outdated, err := readIndexes(ctx, b, c.snapshots())
-	if err != nil || outdated { // a snapshot that c lacks may have taken over the deleted one's parts
-		return indexes, err
-	}
-
-	used := partNames(indexes)
-	var keys []string
-	for _, p := range s.objects {
-		if uploader := c.find(p.stream); !used[p.name] && (uploader == nil || finished(uploader)) {
-			keys = append(keys, p.Key)
-		}
-	}
-	return indexes, deleteObjects(ctx, b, keys)
-}
-
 // snapshots returns the snapshots of all streams, newest first.
 func (c backupCatalog) snapshots() (list []snapshotObject) {
 	for _, s := range c {
@@ -144,13 +123,15 @@ func (s snapshotObject) readIndex(ctx context.Context, b Bucket) (*parts.Index, 
 	return index, objectError(s.key(), err)
 }
 
+type snapshotIndexes map[snapshotObject]*parts.Index
+
 // readIndexes downloads the indexes of the incremental snapshots. It skips those that are
 // corrupt, and those archived or deleted since they were listed, which outdated reports.
-func readIndexes(ctx context.Context, b Bucket, snapshots []snapshotObject) (indexes map[snapshotObject]*parts.Index, outdated bool, _ error) {
+func readIndexes(ctx context.Context, b Bucket, snapshots []snapshotObject) (indexes snapshotIndexes, outdated bool, _ error) {
 	snapshots = slices.DeleteFunc(slices.Clone(snapshots), func(s snapshotObject) bool { return !s.incremental })
 	read := func(ctx context.Context, s snapshotObject) (*parts.Index, error) { return s.readIndex(ctx, b) }
 
-	indexes, next := make(map[snapshotObject]*parts.Index), 0
+	indexes, next := make(snapshotIndexes), 0
 	for index, err := range backup.Prefetch(ctx, snapshots, maxDownloads, read) {
 		switch {
 		case err == nil:
@@ -165,7 +146,7 @@ func readIndexes(ctx context.Context, b Bucket, snapshots []snapshotObject) (ind
 	return indexes, outdated, nil
 }
 
-func partNames(indexes map[snapshotObject]*parts.Index) map[string]bool {
+func partNames(indexes snapshotIndexes) map[string]bool {
 	names := make(map[string]bool)
 	for _, index := range indexes {
 		for _, p := range index.Parts {

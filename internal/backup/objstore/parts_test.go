@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/encryption"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/threshold"
@@ -215,6 +216,48 @@ func TestLongUploader_ResumesSnapshotAndReplacesLostParts(t *testing.T) {
 		b.awaitSnapshot()
 		b.wantFinished("", 20)
 	})
+}
+
+func TestLongUploader_ReplacesArchivedObjects(t *testing.T) {
+	for _, c := range []struct {
+		name, archived string
+		restart        bool
+	}{{"own parts", ".parts/", false}, {"parts of an earlier stream", ".parts/", true}, {"everything", "", true}} {
+		t.Run(c.name, func(t *testing.T) {
+			withSmallParts(t, func(t *testing.T, b *memBucket) {
+				b.snapshotInterval = 4 * backup.CheckInterval // so that only the check can cause the next snapshot
+				dir := t.TempDir()
+				s := b.start(dir)
+				finish(t, s, 5)
+				b.awaitSnapshot()
+				if c.restart {
+					apitest.Shutdown(t, s)
+					s = b.start(dir)
+				}
+				enqueue(t, s, 1)
+				for _, key := range b.keys(c.archived) {
+					b.archived.Store(key, true)
+				}
+
+				time.Sleep(backup.CheckInterval + time.Minute)
+				wantReason(t, s, "were removed")
+				plan, err := b.source().Open(t.Context(), "", latest)
+				noError(t, err)
+				db, err := boltstore.Open(t.TempDir(), boltstore.Options{})
+				noError(t, err)
+				defer db.Close()
+				plan.Fallbacks = nil
+				noError(t, apitest.ErrOf(plan.Apply(t.Context(), db, nil)))
+				noError(t, db.Verify(t.Context()))
+				apitest.WantEqual(t, "runs", [2]int64{db.Stats().FinalRuns, db.Stats().LiveRuns}, [2]int64{5, 1})
+
+				// Once the snapshots from before have expired, nothing needs an archived object.
+				time.Sleep(time.Hour + 2*b.snapshotInterval)
+				wantReason(t, s, "")
+				b.wantFinished("", 5)
+			})
+		})
+	}
 }
 
 func TestUploader_SuppliesLostHistoryFiles(t *testing.T) {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cespare/xxhash/v2"
-
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
@@ -61,24 +59,9 @@ func (w *leaderTermBackupWriter) putIndex(ctx context.Context, s snapshotObject,
 	return putBytes(ctx, w.Bucket, s.key(), index.Encode())
 }
 
-// sweepParts deletes the parts that the snapshots of the lineage c no longer use, and updates
-// w.incomplete.
-func (w *leaderTermBackupWriter) sweepParts(ctx context.Context, b Bucket, stored *storedParts, c backupCatalog) error {
-	listing := xxhash.Sum64(fmt.Append(nil, stored.objects, c.snapshots(), w.snapshotFailed))
-	if listing == w.swept {
-		return nil
-	}
-	indexes, err := stored.sweep(ctx, b, c, func(s *leaderTermBackup) bool {
-		if s.id == w.id {
-			return !w.snapshotFailed
-		}
-		return s.branch.Superseded
-	})
-	if err != nil {
-		return err
-	}
-
-	w.swept, w.incomplete = listing, make(map[string]int)
+// countMissing updates w.incomplete for the snapshots of the lineage c.
+func (w *leaderTermBackupWriter) countMissing(c backupCatalog, indexes snapshotIndexes, stored *storedParts) {
+	w.incomplete = make(map[string]int)
 	readable := stored.readable()
 	for _, s := range c.snapshots() {
 		var measured backup.Snapshot
@@ -89,5 +72,4 @@ func (w *leaderTermBackupWriter) sweepParts(ctx context.Context, b Bucket, store
 		}
 		w.incomplete[s.key()] = measured.MissingParts
 	}
-	return nil
 }

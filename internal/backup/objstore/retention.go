@@ -3,67 +3,102 @@ package objstore
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// prune deletes expired backup objects, keeping enough to restore to any time since
-// cutoff (Unix ns).
-func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
-	if err := c.checkVersion(); err != nil {
-		return err
-	}
+// A seriesStore implements [backup.SeriesStore] for the streams of one lineage.
+type seriesStore struct {
+	bucket  Bucket
+	catalog backupCatalog
+	series  []*backup.Series // in the order of catalog
+	parts   backup.PartListing
+}
 
-	needed := c.oldestNeeded(cutoff)
+// newSeriesStore describes the lineage c without its parts. Errors: [store.ErrNewer].
+func newSeriesStore(b Bucket, c backupCatalog) (*seriesStore, error) {
+	files := &seriesStore{bucket: b, catalog: c}
 	for _, s := range c {
-		if base, ok := needed[s]; ok {
-			if err := s.deleteBefore(ctx, b, base); err != nil {
-				return err
-			}
-			continue
+		series := &backup.Series{Writer: s.id, Branch: &s.branch, Start: s.Start.Index, Settled: s.branch.Superseded}
+		if s.parent != nil {
+			series.Parent = files.find(s.parent.id)
 		}
-		if err := s.deleteAll(ctx, b); err != nil {
-			return err
+		for _, snapshot := range s.snapshots {
+			series.Snapshots = append(series.Snapshots, backup.Snapshot{Name: snapshot.key(), Time: utc(snapshot.created), Index: snapshot.Index})
 		}
+		files.series = append(files.series, series)
+	}
+	return files, c.checkVersion()
+}
+
+func (f *seriesStore) find(stream string) *backup.Series {
+	if i := slices.IndexFunc(f.series, func(s *backup.Series) bool { return s.Writer == stream }); i >= 0 {
+		return f.series[i]
 	}
 	return nil
 }
 
-// oldestNeeded maps each backup stream that must be retained to its oldest needed
-// snapshot. A zero snapshot means that the whole stream is needed.
-func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshotObject {
-	needed := make(map[*leaderTermBackup]snapshotObject)
-	for _, s := range c {
-		if s.branch.Expired(cutoff) {
-			continue
-		}
-		var base snapshotObject
-		bases := s.baseSnapshots()
-		if i := slices.IndexFunc(bases, func(b snapshotObject) bool { return b.created <= cutoff }); i >= 0 {
-			base = bases[i]
-		}
-
-		for a := range s.ancestry() {
-			if a.id != base.stream {
-				needed[a] = snapshotObject{}
-				continue
-			}
-			if other, ok := needed[a]; !ok || base.compare(other) < 0 {
-				needed[a] = base
-			}
-			break
-		}
+// addParts describes the stored parts, which were listed before the catalog. It returns the
+// indexes that it read.
+func (f *seriesStore) addParts(ctx context.Context, stored *storedParts) (snapshotIndexes, error) {
+	indexes, outdated, err := readIndexes(ctx, f.bucket, f.catalog.snapshots())
+	if err != nil || outdated { // a snapshot that the catalog lacks may have taken over the deleted one's parts
+		return indexes, err
 	}
-	return needed
+
+	f.parts.Listed = make(map[string][]string)
+	for s, index := range indexes {
+		names := make([]string, len(index.Parts))
+		for i, p := range index.Parts {
+			names[i] = p.Name
+		}
+		f.parts.Listed[s.key()] = names
+	}
+	for _, p := range stored.objects {
+		f.parts.Stored = append(f.parts.Stored, backup.StoredPart{Key: p.Key, Name: p.name, Writer: f.find(p.stream)})
+	}
+	return indexes, nil
 }
 
-// DeleteHistory implements [backup.HistoryEditor].
+func (f *seriesStore) Delete(ctx context.Context, keys []string) error {
+	return deleteObjects(ctx, f.bucket, keys)
+}
+
+// LogBefore omits the chunk that ends at index, because it may be the stream's head.
+func (f *seriesStore) LogBefore(ctx context.Context, s *backup.Series, index uint64) (keys []string, _ error) {
+	for c, err := range f.catalog.find(s.Writer).chunks(ctx, f.bucket, index-1, maxPageSize) {
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, c.key())
+	}
+	return keys, nil
+}
+
+func (f *seriesStore) Parts(context.Context, []*backup.Series) (backup.PartListing, error) {
+	return f.parts, nil
+}
+
+func (f *seriesStore) Remove(ctx context.Context, s *backup.Series) error {
+	if err := f.bucket.Delete(ctx, []string{s.Writer + heartbeatName, holdKey(s.Writer)}); err != nil {
+		return err
+	}
+	return f.bucket.Delete(ctx, []string{s.Writer + manifestName})
+}
+
+// DeleteHistory implements [backup.HistoryEditor]. An interrupted call can be repeated.
 func (src RestoreSource) DeleteHistory(ctx context.Context, id string) error {
 	c, err := src.catalog(ctx)
 	if err != nil {
 		return err
+	}
+	var stored *storedParts
+	if s := c.find(id); s != nil {
+		if stored, c, err = loadPartsAndCatalog(ctx, src.Bucket, s.lineage); err != nil {
+			return err
+		}
 	}
 	chosen := c.find(id)
 	if chosen == nil {
@@ -83,68 +118,18 @@ func (src RestoreSource) DeleteHistory(ctx context.Context, id string) error {
 		return fmt.Errorf("backup history %s continues this one and needs its files: %w", other, store.ErrConflict)
 	}
 
-	// Delete the oldest first and the manifests last, so that an interrupted call can be repeated with the same ID.
-	var streams backupCatalog
-	for s := range chosen.ancestry() {
-		if neededBy[s] == "" {
-			streams = append(streams, s)
-		}
-	}
-	for _, s := range slices.Backward(streams) {
-		if err := s.deleteBefore(ctx, src.Bucket, afterEverySnapshot); err != nil {
-			return err
-		}
-	}
-	stored, c, err := loadPartsAndCatalog(ctx, src.Bucket, chosen.lineage)
+	files, err := newSeriesStore(src.Bucket, c.ofLineage(chosen.lineage))
 	if err == nil {
-		_, err = stored.sweep(ctx, src.Bucket, c.ofLineage(chosen.lineage), func(s *leaderTermBackup) bool { return streams.find(s.id) != nil })
+		_, err = files.addParts(ctx, stored)
 	}
 	if err != nil {
 		return err
 	}
-	for _, s := range slices.Backward(streams) {
-		if err := s.deleteAll(ctx, src.Bucket); err != nil {
-			return err
+	plan := make(backup.Plan)
+	for s := range chosen.ancestry() {
+		if neededBy[s] == "" {
+			plan.Discard(files.find(s.id))
 		}
 	}
-	return nil
-}
-
-var afterEverySnapshot = snapshotObject{logPosition: logPosition{Index: math.MaxUint64}}
-
-func (s *leaderTermBackup) deleteAll(ctx context.Context, b Bucket) error {
-	if err := s.deleteBefore(ctx, b, afterEverySnapshot); err != nil {
-		return err
-	}
-	if err := b.Delete(ctx, []string{s.id + heartbeatName, holdKey(s.id)}); err != nil {
-		return err
-	}
-	return b.Delete(ctx, []string{s.id + manifestName})
-}
-
-// deleteBefore deletes the snapshots and Raft log chunks that precede base. Snapshots
-// go first, so that after an interruption every remaining one still has its log.
-func (s *leaderTermBackup) deleteBefore(ctx context.Context, b Bucket, base snapshotObject) error {
-	if base.Index == 0 {
-		return nil
-	}
-	var keys []string
-	for _, snap := range s.snapshots {
-		if snap.compare(base) < 0 {
-			keys = append(keys, snap.key())
-		}
-	}
-	if err := b.Delete(ctx, keys); err != nil {
-		return err
-	}
-
-	// The chunk that ends at base stays, because it may be the stream's head.
-	keys = nil
-	for c, err := range s.chunks(ctx, b, base.Index-1, maxPageSize) {
-		if err != nil {
-			return err
-		}
-		keys = append(keys, c.key())
-	}
-	return deleteObjects(ctx, b, keys)
+	return backup.Collect(ctx, files, files.series, plan)
 }
