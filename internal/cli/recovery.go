@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -125,11 +126,7 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 		return rows
 	}
 	summary := table("histories", "history=id", "from", "to", "index", "nodes", "unfinished=unfinished_runs", "heartbeat", "held", "current")
-	for _, h := range histories {
-		if len(h.Snapshots) > 0 && !slices.ContainsFunc(h.Snapshots, func(s recovery.Snapshot) bool { return s.MissingParts == 0 }) {
-			err = exitErrorf(exitCorrupt, "every backup of history %s lacks parts; an incremental backup needs its .parts directory", h.ID)
-		}
-	}
+	err = c.checkComplete(histories)
 	if len(histories) == 0 {
 		err = exitErrorf(exitNotFound, "%s has no backups; check the path or prefix", args[0])
 		if !c.json {
@@ -137,6 +134,28 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 		}
 	}
 	return errors.Join(err, c.print(map[string]any{"histories": histories}, summary, snapshots))
+}
+
+// checkComplete names the histories whose backups all lack parts. Like an empty location, one
+// without any complete backup is an error.
+func (c *recoveryCommands) checkComplete(histories []recovery.History) error {
+	const lacksParts = "every backup of history %s lacks parts; an incremental backup needs its .parts directory"
+	var incomplete []string
+	anyComplete := false
+	for _, h := range histories {
+		if slices.ContainsFunc(h.Snapshots, func(s recovery.Snapshot) bool { return s.MissingParts == 0 }) {
+			anyComplete = true
+		} else if len(h.Snapshots) > 0 {
+			incomplete = append(incomplete, h.ID)
+		}
+	}
+	if len(incomplete) > 0 && !anyComplete {
+		return exitErrorf(exitCorrupt, lacksParts, strings.Join(incomplete, ", "))
+	}
+	for _, id := range incomplete {
+		c.notef("Warning: "+lacksParts+".", id)
+	}
+	return nil
 }
 
 func (c *recoveryCommands) releaseHold(ctx context.Context, args []string) error {

@@ -1,8 +1,10 @@
 package cli_test
 
 import (
+	"errors"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +14,8 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/encryption"
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
 func TestLongRecovery_BackupRestoreAndRecover(t *testing.T) {
@@ -96,4 +100,70 @@ func TestRecovery_EncryptedBackups(t *testing.T) {
 		t.Errorf("the error contains the key: %s", out)
 	}
 	sh.run("restore backups restored --key-file wrong.key --key-file right.key", 0, `unfinished_runs: +3`)
+}
+
+// sealRuns finishes a run, and waits until it is in a history file.
+func (sh *shell) sealRuns() {
+	sh.Helper()
+	sh.run(`runs enqueue echo "`+strings.Repeat("x", 20_000)+`" --wait`, 0)
+	time.Sleep(time.Minute)
+	sh.run("queues set other --limit 1", 0) // a commit after the idle time
+	time.Sleep(time.Minute)
+}
+
+func TestLongDamagedNode_KeepsCommandsWorking(t *testing.T) {
+	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	for name, damage := range map[string]func(path string) error{
+		"missing": os.Remove,
+		"corrupt": func(path string) error {
+			data, err := os.ReadFile(path)
+			clear(data[len(data)/4:])
+			return errors.Join(err, os.WriteFile(path, data, 0o600))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			withServer(t, (*shell).sealRuns, scheduler.WithDataDir("data"))
+			files := disk.Glob("data/history", "*.seg")
+			if len(files) != 1 {
+				t.Fatalf("got history files %q, want one", files)
+			}
+			if err := damage(files[0]); err != nil {
+				t.Fatal(err)
+			}
+			file := regexp.QuoteMeta(filepath.Base(files[0]))
+
+			withServer(t, func(sh *shell) {
+				time.Sleep(time.Hour)
+				sh.enqueuePending(2)
+				sh.run(`runs enqueue echo '"readable"' --wait`, 0)
+				sh.run("backup jobs.backup", 0, `jobs.backup +\d+`, `lacks the finished runs.*`+file)
+				sh.run("status", 0, `leader`, file)
+				sh.run("overview", 0)
+
+				sh.run("runs delete -y --tenant nobody", 0)
+				sh.run("runs delete -y --task echo --state succeeded", 1, file)
+				sh.run("runs list --state succeeded --from -1m --json", 0, `"runs": \[\]`)
+				sh.run("runs purge -y", 0)
+			}, scheduler.WithDataDir("data"))
+			newShell(t).run("restore jobs.backup restored", 0, `unfinished_runs: +2`, file)
+		})
+	}
+}
+
+func TestLongBackupsList_FailsOnlyWithoutAnyCompleteBackup(t *testing.T) {
+	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	t.Chdir(t.TempDir())
+	for _, dir := range []string{"one", "other"} {
+		withServer(t, (*shell).sealRuns, scheduler.WithDataDir(dir), scheduler.WithBackups("backups", 50*time.Second, 1))
+	}
+
+	sh := newShell(t)
+	dirs := disk.Glob("backups", "*")
+	for i, code := range []int{0, 8} {
+		if err := os.RemoveAll(filepath.Join(dirs[i], "a.parts")); err != nil {
+			t.Fatal(err)
+		}
+		sh.run("backups list backups", code, `MISSING`, `history .*`+filepath.Base(dirs[i])+`.* lacks parts`)
+	}
 }
