@@ -181,14 +181,14 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 //
 // Changes made after the backup are lost, so runs that finished since may execute
 // again. New fencing tokens exceed all earlier ones, provided that this machine's
-// clock is correct. Runs that were deleted or purged since come back without a
-// warning; package recovery reports them.
+// clock is correct. Runs that were deleted or purged since come back. The
+// scheduler logs that when it first starts on dir.
 //
 // Errors: [ErrInvalid] for an invalid nodeID or the backup of an in-memory
 // scheduler; [ErrConflict] if dir is not empty; [ErrInUse] during another restore;
 // [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
-	return restore(dir, "BACKUP_FILE", nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
+	return restore(dir, backup.FileSource{Path: "BACKUP_FILE"}, nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
 		return backup.StreamPlan(ctx, r)
 	})
 }
@@ -200,20 +200,22 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 //
 // Writes acknowledged after t are lost, and runs unfinished at t execute again. To
 // review them first, start with WithConcurrency([NoWorkers]) and cancel those that
-// must not repeat. Runs that were deleted or purged after t come back.
+// must not repeat. Runs that were deleted or purged after t come back. The scheduler
+// logs that, and any changes that the backups lack, when it first starts on dir.
 //
-// RestoreAt neither warns of that nor checks that the old nodes have stopped. Package
-// recovery does both, and can also create a paused copy of a running cluster.
+// RestoreAt does not check that the old nodes have stopped. Package recovery does, returns
+// the warnings to its caller, and can also create a paused copy of a running cluster.
 //
 // Errors: those of Restore; [ErrNotFound], listing the available ranges, if t is
 // not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
-	return restore(dir, backups, nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
-		return backup.DirSource{Dir: backups}.Open(ctx, "", t)
+	source := backup.DirSource{Dir: backups}
+	return restore(dir, source, nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
+		return source.Open(ctx, "", t)
 	})
 }
 
-func restore(dir, source, nodeID string, open func(context.Context) (*backup.RestorePlan, error)) (err error) {
+func restore(dir string, source backup.RestoreSource, nodeID string, open func(context.Context) (*backup.RestorePlan, error)) (err error) {
 	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
 		if err := runspec.CheckName("node ID", nodeID); err != nil {
@@ -224,9 +226,9 @@ func restore(dir, source, nodeID string, open func(context.Context) (*backup.Res
 	ctx := context.Background() //nolint:forbidigo // Restore and RestoreAt take no context
 	plan, err := open(ctx)
 	if err == nil {
-		err = storageops.Restore(ctx, dir, plan, nodeID)
+		err = storageops.Restore(ctx, dir, source, plan, nodeID)
 	}
-	return nodeerr.WithRemedy(nodeerr.StorageError(err), source)
+	return nodeerr.WithRemedy(nodeerr.StorageError(err), source.String())
 }
 
 // At returns a read-only view of the scheduler at time t, built from the

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -432,5 +433,37 @@ func TestLongRestore_WarnsOfPurgedRuns(t *testing.T) {
 		report, err := recovery.Restore(t.Context(), t.TempDir(), s.backups, opts)
 		noError(t, err)
 		wantText(t, "the cluster purged data", report.Warnings...)
+	})
+}
+
+func TestLongRestoreAt_LogsPurgedRunsAtFirstStart(t *testing.T) {
+	withSite(t, func(t *testing.T, s *site) {
+		s.start()
+		s.work(2, 0)
+		var file bytes.Buffer
+		noError(t, s.s.Backup(t.Context(), &file))
+		beforeDeletion := time.Now()
+		time.Sleep(time.Second)
+		noError(t, apitest.ErrOf(s.s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"echo"}})))
+		noError(t, s.s.Purge(t.Context()))
+		apitest.Shutdown(t, s.s)
+
+		for _, c := range []struct {
+			restore func(dir string) error
+			text    string
+			want    int
+		}{
+			{func(dir string) error { return scheduler.Restore(dir, &file, "") }, "any runs that were deleted or purged after", 1},
+			{func(dir string) error { return scheduler.RestoreAt(dir, s.backups, beforeDeletion, "") }, "the cluster purged data", 1},
+			{func(dir string) error { return scheduler.RestoreAt(dir, s.backups, time.Time{}, "") }, "restored backup", 0},
+		} {
+			dir := t.TempDir()
+			noError(t, c.restore(dir))
+			var log apitest.LogBuffer
+			for range 2 {
+				apitest.Shutdown(t, apitest.Start(t, scheduler.WithDataDir(dir), log.Capture(slog.LevelWarn)))
+				apitest.WantEqual(t, c.text, log.CountLines(c.text), c.want)
+			}
+		}
 	})
 }

@@ -114,7 +114,7 @@ func (s *Store) Restore(r io.Reader) error {
 	if err := s.replace(r); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
-	s.checkRestoredFiles()
+	s.CheckFiles()
 	return nil
 }
 

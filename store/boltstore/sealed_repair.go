@@ -130,8 +130,10 @@ func (d *sealedDir) checkSize(f *sealedFile) error {
 	return nil
 }
 
-// checkRestoredFiles records the files that a snapshot lacked or had corrupt copies of.
-func (s *Store) checkRestoredFiles() {
+// CheckFiles adds to [Store.CorruptFiles] the history files that are missing or truncated, or
+// that a snapshot had corrupt copies of. It opens every file, but reads no intact one.
+// [Store.Restore] and [Store.Maintain] do the same.
+func (s *Store) CheckFiles() {
 	files, _ := s.listSealed() // Maintain reports an error
 	for _, f := range files {
 		_ = s.files.checkSize(f) // corruption is recorded

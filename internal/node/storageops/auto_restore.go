@@ -124,12 +124,11 @@ func (s *Service) restoreInPlace(ctx context.Context, source backup.RestoreSourc
 	}
 
 	s.log.Warn("data directory was empty; restored the latest backup", keyLocation, source.String())
-	for _, warning := range plan.Warnings {
-		s.log.Error("restored backup is incomplete", keyReason, warning)
-	}
+	warnings := restoreWarnings{Incomplete: plan.Warnings}
 	if warning := backup.ErasureWarning(ctx, source, &restored); warning != "" {
-		s.log.Error("restored backup may hold deleted data", keyReason, warning)
+		warnings.Erasure = []string{warning}
 	}
+	s.logRestoreWarnings(warnings)
 	return errors.Join(os.Remove(marker), disk.SyncDir(s.cfg.Dir))
 }
 

@@ -76,6 +76,9 @@ func (s *Service) Open(ctx context.Context, opened func() error) error {
 	if err := s.cfg.recordBackupLocations(); err != nil {
 		s.log.Warn("failed to record the backup locations in the data directory", keyError, err)
 	}
+	if onDisk, ok := db.(*boltstore.Store); ok && s.cfg.Dir != "" && !s.replica.SingleNode() {
+		s.catchUp.open(s.cfg.Dir, onDisk)
+	}
 	s.replica.SetStorage(id, db)
 	return nil
 }

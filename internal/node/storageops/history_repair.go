@@ -7,7 +7,6 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -54,16 +53,6 @@ type historyRepairer struct {
 	received time.Time          // when a peer last sent a whole range of runs
 }
 
-// A historyCatchUp tracks whether a node has taken from its peers all the history that
-// its snapshots lacked. Until then it is not ready, or an operator might replace the node
-// with the last copy.
-type historyCatchUp struct {
-	installed, completed atomic.Uint64 // counts of snapshots
-	wakeup               chan struct{}
-}
-
-func (c *historyCatchUp) pending() bool { return c.completed.Load() != c.installed.Load() }
-
 var errPeerCorrupt = errors.New("its copy is corrupt too")
 
 // wait waits for d, and meanwhile completes the history of any snapshot. It reports
@@ -85,7 +74,7 @@ func (r *historyRepairer) wait(ctx context.Context, d time.Duration) bool {
 
 // completeSnapshot repairs files until no peer is left that may have a copy of one.
 func (r *historyRepairer) completeSnapshot(ctx context.Context) {
-	installed := r.catchUp.installed.Load()
+	begun := r.catchUp.begun.Load()
 	for r.received = time.Now(); ; {
 		mayExist := false
 		for _, f := range r.db.CorruptFiles() {
@@ -94,8 +83,11 @@ func (r *historyRepairer) completeSnapshot(ctx context.Context) {
 				r.log.Warn("took a history file that the snapshot lacked from another node", keyFile, f.Name, keyError, f.Reason)
 			}
 		}
+		if ctx.Err() != nil { // the next start continues
+			return
+		}
 		if !mayExist || time.Since(r.received) >= catchUpPatience {
-			r.catchUp.completed.Store(installed)
+			r.catchUp.complete(begun)
 			return
 		}
 		if !clock.Sleep(ctx, catchUpRepairInterval) {

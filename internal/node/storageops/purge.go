@@ -71,8 +71,7 @@ func (s *Service) Applied(events []store.Event) {
 // that the snapshot lacked.
 func (s *Service) SnapshotInstalled() {
 	chansync.Notify(s.purger.wakeup)
-	s.catchUp.installed.Add(1)
-	chansync.Notify(s.catchUp.wakeup)
+	s.catchUp.begin()
 }
 
 func (p *purger) run(ctx context.Context) {

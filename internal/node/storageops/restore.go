@@ -20,13 +20,19 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// Restore creates a data directory from a backup and closes plan.Snapshot; see
-// [CreateDataDir].
-func Restore(ctx context.Context, dir string, plan *backup.RestorePlan, id string) error {
+// Restore creates a data directory from a plan of source, and closes plan.Snapshot; see
+// [CreateDataDir]. The node logs any warnings when it first starts.
+func Restore(ctx context.Context, dir string, source backup.RestoreSource, plan *backup.RestorePlan, id string) error {
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
 	_, err := CreateDataDir(dir, id, func(db *boltstore.Store) (Provenance, error) {
-		_, err := plan.Apply(ctx, db, nil)
-		return Provenance{Issued: plan.Issued}, err
+		if _, err := plan.Apply(ctx, db, nil); err != nil {
+			return Provenance{}, err
+		}
+		erasure, err := FinishErasure(ctx, db, source, nil)
+		if err != nil {
+			return Provenance{}, err
+		}
+		return Provenance{Issued: plan.Issued}, restoreWarnings{plan.Warnings, erasure}.save(dir)
 	})
 	return err
 }
@@ -99,7 +105,7 @@ const (
 // leftoverPatterns matches the files that an interrupted restore may leave.
 var leftoverPatterns = []string{
 	restoringFile, StateFile, HistoryDir, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
-	JournalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile,
+	JournalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile, restoreWarningsFile, catchUpFile,
 }
 
 // removeLeftovers deletes the files that an interrupted restore left in dir. If dir

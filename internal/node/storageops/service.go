@@ -66,7 +66,7 @@ type Service struct {
 // New returns the service for r without starting it.
 func New(cfg Config, r *replica.Replica, peers Peers, lifecycle Lifecycle, log *slog.Logger) *Service {
 	s := &Service{cfg: cfg, replica: r, peers: peers, lifecycle: lifecycle, log: log, throttle: newThrottle()}
-	s.catchUp.wakeup = make(chan struct{}, 1)
+	s.catchUp.log, s.catchUp.wakeup = log, make(chan struct{}, 1)
 	s.snapshots = &backupSource{replica: r, lifecycle: lifecycle, onDisk: cfg.Dir != ""}
 	s.purger = &purger{replica: r, peers: peers, log: log, purgeLogs: cfg.PurgeLogs, redactAudit: cfg.RedactAudit, backedUp: s.backedUp, wakeup: make(chan struct{}, 1)}
 	s.Backups = backup.New(s.snapshots, backup.Config{Policy: cfg.Backups, Keys: cfg.BackupKeys, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: log, Throttle: s.throttle})

@@ -10,6 +10,9 @@ import (
 
 // StartMaintenance starts the purger and the data directory's background work with spawn.
 func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
+	if s.cfg.Dir != "" {
+		s.reportRestore()
+	}
 	spawn(s.purger.run)
 	db, onDisk := s.replica.Storage().(*boltstore.Store)
 	if !onDisk {

@@ -4,6 +4,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -63,6 +65,55 @@ func TestLongReplaceNode_CompletesDamagedSnapshotBeforeItIsReady(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLongReplaceNode_StaysUnreadyAcrossRestartDuringRepair(t *testing.T) {
+	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{echoHandler} })
+		leader := c.Leader()
+		ids := finishAndSeal(t, c.Nodes[leader], 5*time.Second)
+		apitest.NoError(t, c.Nodes[leader].Purge(t.Context())) // a new node needs a snapshot
+		corruptHistory(t, c.Dirs[leader])
+		followers := slices.DeleteFunc([]string{"a", "b", "c"}, func(id string) bool { return id == leader })
+		replaced, intact := followers[0], followers[1]
+
+		// The only intact copy is on a node that the new one cannot reach. The restarts are
+		// over before the leader repairs its own copy.
+		setCut := func(cut bool) {
+			c.Net.SetCut(replaced, intact, cut)
+			c.Net.SetCut(intact, replaced, cut)
+		}
+		c.Stop(replaced)
+		c.Dirs[replaced] = t.TempDir()
+		setCut(true)
+		for start := range 3 {
+			if start > 0 {
+				c.Stop(replaced)
+			}
+			c.Nodes[replaced] = c.Start(replaced)
+			for range 3 {
+				if h := c.Nodes[replaced].Health(t.Context()); h.OK || !strings.Contains(strings.Join(h.Reasons, "\n"), ".seg") {
+					t.Fatalf("start %d at %v: got OK %v and reasons %q, want it to wait for the history", start, time.Now(), h.OK, h.Reasons)
+				}
+				time.Sleep(500 * time.Millisecond)
+			}
+		}
+
+		setCut(false)
+		time.Sleep(time.Minute)
+		apitest.WantEqual(t, "names a file", namesFile(t, c.Nodes[replaced], ".seg"), false)
+		wantSealedRuns(t, c.Nodes[replaced], ids)
+
+		// Later damage is reported, but leaves the node ready.
+		c.Stop(replaced)
+		setCut(true)
+		apitest.NoError(t, os.RemoveAll(filepath.Join(c.Dirs[replaced], "history")))
+		c.Nodes[replaced] = c.Start(replaced)
+		time.Sleep(5 * time.Second)
+		apitest.WantEqual(t, "names a file", namesFile(t, c.Nodes[replaced], ".seg"), true)
+		setCut(false)
+	})
 }
 
 func TestLongMissingHistory_LeavesStatusAndDeletionWorking(t *testing.T) {
