@@ -145,13 +145,18 @@ func TestDeclarations_OlderWorkerAfterRename(t *testing.T) {
 		next := w.startWorker(w.config("new"), append(shop(2, "salaries"), scheduler.WithPrune(), cron("dump"))...)
 		time.Sleep(time.Minute)
 
-		w.startWorker(w.config("old"), first...)
+		var logs apitest.LogBuffer
+		w.startWorker(w.config("old"), append(first, logs.Capture(slog.LevelWarn))...)
 		time.Sleep(time.Minute)
 		wantSchedules(t, w.s, "while both releases run", "dump", "salaries")
 
 		apitest.NoError(t, next.stop())
 		time.Sleep(time.Minute)
 		wantSchedules(t, w.s, "after the rollback", "backup", "dump", "salaries")
+		apitest.WantEqual(t, "warnings", logs.CountLines("a newer generation had pruned"), 1)
+		if !slices.ContainsFunc(w.s.Health(t.Context()).Problems, func(p scheduler.HealthProblem) bool { return p.Kind == "schedule_recreated" && p.Subject == "backup" }) {
+			t.Error("Health does not report the recreated schedule")
+		}
 	})
 }
 

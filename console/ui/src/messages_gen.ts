@@ -3,6 +3,7 @@
 export const patterns = [
   { id: 'OffsiteHeld', stored: false, pattern: /^backup history (?<a>(?:[^;]|;\S)+?) in (?<b>(?:[^;]|;\S)+?) contains changes that the cluster lost through a restore or an outdated data directory\. To recover them, run `escapement restore` with --history\. To let these backups expire instead, run `escapement backups release` or delete (?<c>(?:[^;]|;\S)+?) from the bucket$/ },
   { id: 'BackupHeld', stored: false, pattern: /^backup history (?<a>(?:[^;]|;\S)+?) in (?<b>(?:[^;]|;\S)+?) contains changes that the cluster lost through a restore or an outdated data directory\. To recover them, run `escapement restore` with --history\. To let these backups expire, run `escapement backups release`$/ },
+  { id: 'ScheduleRecreated', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') was pruned by generation (?<b>-?\d+) of application (?<c>"(?:[^"\\]|\\.)*"|'.+?'), but an older generation has recreated it\. To keep it, deploy that code with a higher generation\. Otherwise stop the older process and delete the schedule$/ },
   { id: 'LintCalendarWorkdays', stored: false, pattern: /^an excluded holiday calendar seems to also list weekend days that are workdays, so they are excluded too: to fire on those days, filter them out with ICSFilter\.Skip and add them with WorkingDays$/ },
   { id: 'LintHotMinute', stored: false, pattern: /^(?<a>-?\d+) schedules start in the same minute at (?<b>(?:[^;]|;\S)+?) \(busy minutes in the next 7 days, including this one: (?<c>-?\d+)\): spread them out with Jitter, or with H \(a hashed value\) in the cron minute field$/ },
   { id: 'CronEitherDayAll', stored: false, pattern: /^fires every day because only one of the two day fields has to match, and one covers every day; set that field to \*, or write \+(?<a>(?:[^;]|;\S)+?) as the day of week to require both to match$/ },
@@ -150,6 +151,7 @@ export const patterns = [
   { id: 'ResourcesBusy', stored: false, pattern: /^run requires (?<a>(?:[^;]|;\S)+?), but no worker for task (?<b>"(?:[^"\\]|\\.)*"|'.+?') has that much available$/ },
   { id: 'ScheduleStarved', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') has been unable to start run (?<b>\S+) for over ten minutes: (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'KeyHeld', stored: false, pattern: /^concurrency key (?<a>"(?:[^"\\]|\\.)*"|'.+?') in queue (?<b>"(?:[^"\\]|\\.)*"|'.+?') is at its limit of (?<c>-?\d+) \(held by run (?<d>\S+)\)$/ },
+  { id: 'MoreRecreatedSchedules', stored: false, pattern: /^additional schedules that an older generation has recreated: (?<a>-?\d+)$/ },
   { id: 'BulkSampleFailed', stored: false, pattern: /^bulk retry stopped because its initial batch did not succeed$/ },
   { id: 'MorePausedWorkflows', stored: false, pattern: /^additional tasks with workflows that are paused on failure: (?<a>-?\d+)$/ },
   { id: 'MoreStarvedQueues', stored: false, pattern: /^additional queues whose permits are held by suspended keys: (?<a>-?\d+)$/ },

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -45,6 +46,7 @@ type Reconciler struct {
 	deleted sync.Map                          // of pruned *store.Schedule by ID; see cancelStranded
 
 	follower defaultsFollower
+	pruned   atomic.Pointer[prunedRecord] // a cache
 
 	// Owned by Start, and then by watchFiles.
 	sources      []*cachedScheduleFile
@@ -104,7 +106,8 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	return err
 }
 
-// Problems describes the declared schedules that could not be applied.
+// Problems describes the declared schedules that could not be applied, and those that an
+// older generation has recreated.
 func (r *Reconciler) Problems() (problems []health.Problem) {
 	if cause := r.filesErr.Load(); cause != nil {
 		problems = append(problems, health.ScheduleFilesRejected.New("", (*cause).Error()))
@@ -117,7 +120,7 @@ func (r *Reconciler) Problems() (problems []health.Problem) {
 			problems = append(problems, health.DeclarationPending.New("", (*cause).Error()))
 		}
 	}
-	return append(problems, r.describeDifferences()...)
+	return slices.Concat(problems, r.describeDifferences(), r.recreatedProblems())
 }
 
 // declareCalendars creates the declared calendars that do not exist yet.
@@ -159,6 +162,8 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 	if err != nil {
 		return nil, err
 	}
+
+	defer r.warnOfRecreated(r.findRecreated())
 
 	timeout := triggereval.Timeout
 	var errs []error

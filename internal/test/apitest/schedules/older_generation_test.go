@@ -116,3 +116,55 @@ func TestLongWithPrune_OlderNodeDoesNotRecreateSchedule(t *testing.T) {
 		restart(1, "c")
 	})
 }
+
+func TestLongWithPrune_ReportsScheduleThatOlderGenerationRecreates(t *testing.T) {
+	for _, remedy := range []string{"newer returns", "higher generation", "pause"} {
+		t.Run(remedy, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				var log apitest.LogBuffer
+				var s *scheduler.Scheduler
+				deploy := func(generation uint64, ids ...string) {
+					if s != nil {
+						apitest.Shutdown(t, s)
+					}
+					opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", generation), scheduler.WithPrune(), log.Capture(slog.LevelWarn)}
+					for _, id := range ids {
+						opts = append(opts, scheduler.WithSchedule(id, scheduler.Cron("@daily"), apitest.Echo.With("")))
+					}
+					s = apitest.Start(t, opts...)
+				}
+				deploy(1, "dropped")
+				deploy(2)
+				apitest.WantLines(t, "after pruning", recreatedSchedules(t, s))
+				for range 2 {
+					deploy(1, "dropped", "never pruned")
+					apitest.WantLines(t, "with the older generation", recreatedSchedules(t, s), "dropped")
+				}
+
+				switch remedy {
+				case "newer returns":
+					deploy(2)
+					apitest.WantLines(t, "schedules", scheduleIDs(t, s))
+				case "higher generation":
+					deploy(3, "dropped")
+				case "pause":
+					apitest.NoError(t, s.PauseSchedule(t.Context(), "dropped"))
+				}
+				apitest.WantLines(t, "after the remedy", recreatedSchedules(t, s))
+				apitest.Shutdown(t, s)
+				apitest.WantEqual(t, "warnings", log.CountLines("recreated a schedule"), 1)
+			})
+		})
+	}
+}
+
+func recreatedSchedules(t *testing.T, s *scheduler.Scheduler) (ids []string) {
+	t.Helper()
+	for _, p := range s.Health(t.Context()).Problems {
+		if p.Kind == "schedule_recreated" {
+			ids = append(ids, p.Subject)
+		}
+	}
+	return ids
+}
