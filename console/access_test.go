@@ -24,7 +24,7 @@ func exampleRequest(r console.Route, run scheduler.RunID) (call, body string) {
 	path := strings.NewReplacer(
 		"runs/{id}", "runs/"+run.String(), "schedules/{id}", "schedules/daily", "queues/{name}", "queues/billing",
 		"calendars/{name}", "calendars/holidays", "operations/{id}", "operations/"+run.String(), "nodes/{id}", "nodes/a",
-		"workflows/{name}", "workflows/greet", "{name}", "x",
+		"workflows/{name}", "workflows/greet", "tasks/{name}", "tasks/greet", "{name}", "x",
 	).Replace(r.Path)
 	if r.Method != http.MethodGet {
 		body = "{}"
@@ -64,6 +64,7 @@ var exampleBodies = map[string]string{
 	"POST schedules/{id}/rollback":   `{"version": 1}`,
 	"POST triggers/preview":          `{"cron": "0 9 * * *"}`,
 	"PUT calendars/{name}":           `{"except": [{"days": ["2000-12-25"]}]}`,
+	"PUT tasks/{name}/canary":        `{"version": "2", "share": 0.1}`,
 	"PATCH queues/{name}":            `{"limit": 5}`,
 	"GET runs/find":                  "task=greet&unique_key=unused",
 	"GET runs/tally":                 "by=state",

@@ -88,7 +88,7 @@ const (
 	Approve        Action = "approve"         // send an approval, another signal or an update to a run
 	ChangeSchedule Action = "change_schedule" // create, edit, pause or delete schedules and calendars
 	ChangeQueue    Action = "change_queue"    // configure or pause queues and tenants
-	ChangeCluster  Action = "change_cluster"  // remove nodes
+	ChangeCluster  Action = "change_cluster"  // remove nodes, and start or end worker canaries
 	Backup         Action = "backup"          // download a backup; requires [Config.AllowBackup]
 	Delete         Action = "delete"          // delete finished runs and purge their data; requires [Config.AllowDelete]
 	Resolve        Action = "resolve"         // record the result of a failed run, and continue its workflow; requires [Config.AllowResolve]

@@ -1186,6 +1186,14 @@ export type Worker = {
   tasks?: Array<string>;
 };
 
+export type WorkerCanary = {
+  failures?: number;
+  max_latency?: string;
+  share?: number;
+  tenants?: Array<string>;
+  version: string;
+};
+
 export type Workflow = {
   columns: number;
   lanes: number;
