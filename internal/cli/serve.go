@@ -53,13 +53,12 @@ Edits of the commands and schedule files take effect within seconds, or on
 SIGHUP. Running commands are not interrupted.
 
 Each flag overrides the environment variable of the same name, such as DATA_DIR
-for --data-dir. Lists are comma-separated. Credentials are read only from the
-environment: CONSOLE_PASSWORD, CONSOLE_TOKEN, CLUSTER_SECRET, WORKER_TOKEN,
-SMTP_PASSWORD and ESCAPEMENT_BACKUP_KEYS. Without the first two, the console gets
-a new password at each start.
+for --data-dir. Lists are comma-separated.
 
 To be told of failed jobs, pass --smtp-url and --mail-to, or set WEBHOOK_URL or
-SLACK_WEBHOOK_URL.`
+SLACK_WEBHOOK_URL.
+
+` + credentialsHelp()
 	cmd.Example = "  escapement serve\n  escapement serve --schedules schedules.yaml --commands commands.conf"
 
 	cmd.Flags().BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")
@@ -101,7 +100,8 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string
 	if err != nil {
 		return err
 	}
-	handlers := append([]scheduler.Option{commands.Option()}, reporting...)
+	host := newCommandHost(cfg, commands, log)
+	handlers := slices.Concat([]scheduler.Option{commands.Option()}, reporting, host.options)
 
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -114,7 +114,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string
 		generated = rand.Text()
 		cfg.Console.Password = generated
 	}
-	return service.Run(ctx, cfg, service.App{Name: "escapement", Logger: log, Handlers: handlers, Listening: func(addr net.Addr) {
+	return service.Run(ctx, cfg, service.App{Name: "escapement", Logger: log, Handlers: handlers, Background: host.background, Listening: func(addr net.Addr) {
 		if !cfg.Worker {
 			a.printConsoleAccess(addr, generated)
 		}

@@ -35,6 +35,12 @@ type Command struct {
 	Attempts   Count `yaml:"attempts,omitempty"`
 	AtMostOnce bool  `yaml:"at_most_once,omitempty"`
 
+	Requires map[Text]Choices `yaml:"requires,omitempty"` // by label
+	Uses     map[Text]Count   `yaml:"uses,omitempty"`     // by resource
+
+	MaxRunning Count `yaml:"max_running,omitempty"` // see [Limiter]
+	AtBoot     bool  `yaml:"at_boot,omitempty"`     // see [File.Boot]
+
 	Params  map[Text]Text   `yaml:"params,omitempty"` // regular expressions, or "word"
 	Secrets map[Text]Secret `yaml:"secrets,omitempty"`
 
@@ -115,6 +121,18 @@ func (c *Count) UnmarshalYAML(n *yaml.Node) error {
 	}
 	*c = Count(value)
 	return nil
+}
+
+// Choices are the accepted values of a label. None means any value.
+type Choices []Text
+
+// UnmarshalYAML implements [yaml.Unmarshaler]. It accepts a list or a single value.
+func (c *Choices) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind == yaml.ScalarNode {
+		*c = Choices{Text(n.Value)}
+		return nil
+	}
+	return n.Decode((*[]Text)(c))
 }
 
 // Marshal returns f in YAML.

@@ -12,7 +12,7 @@ const masked = "***"
 const secretName = `(?i:[\w.-]*(?:pass(?:word|wd|phrase|code)?|[_-]pwd?|secret|token|[_-]key|api_?key|auth|authorization|cookie|credentials?)(?:[_-]?\d+)?|pwd?|pass(?:in|out))`
 
 var (
-	secretVariable = regexp.MustCompile(`^` + secretName + `$|(?i)(PASSWORD|SECRET|TOKEN)_|(^|_)PASS_`)
+	secretVariable = regexp.MustCompile(`^` + secretName + `$|(?i)PASSW|SECRET|TOKEN|(^|_)PASS_`)
 	plainVariable  = regexp.MustCompile(`(?i)^PWD$|BYPASS$|(FILE|PATH|DIR|COMMAND|CMD|ASKPASS)$`)
 )
 

@@ -64,6 +64,8 @@ func (c *converter) require(ok bool, format string, args ...any) {
 
 func (c *converter) option() scheduler.Option {
 	c.require(c.Task != "", "task is required")
+	c.require(!c.AtBoot || len(c.Params) == 0, "at_boot cannot be combined with params")
+	c.small("max_running", c.MaxRunning)
 	if c.HTTP != nil {
 		c.require(c.Container == nil && reflect.ValueOf(c.Program).IsZero(), "http cannot be combined with the fields of a program or container")
 		return exec.WithHTTP(exec.HTTP(string(c.Task), c.defaults()...), c.endpoint())
@@ -97,6 +99,12 @@ func (c *converter) defaults() (opts []scheduler.RunOption) {
 	if c.AtMostOnce {
 		opts = append(opts, scheduler.AtMostOnce())
 	}
+	for label, values := range c.Requires {
+		opts = append(opts, scheduler.Requires(string(label), stringList(values)...))
+	}
+	for resource, n := range c.Uses {
+		opts = append(opts, scheduler.Uses(string(resource), c.small("uses", n)))
+	}
 	return opts
 }
 
@@ -125,6 +133,7 @@ func (c *converter) program() exec.Program {
 		p.Path, p.Args, p.LiteralArgs = cmp.Or(p.Path, defaultShell), []string{"-c", string(c.Shell)}, true
 	}
 	if c.Login {
+		addSystemVariables(&p, systemVariableFiles...)
 		addLogin(&p)
 	}
 	return p

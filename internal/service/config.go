@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,7 @@ type Config struct {
 	generation   uint64
 	concurrency  int
 	drainTimeout time.Duration
+	capacity     capacityConfig
 	grpc         grpcConfig
 
 	// The remaining fields apply only to nodes.
@@ -34,6 +36,7 @@ type Config struct {
 	autoscalerToken string
 	schedules       string
 	tasks           []string
+	maxPayload      int // 0 for the default
 	retention       scheduler.Retention
 	webhooks        []console.Webhook
 	cluster         cluster.Config
@@ -76,6 +79,8 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 		autoscalerToken: env.get("AUTOSCALER_TOKEN"),
 		schedules:       env.get("SCHEDULES"),
 		tasks:           splitList(env.get("TASKS")),
+		maxPayload:      env.count("MAX_PAYLOAD", 0),
+		capacity:        loadCapacity(env),
 		retention:       loadRetention(env),
 		Console: console.Config{
 			Password:     env.get("CONSOLE_PASSWORD"),
@@ -127,6 +132,7 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 	case mode == "worker" && len(cfg.grpc.nodes) == 0:
 		env.errorf("MODE=worker requires NODES")
 	}
+	checkNodeID(env, cfg)
 	if cfg.cluster.Handover {
 		env.requiredBy("CLUSTER_ADDR", "CLUSTER_HANDOVER")
 	}
@@ -168,6 +174,24 @@ func parseLevel(text string) (level slog.Level, err error) {
 		return 0, errors.New("must be debug, info, warn or error")
 	}
 	return level, nil
+}
+
+// checkNodeID requires a new node to be one of its peers. Otherwise it would store a
+// generated ID in its data directory before it fails, and then refuse the right one.
+func checkNodeID(env *envReader, cfg *Config) {
+	var ids []string
+	for _, peer := range cfg.cluster.Peers {
+		ids = append(ids, peer.ID)
+	}
+	if cfg.Worker || len(ids) == 0 || slices.Contains(ids, cfg.nodeID) {
+		return
+	}
+
+	entries, err := os.ReadDir(cfg.dataDir)
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "lost+found" })
+	if isNew := errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0; isNew || cfg.nodeID != "" {
+		env.errorf("set NODE_ID (--node-id) to this node's ID in CLUSTER_PEERS, one of %s", strings.Join(ids, ", "))
+	}
 }
 
 func parsePeers(text string) (peers []cluster.Peer, err error) {

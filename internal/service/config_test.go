@@ -13,6 +13,7 @@ func TestLoadConfig_ReportsAllErrors(t *testing.T) {
 	env := map[string]string{
 		"MODE": "leader", "CONCURRENCY": "-1", "DRAIN_TIMEOUT": "30", "LOG_LEVEL": "loud", "GRPC_INSECURE": "maybe",
 		"CLUSTER_PEERS": "a:7400", "CLUSTER_JOIN": "a:7400", "GRPC_ADDR": ":7443", "GRPC_TLS_KEY": "tls.key", "CLUSTER_HANDOVER": "true",
+		"WORKER_LABELS": "gpu", "WORKER_RESOURCES": "gpu=0", "MAX_PAYLOAD": "1M",
 	}
 	_, err := LoadConfig(func(name string) string { return env[name] })
 	for name := range env {
@@ -51,9 +52,38 @@ func TestVariables_ListEverythingButCredentials(t *testing.T) {
 		if listed := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name }); listed == credential.MatchString(name) {
 			t.Errorf("%s: listed is %t", name, listed)
 		}
+		if listed := slices.ContainsFunc(Credentials, func(v Variable) bool { return v.Name == name }); listed != credential.MatchString(name) {
+			t.Errorf("%s: listed as a credential is %t", name, listed)
+		}
 		return ""
 	})
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLoadConfig_NewNodeMustBeAPeer(t *testing.T) {
+	used := t.TempDir()
+	if err := os.WriteFile(used+"/state.db", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		id, dir string
+		ok      bool
+	}{{"", t.TempDir(), false}, {"", used + "/new", false}, {"c", used, false}, {"", used, true}, {"b", t.TempDir(), true}} {
+		env := map[string]string{"CLUSTER_ADDR": "127.0.0.1:0", "CLUSTER_PEERS": "a=a:1,b=b:1", "NODE_ID": c.id, "DATA_DIR": c.dir}
+		_, err := LoadConfig(func(name string) string { return env[name] })
+		if (err == nil) != c.ok || err != nil && !strings.Contains(err.Error(), "--node-id") {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestAddSlots_KeepsExplicitConcurrency(t *testing.T) {
+	for setting, want := range map[string]int{"": 42, "32": 32, "0": 0} {
+		cfg, err := LoadConfig(func(name string) string { return map[string]string{"CONCURRENCY": setting}[name] })
+		if got := cfg.AddSlots(10); err != nil || got != want {
+			t.Errorf("CONCURRENCY=%s: got %d, %v; want %d", setting, got, err, want)
+		}
 	}
 }

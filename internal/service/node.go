@@ -67,6 +67,15 @@ func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	if cfg.schedules != "" {
 		opts = append(opts, scheduler.WithScheduleFile(cfg.schedules))
 	}
+	if cfg.maxPayload > 0 {
+		opts = append(opts, scheduler.WithMaxPayload(cfg.maxPayload))
+	}
+	if app.Background != nil {
+		opts = append(opts, scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
+			app.Background(ctx, s)
+			return nil
+		}))
+	}
 	if len(cfg.tasks) > 0 {
 		opts = append(opts, scheduler.WithTasks(cfg.tasks...))
 	}

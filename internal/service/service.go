@@ -29,6 +29,10 @@ type App struct {
 	Handlers     []scheduler.Option // for nodes and workers
 	Declarations []scheduler.Option // for nodes only, such as schedules
 
+	// Background, if not nil, is called on its own goroutine when the node or worker starts. It
+	// must return once its context is done. A worker may not be connected yet.
+	Background func(context.Context, scheduler.Client)
+
 	// Listening, if not nil, is called with the HTTP server's address.
 	Listening func(net.Addr)
 }
@@ -51,6 +55,7 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 		scheduler.WithConcurrency(cfg.concurrency),
 		scheduler.WithDrainTimeout(cfg.drainTimeout),
 	}
+	opts = append(opts, cfg.capacity.options()...)
 	opts = append(opts, app.Handlers...)
 
 	if cfg.Worker {

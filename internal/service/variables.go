@@ -14,7 +14,10 @@ var Variables = []Variable{
 	{"DATA_DIR", "data `directory` (default data)"},
 	{"SCHEDULES", "schedule `file`, or a directory of them; changes are reloaded"},
 	{"TASKS", "`names` of tasks that may be enqueued before any worker has connected"},
-	{"CONCURRENCY", "`number` of runs that this process executes at once (default 32)"},
+	{"CONCURRENCY", "`number` of runs that this process executes at once (default 32, plus each max_running)"},
+	{"WORKER_LABELS", "`labels` of this process, each as name=value, for commands with requires"},
+	{"WORKER_RESOURCES", "`resources` of this process, each as name=amount, for commands with uses"},
+	{"MAX_PAYLOAD", "limit in `bytes` of a run's input or result, up to 1048576 (default 262144)"},
 	{"DRAIN_TIMEOUT", "`time` that running tasks get at shutdown (default 5s)"},
 	{"GENERATION", "release `number`, for rolling deploys (default 1)"},
 	{"RETENTION", "`time` for which finished runs are kept (default 168h)"},
@@ -42,4 +45,18 @@ var Variables = []Variable{
 	{"BACKUP_SELF_CONTAINED", "write each local backup as one file, not incrementally"},
 	{"BACKUP_URL", "s3:// `URL` for off-site backups"},
 	{"RESTORE_IF_EMPTY", "restore from the backups instead of starting an empty cluster"},
+}
+
+// Credentials lists the settings that are read only from the environment.
+var Credentials = []Variable{
+	{"CONSOLE_PASSWORD", "password of the console; generated if there is no token either"},
+	{"CONSOLE_TOKEN", "bearer token of the console and the HTTP API"},
+	{"AUTOSCALER_TOKEN", "bearer token of /autoscaler/api/v1/demand"},
+	{"WEBHOOK_URL", "URL that receives failures and other alerts as JSON"},
+	{"SLACK_WEBHOOK_URL", "the same for a Slack incoming webhook"},
+	{"CLUSTER_SECRET", "secret of at least 16 bytes that all nodes share"},
+	{"CLUSTER_ACCEPT_SECRETS", "other secrets to accept during a rotation"},
+	{"WORKER_TOKEN", "token that nodes and workers share"},
+	{"WORKER_ACCEPT_TOKENS", "other tokens to accept during a rotation"},
+	{"ESCAPEMENT_BACKUP_KEYS", "keys that encrypt backups"},
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -32,6 +33,14 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 	mux.Handle("GET /readyz", w.ReadinessHandler())
 	// A worker reconnects automatically, so it is live as long as it responds.
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
+
+	if app.Background != nil {
+		var background sync.WaitGroup
+		defer background.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		background.Go(func() { app.Background(ctx, w.Client()) })
+	}
 
 	web := newHTTPServer(mux)
 	defer web.Close() //nolint:errcheck // the process is exiting

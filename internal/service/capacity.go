@@ -1,0 +1,69 @@
+package service
+
+import (
+	"errors"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// capacityConfig describes which runs a node or worker can execute.
+type capacityConfig struct {
+	labels     map[string]string
+	resources  map[string]int
+	fixedSlots bool // CONCURRENCY is set
+}
+
+func loadCapacity(env *envReader) capacityConfig {
+	return capacityConfig{
+		labels:     parseEnv(env, "WORKER_LABELS", nil, parsePairs),
+		resources:  parseEnv(env, "WORKER_RESOURCES", nil, parseAmounts),
+		fixedSlots: env.get("CONCURRENCY") != "",
+	}
+}
+
+func (c *capacityConfig) options() (opts []scheduler.Option) {
+	for name, value := range c.labels {
+		opts = append(opts, scheduler.WithLabel(name, value))
+	}
+	for name, n := range c.resources {
+		opts = append(opts, scheduler.WithResource(name, n))
+	}
+	return opts
+}
+
+// Labels returns the labels of the node or worker.
+func (c *Config) Labels() map[string]string { return maps.Clone(c.capacity.labels) }
+
+// AddSlots raises the concurrency by n, unless CONCURRENCY is set, and returns it.
+func (c *Config) AddSlots(n int) int {
+	if !c.capacity.fixedSlots {
+		c.concurrency += n
+	}
+	return c.concurrency
+}
+
+func parsePairs(text string) (map[string]string, error) {
+	pairs := make(map[string]string)
+	for _, item := range splitList(text) {
+		name, value, _ := strings.Cut(item, "=")
+		if name, value = strings.TrimSpace(name), strings.TrimSpace(value); name == "" || value == "" || pairs[name] != "" {
+			return nil, errors.New("must be a comma-separated list of name=value with distinct names")
+		}
+		pairs[name] = value
+	}
+	return pairs, nil
+}
+
+func parseAmounts(text string) (map[string]int, error) {
+	pairs, err := parsePairs(text)
+	amounts := make(map[string]int, len(pairs))
+	for name, value := range pairs {
+		if amounts[name], _ = strconv.Atoi(value); amounts[name] < 1 {
+			return nil, errors.New("must have amounts that are positive integers")
+		}
+	}
+	return amounts, err
+}
