@@ -20,7 +20,7 @@ import (
 type importOptions struct {
 	dir, pkg, format string
 	zone, user       string
-	dryRun           bool
+	dryRun, readable bool
 }
 
 func (a *app) importCommand() *cobra.Command {
@@ -28,7 +28,7 @@ func (a *app) importCommand() *cobra.Command {
 	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules and commands", func(ctx context.Context, paths []string) error {
 		return a.importFiles(ctx, paths, opts)
 	})
-	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin --user \"$USER\"\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
+	cmd.Example = "  crontab -l | escapement import - --readable --zone Europe/Berlin --user \"$USER\"\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
 
 	flags := cmd.Flags()
 	flags.StringVarP(&opts.dir, "output", "o", ".", "`directory` for the three files, which must not exist yet")
@@ -36,6 +36,7 @@ func (a *app) importCommand() *cobra.Command {
 	flags.StringVar(&opts.format, "format", importer.Auto, "crontab, system-crontab (with user names), busybox (% is plain text) or kubernetes")
 	flags.StringVar(&opts.zone, "zone", "", "time zone of jobs that do not specify one")
 	flags.StringVar(&opts.user, "user", "", "user who runs the commands of a user crontab")
+	flags.BoolVar(&opts.readable, "readable", false, "name jobs after their comments and arguments, and write variables once; changes the IDs of an earlier import")
 	flags.BoolVar(&opts.dryRun, "dry-run", false, "report the result without writing files")
 	return cmd
 }
@@ -48,7 +49,7 @@ func (a *app) importFiles(ctx context.Context, paths []string, opts importOption
 		return exitErrorf(exitUsage, "--zone: %w", err)
 	}
 
-	im := &importer.Importer{Zone: opts.zone, User: opts.user}
+	im := &importer.Importer{Zone: opts.zone, User: opts.user, Readable: opts.readable}
 	for _, path := range paths {
 		text, err := readText(path, a.Stdin)
 		if err != nil {
@@ -71,9 +72,15 @@ func (a *app) importFiles(ctx context.Context, paths []string, opts importOption
 
 	result := struct {
 		Schedules []*importer.ImportedJob    `json:"schedules,omitempty"`
+		BootJobs  []*importer.ImportedJob    `json:"boot_jobs,omitempty"`
 		Issues    []importer.ConversionIssue `json:"issues,omitempty"`
-	}{im.Jobs, im.Issues}
-	if err := a.print(result, table("schedules", "source", "id", "cron", "zone", "user", "paused"), table("issues", "source", "effect", "issue=text")); err != nil {
+	}{
+		im.Schedules(),
+		slices.DeleteFunc(slices.Clone(im.Jobs), func(j *importer.ImportedJob) bool { return !j.AtBoot() }),
+		slices.Concat(im.Issues, im.Notes()),
+	}
+	columns := []string{"source", "id", "cron", "zone", "user", "paused"}
+	if err := a.print(result, table("schedules", columns...), table("boot_jobs", columns...), table("issues", "source", "effect", "issue=text")); err != nil {
 		return err
 	}
 	switch {

@@ -51,7 +51,7 @@ func TestImport_WritesFilesOnce(t *testing.T) {
 		t.Errorf("got files %v, want only commands.go", files)
 	}
 
-	sh.stdin += "@reboot /bin/warm\n"
-	sh.run("import - -o jobs --zone Asia/Tokyo", 1, `stdin:2 +skipped +@reboot`)
+	sh.stdin += "@never /bin/warm\n@reboot /bin/warm\n"
+	sh.run("import - -o jobs --zone Asia/Tokyo", 1, `stdin:2 +skipped +.*@never`, `stdin:3 +reboot.warm +@reboot`, `--smtp-url`)
 	sh.run("lint jobs --tasks backup --strict", 0, `03:00:00 JST`)
 }

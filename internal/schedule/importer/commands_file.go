@@ -7,11 +7,13 @@ import (
 // CommandsFile returns the jobs' programs and containers as a commands file for
 // "escapement serve". It declares the same tasks as [Importer.GoFile].
 func (im *Importer) CommandsFile() ([]byte, error) {
-	var file commandfile.File
+	file := commandfile.File{Variables: make(map[commandfile.Text]commandfile.VariableSet)}
 	for _, job := range im.Jobs {
 		p := &job.program
 		c := commandfile.Command{
 			Task: commandfile.Text(job.Task), AtMostOnce: job.AtMostOnce, Secrets: make(map[commandfile.Text]commandfile.Secret),
+			Description: commandfile.Text(job.description), MailTo: job.mailTo,
+			MaxRunning: commandfile.Count(job.maxRunning), AtBoot: job.atBoot && !job.Paused,
 			Program: commandfile.Program{
 				Path: commandfile.Text(p.path), Dir: commandfile.Text(p.dir), User: commandfile.Text(p.user), Stdin: job.Input != nil,
 				Env: make(map[commandfile.Text]commandfile.Text), Grace: commandfile.Text(formatSeconds(p.graceSeconds)), Memory: commandfile.Count(p.memory), CPU: p.cpu,
@@ -28,7 +30,13 @@ func (im *Importer) CommandsFile() ([]byte, error) {
 		}
 
 		for name, value := range p.env {
-			c.Env[commandfile.Text(name)] = commandfile.Text(value)
+			if p.shared[name] == nil {
+				c.Env[commandfile.Text(name)] = commandfile.Text(value)
+			}
+		}
+		for _, set := range p.variableSets() {
+			c.Variables = append(c.Variables, set.name)
+			file.Variables[set.name] = set.VariableSet
 		}
 		for optional, secrets := range map[bool]map[string]string{false: p.secrets, true: p.optionalSecrets} {
 			for name, variable := range secrets {

@@ -3,6 +3,8 @@ package importer
 import (
 	"regexp"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/commandfile"
 )
 
 // A secretRef identifies one value of a Kubernetes secret.
@@ -30,7 +32,9 @@ func (c cronJobConverter) convertEnv(container *containerSpec) {
 		switch {
 		case !isSecret:
 			p.env[v.Name] = value
-			c.checkSecret(c.job.Source, v.Name)
+			if commandfile.IsSecret(v.Name, value) {
+				c.reportf(c.job.Source, Note, "the value of %s is in the generated files; if it is a secret, move it to the command's secrets", v.Name)
+			}
 		case secret.Optional:
 			p.optionalSecrets[v.Name] = c.secretVariable(secret, "optionally set")
 		default:

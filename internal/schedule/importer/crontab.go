@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/commandfile"
 )
 
 var (
@@ -29,6 +31,12 @@ var (
 	readByEveryCron    = regexp.MustCompile(`^[\w-]+$`)
 )
 
+const atBoot = "@reboot"
+
+// maxRunning limits the overlapping runs of a job. Cron has no limit, so this one is
+// high enough for a slow job, and stops only one that hangs.
+const maxRunning = 10
+
 // systemUsers are common user names, used to recognize a system crontab.
 var systemUsers = []string{"root", "www-data", "nobody", "daemon", "apache"}
 
@@ -40,6 +48,9 @@ type crontabReader struct {
 	fromPath     bool // the file's path chose the format
 	mayBeIgnored bool // Debian's cron does not read the file
 	env          map[string]string
+	variables    variableSharer
+	mailTo       commandfile.Recipients
+	comment      commentBlock
 	placeholder  string // in any variable so far
 	zone, jitter string
 }
@@ -54,11 +65,13 @@ func (im *Importer) addCrontab(ctx context.Context, name, text, format string) e
 	if abs, _ := filepath.Abs(name); format == Auto && (inCronD(name) || strings.HasSuffix(filepath.ToSlash(abs), "/etc/crontab")) {
 		r.format, r.fromPath = SystemCrontab, true
 	}
+	r.variables = variableSharer{file: name, names: &im.setNames, all: im.Readable, setOf: make(map[string]*variableSet)}
 	r.mayBeIgnored = inCronD(name) && !readByEveryCron.MatchString(filepath.Base(name))
 	firstJob, number := len(im.Jobs), 0
 
 	for line := range strings.Lines(text) {
 		if number, line = number+1, strings.TrimSpace(line); line == "" || line[0] == '#' {
+			r.comment.add(line)
 			continue
 		}
 		source := fmt.Sprintf("%s:%d", name, number)
@@ -66,13 +79,18 @@ func (im *Importer) addCrontab(ctx context.Context, name, text, format string) e
 			return fmt.Errorf("%s: the line is longer than %d KiB", source, maxLineBytes>>10)
 		}
 		r.addLine(source, line)
+		r.comment.reset()
 		if err := im.checkLimits(ctx, source); err != nil {
 			return err
 		}
 	}
 
 	jobs := im.Jobs[firstJob:]
-	if err := r.checkFormat(name, jobs); err != nil {
+	evidence := slices.DeleteFunc(slices.Clone(jobs), (*ImportedJob).AtBoot) // "@reboot daemon ..." names a program
+	if len(evidence) == 0 {
+		evidence = jobs
+	}
+	if err := r.checkFormat(name, evidence); err != nil {
 		return err
 	}
 	r.reportAssumptions(name, jobs)
@@ -108,6 +126,7 @@ func unquote(value string) string {
 // to the commands' environment, even a cron setting such as CRON_TZ.
 func (r *crontabReader) assign(source, name, value string) {
 	r.env[name], r.placeholder = value, cmp.Or(r.placeholder, findPlaceholder(value))
+	r.variables.assign(name, value)
 	switch name {
 	case "CRON_TZ":
 		r.zone = cmp.Or(value, r.Zone)
@@ -121,14 +140,29 @@ func (r *crontabReader) assign(source, name, value string) {
 			r.jitter = fmt.Sprintf("%dm", minutes)
 		}
 	case "MAILTO":
-		if value != "" {
-			r.reportf(source, Note, "no mail is sent to %s; output goes to the run log", value)
-		}
+		r.setRecipients(source, value)
+	case "MAILFROM":
+		r.reportf(source, Note, "MAILFROM has no effect; pass --mail-from to serve")
 	case "MLS_LEVEL", "XDG_SESSION_CLASS":
 		r.reportf(source, Note, "%s has no effect", name)
 	default:
-		r.checkSecret(source, name)
+		if commandfile.IsSecret(name, value) {
+			r.reportf(source, Note, "%s is written once, as a secret; to keep it out of commands.conf, replace its value with a file", name)
+		}
 	}
+}
+
+// setRecipients applies MAILTO. Mail for a local user goes to the default recipients,
+// because an SMTP server needs a domain.
+func (r *crontabReader) setRecipients(source, list string) {
+	addresses, others := commandfile.ParseRecipients(list)
+	if r.mailTo = addresses; len(others) == 0 {
+		return
+	}
+	if len(addresses) == 0 {
+		r.mailTo = nil
+	}
+	r.reportf(source, Note, "%.80q in MAILTO is not an email address and was left out; set mail_to in commands.conf, or pass --mail-to to serve", strings.Join(others, ","))
 }
 
 func (r *crontabReader) addEntry(source, line string) error {
@@ -140,6 +174,9 @@ func (r *crontabReader) addEntry(source, line string) error {
 	if r.format != BusyBox {
 		command, stdin = splitInput(command)
 	}
+	if expr == atBoot && stdin != "" {
+		return errors.New(`an @reboot job cannot have standard input; use a pipe, or write \% if the % belongs to the command`)
+	}
 	for name, value := range r.env {
 		r.reserve(len(name) + len(value))
 	}
@@ -148,9 +185,20 @@ func (r *crontabReader) addEntry(source, line string) error {
 	job := &ImportedJob{
 		Cron: crontabExpression(expr), Zone: r.zone, Jitter: r.jitter, Source: source,
 		Overlap: "allow", CatchUp: "none", AtMostOnce: true, Attempts: 1, Timeout: "none",
-		program: commandSpec{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), user: user},
+		program:     commandSpec{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), shared: r.variables.snapshot(), user: user},
+		description: r.comment.text(), mailTo: r.mailTo, maxRunning: maxRunning, atBoot: expr == atBoot,
 	}
-	if err := r.addJob(job, commandName(command)); err != nil {
+	name := commandName(command)
+	if r.Readable {
+		name = readableName(command, job.description)
+	} else {
+		job.vagueName = isGenericProgram(name) || r.ids[name] > 0
+	}
+	if job.atBoot {
+		// No other name has a dot, so these jobs do not affect the numbering of the others.
+		job.Cron, job.Zone, name = atBoot, "", "reboot."+name
+	}
+	if err := r.addJob(job, name); err != nil {
 		return err
 	}
 
@@ -168,6 +216,11 @@ func (r *crontabReader) addEntry(source, line string) error {
 		r.pausef(job, "%.80s looks like the placeholder of a template; render the file first", found)
 	}
 	r.checkCommand(job, command, stdin != "")
+	if job.atBoot && job.Paused {
+		r.reportf(source, Note, "to enable this job, add at_boot: true to its command in commands.conf")
+	} else if job.atBoot {
+		r.reportf(source, Note, "serve runs this job at its first start after each boot, including the current one, and stops it at shutdown")
+	}
 	return nil
 }
 
@@ -181,9 +234,6 @@ func (r *crontabReader) splitEntry(line string) (expr, user, command string, _ e
 		return "", "", "", errors.New("expected NAME=value, or five time fields and a command")
 	}
 	expr, user, command = m[1], r.User, m[2]
-	if expr == "@reboot" {
-		return "", "", "", errors.New("@reboot has no equivalent; run the command when your program starts")
-	}
 
 	if r.format == SystemCrontab && !notCommand.MatchString(command) {
 		if m = leadingUser.FindStringSubmatch(command); m == nil {
@@ -265,7 +315,7 @@ func userOrCommandError(job *ImportedJob) error {
 
 // reportAssumptions adds a note if the time zone or the user had to be guessed.
 func (r *crontabReader) reportAssumptions(name string, jobs []*ImportedJob) {
-	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.Zone == "" }) {
+	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.Zone == "" && !j.atBoot }) {
 		r.reportf(name, Note, "cron uses the machine's time zone, but schedules default to UTC; pass --zone if they differ")
 	}
 	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.program.user == "" }) {

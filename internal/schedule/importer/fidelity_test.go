@@ -67,6 +67,7 @@ func TestImport_CrontabEntryBehavesAsBeforeOrIsPaused(t *testing.T) {
 		"0 30 8 * * Mon-Fri ./remind":                        `^\[\].*skipped expected a command, got "Mon-Fri"`,
 		"7 25 books.weekly nice run-parts /opt/weekly":       `^\[\].*"7 25 books.weekly nice run-parts /opt/weekly" looks like an anacron`,
 		"@monthly 45 books.monthly ./close":                  `^\[\].*anacron`,
+		"@reboot daemon relay\n@daily ./report":              `^\[active active\]`,
 		"{TIME} ./report":                                    `^\[\].*crontab:1 skipped expected NAME=value`,
 		"@daily billing /opt/invoice":                        `^refused.*"billing" looks like a user name`,
 		"@daily billing /opt/invoice\n@daily /opt/reconcile": `^\[active active\] \[\]`,

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
@@ -39,10 +40,16 @@ type Importer struct {
 	Zone string // for jobs that do not specify one
 	User string // owner of user crontabs
 
+	// Readable names crontab jobs after their comments and arguments, and shares all
+	// variables instead of only the secrets. It is optional because a job must keep its ID
+	// when its crontab is imported again.
+	Readable bool
+
 	Jobs   []*ImportedJob
 	Issues []ConversionIssue
 
 	ids        nameAllocator
+	setNames   nameAllocator
 	secretVars nameAllocator
 	secrets    map[secretRef]string // the worker's variable for each secret
 	objects    map[objectRef]*ImportedJob
@@ -77,16 +84,25 @@ type ImportedJob struct {
 	Source       string                      `yaml:"-" json:"source"` // file:line
 	User         string                      `yaml:"-" json:"user,omitempty"`
 
-	program commandSpec
+	program     commandSpec
+	description string
+	mailTo      commandfile.Recipients
+	maxRunning  int // 0 for no limit
+	atBoot      bool
+	vagueName   bool // [Importer.Readable] would choose a better one
 }
+
+// AtBoot reports whether j is an @reboot job, which has a command but no schedule.
+func (j *ImportedJob) AtBoot() bool { return j.atBoot }
 
 // A commandSpec describes an imported job's program, run in a container if image is set.
 type commandSpec struct {
 	path, dir, user string
 	args            []string
 	env             map[string]string
-	secrets         map[string]string // variable name → worker's environment variable with its value
-	optionalSecrets map[string]string // the same, for variables that may be unset
+	shared          map[string]*variableSet // where to write a variable of env, if not with the command
+	secrets         map[string]string       // variable name → worker's environment variable with its value
+	optionalSecrets map[string]string       // the same, for variables that may be unset
 	memory          int64
 	cpu             float64
 	graceSeconds    uint32
@@ -136,12 +152,14 @@ func (im *Importer) pausef(job *ImportedJob, format string, args ...any) {
 
 // addJob validates a job's trigger, and adds the job under a unique ID.
 func (im *Importer) addJob(job *ImportedJob, name string) error {
-	expr, err := cron.Parse(job.Cron, cron.WithZone(job.Zone), cron.WithHashKey(name))
-	if err != nil {
-		return err
-	}
-	if expr.Next(time.Unix(0, 0)).IsZero() {
-		return fmt.Errorf("%q never fires", job.Cron)
+	if !job.AtBoot() {
+		expr, err := cron.Parse(job.Cron, cron.WithZone(job.Zone), cron.WithHashKey(name))
+		if err != nil {
+			return err
+		}
+		if expr.Next(time.Unix(0, 0)).IsZero() {
+			return fmt.Errorf("%q never fires", job.Cron)
+		}
 	}
 	for variable := range job.program.env {
 		if strings.HasPrefix(variable, "ESCAPEMENT_") {
@@ -172,12 +190,25 @@ func (a *nameAllocator) allocate(name, separator string) string {
 	return unique
 }
 
-var secretName = regexp.MustCompile(`(?i)PASS|_PWD|SECRET|TOKEN|_KEY$`)
+// Schedules returns the jobs that have a schedule.
+func (im *Importer) Schedules() []*ImportedJob {
+	return slices.DeleteFunc(append([]*ImportedJob{}, im.Jobs...), (*ImportedJob).AtBoot)
+}
 
-// checkSecret warns if an environment variable's name suggests a secret, because its
-// value is written to the generated files.
-func (im *Importer) checkSecret(source, variable string) {
-	if secretName.MatchString(variable) {
-		im.reportf(source, Note, "the value of %s is in the generated files; if it is a secret, move it to the command's secrets", variable)
+// Notes returns the issues that apply to all crontab jobs, whichever file they are from.
+func (im *Importer) Notes() (notes []ConversionIssue) {
+	add := func(applies func(*ImportedJob) bool, text string) {
+		if slices.ContainsFunc(im.Jobs, applies) {
+			notes = append(notes, ConversionIssue{"all", Note, text})
+		}
 	}
+	add(func(j *ImportedJob) bool { return j.maxRunning > 0 },
+		fmt.Sprintf("at most %d runs of a job overlap, and further ones fail; change max_running in commands.conf", maxRunning))
+	add(func(j *ImportedJob) bool { return j.program.image == "" },
+		"commands get the resource limits of the scheduler's process, not those of /etc/security/limits.conf")
+	add(func(j *ImportedJob) bool { return j.program.image == "" && (j.mailTo == nil || len(j.mailTo) > 0) },
+		"mail is sent for failures, not for output, and only if serve has --smtp-url; --mail-to sets the default recipients and --mail-from the sender")
+	add(func(j *ImportedJob) bool { return j.vagueName },
+		"for a first import, pass --readable to name jobs after their comments and arguments")
+	return notes
 }

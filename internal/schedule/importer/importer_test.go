@@ -80,7 +80,7 @@ func TestImport_MatchesGoldenFiles(t *testing.T) {
 		golden.Check(t, "testdata/"+name+".golden", string(data))
 	}
 	var issues strings.Builder
-	for _, issue := range im.Issues {
+	for _, issue := range append(im.Issues, im.Notes()...) {
 		fmt.Fprintf(&issues, "%s: %s: %s\n", issue.Source, issue.Effect, issue.Text)
 	}
 	golden.Check(t, "testdata/issues.golden", issues.String())
@@ -176,7 +176,7 @@ func FuzzImport_OutputIsValid(f *testing.F) {
 	}
 	f.Add("&a {kind: List, items: [*a]}\n---\nkind: Pod")
 	f.Fuzz(func(t *testing.T, text string) {
-		im := new(importer.Importer)
+		im := &importer.Importer{Readable: len(text)%2 == 0}
 		if im.Add(t.Context(), "input", strings.ToValidUTF8(text, ""), importer.Auto) == nil && len(im.Jobs) > 0 {
 			writeOutput(t, im)
 		}

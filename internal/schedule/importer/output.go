@@ -7,10 +7,12 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 )
@@ -18,9 +20,10 @@ import (
 // ScheduleFile returns the jobs in the format of scheduler.WithScheduleFile.
 func (im *Importer) ScheduleFile() ([]byte, error) {
 	var out bytes.Buffer
+	out.WriteString("prune: true # delete the schedules that are removed from the schedule files\n")
 	enc := yaml.NewEncoder(&out)
 	enc.SetIndent(2)
-	if err := enc.Encode(map[string]any{"schedules": im.Jobs}); err != nil {
+	if err := enc.Encode(map[string]any{"schedules": im.Schedules()}); err != nil {
 		return nil, err
 	}
 	if err := enc.Close(); err != nil {
@@ -44,19 +47,26 @@ func (q quotedYAMLString) MarshalYAML() (any, error) {
 // GoFile generates a Go source file in package pkg for the imported jobs. For each job,
 // the file declares a task that executes the job's program or container.
 func (im *Importer) GoFile(pkg string) ([]byte, error) {
-	var options strings.Builder
+	var options, limits strings.Builder
+	secrets := make(secretConstants)
 	imports, helpers := make(map[string]bool), make(map[string]bool)
 	for _, job := range im.Jobs {
 		p := &job.program
 		fmt.Fprintf(&options, "// From %q.\n", job.Source)
+		if job.atBoot {
+			options.WriteString("// This is an @reboot job; enqueue it when the machine starts.\n")
+		}
+		if job.maxRunning > 0 {
+			fmt.Fprintf(&limits, "%q: make(chan struct{}, %d),\n", job.Task, job.maxRunning)
+		}
 		if p.image == "" {
-			fmt.Fprintf(&options, "exec.WithCommand(exec.Command(%q), withLogin(%s)),\n", job.Task, programLiteral(job))
+			fmt.Fprintf(&options, "exec.WithCommand(exec.Command(%q), withLogin(%s)),\n", job.Task, programLiteral(job, secrets))
 			helpers[withLoginSource], imports["cmp"], imports["os"], imports["os/user"] = true, true, true, true
 			continue
 		}
 
 		container := literalField("Image", p.image) + literalField("Network", p.network) + literalField("Volumes", p.volumes)
-		program := programLiteral(job)
+		program := programLiteral(job, secrets)
 		if len(p.optionalSecrets) > 0 {
 			program = fmt.Sprintf("withOptionalSecrets(%s, %s)", program, mapLiteral("map[string]string", "%q", p.optionalSecrets))
 			helpers[optionalSecretsSource] = true
@@ -68,11 +78,42 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 		}
 	}
 
+	locals := secrets.declarations()
+	if limits.Len() > 0 {
+		locals += fmt.Sprintf(runningSource, &limits)
+		options.WriteString(limitRunningSource)
+		imports["context"], imports["fmt"] = true, true
+	}
+
 	paths := strings.Join(slices.Sorted(maps.Keys(imports)), "\"\n\"")
-	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
+	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, locals, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
 }
 
-func programLiteral(job *ImportedJob) string {
+// secretConstants names a constant for each secret value, so that it is written once.
+type secretConstants map[string]string
+
+// expression returns Go code for the value of p's variable.
+func (s secretConstants) expression(p *commandSpec, variable string) string {
+	value := p.env[variable]
+	if p.shared[variable] == nil || !commandfile.IsSecret(variable, value) {
+		return strconv.Quote(value)
+	}
+	if s[value] == "" {
+		s[value] = fmt.Sprintf("secret%d", len(s)+1)
+	}
+	return s[value]
+}
+
+func (s secretConstants) declarations() string {
+	var lines []string
+	for value, name := range s {
+		lines = append(lines, fmt.Sprintf("const %s = %q\n", name, value))
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+func programLiteral(job *ImportedJob, secrets secretConstants) string {
 	p := &job.program
 	hasBraces := strings.Contains(strings.Join(p.args, ""), "{")
 	fields := literalField("Path", p.path) + literalField("Args", p.args) + literalField("LiteralArgs", hasBraces) +
@@ -83,7 +124,11 @@ func programLiteral(job *ImportedJob) string {
 	if limits := literalField("Memory", p.memory) + literalField("CPU", p.cpu); limits != "" {
 		fields += "Limits: exec.Limits{\n" + limits + "},\n"
 	}
-	fields += mapField("Env: map[string]string", "%q", p.env) + mapField("Secrets: map[string]exec.Secret", "secretFromEnv(%q)", p.secrets)
+	env := make(map[string]string, len(p.env))
+	for _, name := range slices.Sorted(maps.Keys(p.env)) {
+		env[name] = secrets.expression(p, name)
+	}
+	fields += mapField("Env: map[string]string", "%s", env) + mapField("Secrets: map[string]exec.Secret", "secretFromEnv(%q)", p.secrets)
 	return "exec.Program{\n" + fields + "}"
 }
 
@@ -121,10 +166,29 @@ import (
 // ImportedCommands declares the tasks of schedules.yaml. Pass the options to
 // scheduler.New, along with scheduler.WithScheduleFile("schedules.yaml").
 func ImportedCommands() []scheduler.Option {
-return []scheduler.Option{
+%sreturn []scheduler.Option{
 %s}
 }
 %s`
+
+const runningSource = `
+// The capacity limits a task's overlapping runs, so that a hung job cannot take every slot.
+running := map[string]chan struct{}{
+%s}
+`
+
+const limitRunningSource = `scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
+if runs, ok := running[scheduler.Current(ctx).Task()]; ok {
+select {
+case runs <- struct{}{}:
+defer func() { <-runs }()
+default:
+return fmt.Errorf("not started: %d earlier runs are still running", cap(runs))
+}
+}
+return next(ctx)
+}),
+`
 
 const withLoginSource = `
 // withLogin sets the working directory and the variables that cron provides.
