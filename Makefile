@@ -274,6 +274,17 @@ upgrade-newest: ## like upgrade-test, from the newest release only
 install-check: ## install HEAD as a user would and run the README program on released data
 	@scripts/install-check.sh $(PUBLIC_MODULES)
 
+# The platforms whose tests run before a release.
+DIST_PLATFORMS ?= linux/amd64 $(TEST_PLATFORMS)
+
+.PHONY: dist
+dist: ## build static archives of the escapement command for DIST_PLATFORMS, with checksums, in dist/
+	@scripts/dist.sh dist $(DIST_PLATFORMS)
+
+.PHONY: dist-check
+dist-check: ## build and try the archive for this machine only
+	@scripts/dist.sh .cache/dist $$($(GO) env GOHOSTOS)/$$($(GO) env GOHOSTARCH)
+
 # HOLD lists MODULE@VERSION pairs to use instead of the newest versions.
 .PHONY: latest-check
 latest-check: ## build and test a copy of the public modules with the newest dependencies
