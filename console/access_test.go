@@ -147,6 +147,10 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 			}
 			time.Sleep(time.Second) // stay below the write rate limit
 			call, body := exampleRequest(r, run)
+			if strings.HasPrefix(r.Path, "tasks") { // shared by all tenants, so not hidden
+				w.wantProblem(http.StatusForbidden, call, body)
+				continue
+			}
 			w.wantProblem(http.StatusNotFound, call, body)
 		}
 		w.wantRunCount(0)
