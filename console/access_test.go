@@ -147,7 +147,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 			}
 			time.Sleep(time.Second) // stay below the write rate limit
 			call, body := exampleRequest(r, run)
-			if strings.HasPrefix(r.Path, "tasks") { // shared by all tenants, so not hidden
+			if strings.HasSuffix(r.Path, "/canary") { // shared by all tenants, so not hidden
 				w.wantProblem(http.StatusForbidden, call, body)
 				continue
 			}

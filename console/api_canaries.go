@@ -1,9 +1,5 @@
 package console
 
-type taskPathParams struct {
-	Name string `path:"name"`
-}
-
 type workerCanaryInput struct {
 	taskPathParams
 	Body workerCanary `body:""`

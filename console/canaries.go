@@ -6,11 +6,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// target returns the [Target] for the permission check: the task in the URL path.
-func (p *taskPathParams) target(*apiHandlers, *apiRequest) (Target, error) {
-	return Target{Task: p.Name}, nil
-}
-
 // errCanaryScope rejects restricted users, since a canary affects all runs of its task.
 var errCanaryScope = fmt.Errorf("%w: changing a canary requires access to all tenants and queues", errForbidden)
 
