@@ -32,7 +32,7 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	ctx := apitest.Context(t)
-	code, out := runCLI(ctx, nil, "WHO=world\n@yearly echo \"hello ${WHO}\"\n", "import", "-", "--zone", "UTC", "--user", me.Username, "-o", "jobs")
+	code, out := runCLI(ctx, nil, "WHO=world\n@yearly echo \"hello ${WHO}\"\n@reboot true\n", "import", "-", "--zone", "UTC", "--user", me.Username, "-o", "jobs")
 	_, next, found := strings.Cut(out, "escapement serve")
 	if code != 0 || !found {
 		t.Fatalf("import: got exit code %d and\n%s\nwant the next step", code, out)
@@ -40,7 +40,7 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 
 	// The flag must override the variable.
 	next, _, _ = strings.Cut(next, "\n")
-	args := strings.Fields("serve --http-addr 127.0.0.1:0" + next)
+	args := strings.Fields("serve --http-addr 127.0.0.1:0 --worker-labels role=web --worker-resources disk=2 --max-payload 1000" + next)
 	serving, stop := context.WithCancel(ctx)
 	printed, stdout := io.Pipe()
 	exited := make(chan int)
@@ -80,6 +80,21 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 	}
 	if _, log := runCLI(ctx, env, "", "runs", "logs", "-f", strings.TrimSpace(out)); !strings.Contains(log, "hello world") {
 		t.Errorf("log of run %s: got %q, want the job's output", out, log)
+	}
+
+	_, out = runCLI(ctx, env, "", "nodes", "workers", "--json")
+	for _, want := range []string{`"role":"web"`, `"disk":2`, `"slots":52`} { // 32, and 10 for each job
+		if !strings.Contains(strings.ReplaceAll(out, " ", ""), want) {
+			t.Errorf("workers: got %s, want %s", out, want)
+		}
+	}
+	if code, out := runCLI(ctx, env, "", "runs", "enqueue", "echo", `{"stdin": "`+strings.Repeat("x", 1000)+`"}`); code == 0 || !strings.Contains(out, "1000") {
+		t.Errorf("large input: got exit code %d and %s, want the limit", code, out)
+	}
+	for out = ""; !strings.Contains(out, "succeeded"); time.Sleep(10 * time.Millisecond) {
+		if _, out = runCLI(ctx, env, "", "runs", "list", "--task", "reboot.true"); ctx.Err() != nil {
+			t.Fatal("the @reboot job did not succeed")
+		}
 	}
 }
 

@@ -2,15 +2,9 @@ package importer_test
 
 import (
 	"fmt"
-	"log/slog"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/schedule/importer"
 )
@@ -125,35 +119,4 @@ func TestImport_RebootJobHasNoSchedule(t *testing.T) {
 	im = new(importer.Importer)
 	importCommands(t, im, "@reboot ./warm")
 	writeOutput(t, im) // an empty list of schedules must load
-}
-
-func TestScheduleFile_DeletedEntryStops(t *testing.T) {
-	im := new(importer.Importer)
-	importCommands(t, im, "@yearly ./kept\n@yearly ./deleted")
-	path := filepath.Join(writeOutput(t, im), "schedules.yaml")
-	synctest.Test(t, func(t *testing.T) {
-		s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithTasks("kept", "deleted"), scheduler.WithScheduleFile(path))
-		if err == nil {
-			err = s.Start(t.Context())
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer s.Shutdown(t.Context())
-
-		data, _ := os.ReadFile(path)
-		rest, _, _ := strings.Cut(string(data), "  - id: deleted")
-		if err := os.WriteFile(path, []byte(rest), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(10 * time.Minute)
-
-		var ids []string
-		for schedule, err := range s.Schedules(t.Context()) {
-			ids = append(ids, fmt.Sprint(schedule.ID, " ", err))
-		}
-		if got, want := fmt.Sprint(ids), "[kept <nil>]"; got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	})
 }

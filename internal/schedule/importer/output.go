@@ -20,7 +20,6 @@ import (
 // ScheduleFile returns the jobs in the format of scheduler.WithScheduleFile.
 func (im *Importer) ScheduleFile() ([]byte, error) {
 	var out bytes.Buffer
-	out.WriteString("prune: true # delete the schedules that are removed from the schedule files\n")
 	enc := yaml.NewEncoder(&out)
 	enc.SetIndent(2)
 	if err := enc.Encode(map[string]any{"schedules": im.Schedules()}); err != nil {
