@@ -26,6 +26,7 @@ func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 		}
 		n.More.Progress = &p
 	}
+	h.runs.checkpointStreams(r, len(c.Data) > 0)
 	h.runs.publish(r, &n, EventCheckpointed)
 	return Result{}
 }

@@ -132,7 +132,7 @@ func (h *enqueueCommandHandler) mergeDebounced(r *Run, call *NewRun, spec *Spec)
 // because that would trigger its compensation.
 func (f *runFinalizer) cancelIfSuperseded(id RunID) {
 	r := f.runs.LiveRun(id)
-	if r == nil || r.State != Scheduled || r.Failures+r.More.Unread == 0 || r.hasSteps() {
+	if r == nil || r.State != Scheduled || r.Failures+r.More.Unread == 0 || r.hasSteps() || r.FailurePause() != nil {
 		return
 	}
 	if next := f.uniques.debounced.get(r.Spec, r.More.Debounce.Key).followUp; !next.IsZero() {

@@ -1,6 +1,9 @@
 package store
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 type enqueueCommandHandler struct {
 	*stateMachineContext
@@ -98,7 +101,7 @@ func (h *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 	if res := h.checkRetry(c); res.Code != OK {
 		return res
 	}
-	h.retryFinished(c)
+	h.retryFinished(c, new(WaitUpdate))
 	return Result{}
 }
 
@@ -182,8 +185,8 @@ func (h *enqueueCommandHandler) checkRetry(c *RunCommand) Result {
 }
 
 // retryFinished requeues a finished run. The run keeps its ID, input and attempt
-// history. The command must have passed checkRetry.
-func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
+// history. The command must have passed checkRetry, or be in parent.Resume.
+func (h *enqueueCommandHandler) retryFinished(c *RunCommand, parent *WaitUpdate) {
 	n := *c.Row
 	n.Spec = h.specs.internSpec(n.Spec)
 	n.More = n.cloneMore()
@@ -195,7 +198,13 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 		h.stepIndex.ensure(n.ID)
 	}
 	n.More.setStartDeadline(n.Spec, n.Due)
-	h.finalizer.keepChildDeadline(&n, c.Row)
+	switch {
+	case slices.Contains(parent.RenewDeadline, n.ID):
+	case slices.Contains(parent.KeepDeadline, n.ID): // it has passed
+		h.finalizer.keepEndBy(&n, h.meta.Elapsed)
+	default:
+		h.finalizer.keepChildDeadline(&n, c.Row)
+	}
 	n.More.EndedWithParent = false
 	if n.More.Unique != "" {
 		h.uniques.acquire(&n)

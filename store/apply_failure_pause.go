@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // A workflow with [Spec].PauseOnFailure does not end when it fails. It stays live, with
@@ -59,7 +61,8 @@ func (t *runTable) HasFailurePauses() bool { return len(t.failurePaused) > 0 }
 // pauseOnFailure pauses the failing run r if its options ask for that, and reports
 // whether it did. n is a copy of r that holds the error, and whose More may be modified.
 func (f *runFinalizer) pauseOnFailure(r, n *Run, outcome Outcome) bool {
-	if r.Spec.PauseOnFailure <= 0 || !r.hasSteps() || f.blocksCleanup(r) {
+	isWorkflow := r.hasSteps() || r.Waits().Inline && format.PauseAtFirstStep.Open(f)
+	if r.Spec.PauseOnFailure <= 0 || !isWorkflow || f.blocksCleanup(r) {
 		return false
 	}
 	st := n.editSteps()
@@ -121,7 +124,9 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 
 	n := r.mutableCopy()
 	n.beginRetry(h.meta.Elapsed)
-	h.finalizer.keepChildDeadline(&n, r)
+	if !format.ChildDeadlines.Open(h) {
+		h.finalizer.keepChildDeadline(&n, r)
+	}
 	st := n.editSteps()
 	st.FailurePause, st.Follow, st.Failed, st.FailedTyped = nil, RunID{}, "", nil
 	st.Logged = 0 // the handler may take another path

@@ -31,6 +31,9 @@ func (h *workflowStepCommandHandler) continueExecution(r *Run, n *NewStep) {
 		r.More = r.cloneMore()
 		r.More.Checkpoint = n.Checkpoint
 		r.More.Progress = &CheckpointProgress{Sum: checkpointSum(n.Checkpoint)}
+		if len(n.StreamOffsets) > 0 {
+			h.runs.streams.edit(r).Checkpoint = n.StreamOffsets
+		}
 	}
 	if n.Answer != nil {
 		answer := *n.Answer

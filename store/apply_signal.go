@@ -20,6 +20,10 @@ const (
 
 // signal delivers a signal unless its idempotency key was seen before.
 func (h *workflowStepCommandHandler) signal(c *SendSignal, author *Author) Result {
+	return h.sendSignal(c, author, false)
+}
+
+func (h *workflowStepCommandHandler) sendSignal(c *SendSignal, author *Author, starts bool) Result {
 	r := h.runs.LiveRun(c.Run)
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
@@ -32,6 +36,7 @@ func (h *workflowStepCommandHandler) signal(c *SendSignal, author *Author) Resul
 	if message.Index = 0; format.SignalIndex.Open(h) {
 		message.Index = h.meta.Index
 	}
+	message.Starts = starts && format.StartingSignal.Open(h)
 	if message.Request != 0 {
 		return h.request(r, message)
 	}
@@ -61,7 +66,7 @@ func (h *workflowStepCommandHandler) enqueueWithSignal(e *Enqueue, author *Autho
 	if res.Code != OK || len(e.Runs) == 0 {
 		return res
 	}
-	return h.signal(&SendSignal{Run: e.Runs[0].ID, Signal: *e.Signal}, author)
+	return h.sendSignal(&SendSignal{Run: e.Runs[0].ID, Signal: *e.Signal}, author, true)
 }
 
 // deliver completes the step that waits for a signal, or buffers the signal.

@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 func (s *State) appendItems(c *AppendItems) Result {
 	var res Result
@@ -27,25 +31,54 @@ func (s *State) appendOne(session uint64, a *Append) (owner *Run, _ Code) {
 	if own.Position == 0 {
 		own.Attempt = r.Attempt
 	}
+	if a.StartsOver {
+		own.Checkpoint = nil
+	}
 
 	// A cleanup step can outlive its workflow, whose streams have then ended. Rejecting
 	// its items would keep the cleanup from ever succeeding, so they are discarded.
-	if owner = s.streamOwner(r); owner != nil {
+	if owner = s.runTable.streamOwner(r); owner != nil {
 		st := s.streams.edit(owner)
 		if !st.fits(a.Items) {
 			return nil, CodeFull
 		}
-		s.addItems(owner, st, r, own.Attempt, a.Items)
+		s.addItems(owner, st, r, own, a.Items)
 	}
 	own.Fence, own.Seq, own.Position, own.Epoch = a.Fence, a.Seq, a.Position, r.StreamEpoch()
+	own.Digests = a.Digests
 	return owner, OK
+}
+
+// checkpointStreams records that a new checkpoint of r covers the items of its attempt.
+// If the checkpoint is removed instead, it covers none.
+func (t *runTable) checkpointStreams(r *Run, exists bool) {
+	own, owner := t.streams.byRun[r.ID], t.streamOwner(r)
+	if own == nil || owner == nil || t.streams.byRun[owner.ID] == nil || !format.StreamCheckpoints.Open(t) {
+		return
+	}
+	var offsets []uint32
+	for i, list := 0, t.streams.byRun[owner.ID].List; exists && i < len(list); i++ {
+		if offsets = append(offsets, own.covered(i)); own.Uncovered&(1<<i) != 0 {
+			offsets[i] = list[i].Length
+		}
+	}
+	own = t.streams.edit(r)
+	own.Checkpoint, own.Uncovered = offsets, 0
+}
+
+// covered returns the element of st.Checkpoint for the owner's stream at index i.
+func (st *Streams) covered(i int) uint32 {
+	if i < len(st.Checkpoint) {
+		return st.Checkpoint[i]
+	}
+	return 0
 }
 
 // streamOwner returns the outermost workflow of r, or r if it is not a step. It returns
 // nil if that workflow has finished.
-func (s *State) streamOwner(r *Run) *Run {
+func (t *runTable) streamOwner(r *Run) *Run {
 	for r != nil && r.Step != nil {
-		r = s.LiveRun(r.Step.root())
+		r = t.LiveRun(r.Step.root())
 	}
 	return r
 }
@@ -54,7 +87,7 @@ func (st *Streams) fits(items []StreamItem) bool {
 	var added []string
 	bytes := st.Bytes
 	for i := range items {
-		if name := items[i].Stream; st.find(name) == nil && !slices.Contains(added, name) {
+		if name := items[i].Stream; st.index(name) < 0 && !slices.Contains(added, name) {
 			added = append(added, name)
 		}
 		if bytes += int64(items[i].Size()); bytes > MaxStreamBytes || len(st.List)+len(added) > MaxStreams {
@@ -64,20 +97,23 @@ func (st *Streams) fits(items []StreamItem) bool {
 	return true
 }
 
-// addItems appends the items of writer's attempt to st, the streams of owner. Those
-// from outside of inline steps are labeled with firstAttempt; see [Streams].Attempt.
-func (s *State) addItems(owner *Run, st *Streams, writer *Run, firstAttempt uint32, items []StreamItem) {
+// addItems appends the items of writer's attempt to st, the streams of owner. own is
+// the writer's progress, whose Attempt labels the items from outside of inline steps.
+func (s *State) addItems(owner *Run, st *Streams, writer *Run, own *Streams, items []StreamItem) {
 	for i := range items {
 		item := &items[i]
-		stream := st.find(item.Stream)
-		if stream == nil {
-			st.List = append(st.List, Stream{Name: item.Stream, Since: s.meta.Index})
-			stream = &st.List[len(st.List)-1]
+		index := st.index(item.Stream)
+		if index < 0 {
+			index, st.List = len(st.List), append(st.List, Stream{Name: item.Stream, Since: s.meta.Index})
+		}
+		stream := &st.List[index]
+		if format.StreamCheckpoints.Open(s) {
+			own.Uncovered |= 1 << index
 		}
 
-		source := ItemSource{Run: writer.ID, Attempt: writer.Attempt, Step: item.Step}
+		source := ItemSource{Run: writer.ID, Attempt: writer.Attempt, Step: item.Step, Checkpoint: own.covered(index)}
 		if item.Step == "" {
-			source.Attempt = firstAttempt
+			source.Attempt = own.Attempt
 			if writer.Step != nil {
 				source.Step = writer.Step.Name
 			}

@@ -158,7 +158,7 @@ func (h *workflowStepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	}
 	for i := range u.Resume {
 		if c := &u.Resume[i]; c.Row != nil && h.runs.LiveRun(c.ID) == nil {
-			h.enqueuer.retryFinished(c)
+			h.enqueuer.retryFinished(c, u)
 		}
 	}
 }
@@ -175,6 +175,9 @@ func (f *runFinalizer) resumeChild(n *Run) {
 		w := st.editWaits()
 		w.Handled = w.Handled.without(step.Number)
 		w.Repeat = slices.Concat(slices.DeleteFunc(slices.Clone(w.Repeat), func(id RunID) bool { return id == n.ID }))
+		if len(w.Repeat) == 0 && len(parent.Waits().Repeat) > 0 && format.ChildDeadlines.Open(f) {
+			w.Repeat = []RunID{{}} // an empty list means that the causes are unknown
+		}
 	})
 
 	// Live steps stay ordered by number, as in a state loaded from disk.

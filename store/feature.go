@@ -105,6 +105,16 @@ var features = append([]versionGatedFeature{
 	{"recording a workflow's goroutines", format.ConcurrentWorkflows.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
 	}},
+	{"resuming a stream from a checkpoint", format.StreamCheckpoints.Level(), func(c *Command) bool {
+		return c.Append != nil && slices.ContainsFunc(c.Append.Appends, func(a Append) bool { return a.StartsOver }) ||
+			addsNewStep(func(n *NewStep) bool { return len(n.StreamOffsets) > 0 })(c)
+	}},
+	{"comparing the stream items of a retry", format.StreamDigests.Level(), func(c *Command) bool {
+		return c.Append != nil && slices.ContainsFunc(c.Append.Appends, func(a Append) bool { return a.Digests != nil })
+	}},
+	{"choosing the deadline of a resumed child workflow", format.ChildDeadlines.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && len(c.Steps.Waits.RenewDeadline)+len(c.Steps.Waits.KeepDeadline) > 0
+	}},
 	{"recording the order of a workflow's waits", format.ReleaseOrder.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Order != nil || c.Steps.Waits.Unordered != "")
 	}},

@@ -27,6 +27,12 @@ func format4Records() map[string]record {
 	records["wait-order-update"] = &store.WaitUpdate{Order: order, Unordered: "busy"}
 	records["wait-order-lost"] = &store.OmittedStep{Task: "t", Unordered: true}
 	records["signal-index"] = &store.Signal{Name: "n", Value: []byte("1"), Index: 3}
+	records["starting-signal"] = &store.Signal{Name: "n", Value: []byte("1"), Starts: true}
+	records["child-deadlines"] = &store.WaitUpdate{RenewDeadline: []store.RunID{id(1)}, KeepDeadline: []store.RunID{id(2)}}
+	digests := &store.AppendDigests{Sums: []uint64{1}, Key: []byte("k")}
+	records["stream-retry"] = &store.Streams{Digests: digests, Checkpoint: []uint32{2}, Uncovered: 1}
+	records["stream-retry-append"] = &store.Append{Run: id(1), Digests: digests, StartsOver: true}
+	records["stream-retry-step"] = &store.NewStep{Checkpoint: []byte("1"), StreamOffsets: []uint32{2}}
 	records["published-position"] = &store.Published{Value: []byte("1"), Position: &store.PublishPosition{Calls: 1, Steps: 2, Inline: true}}
 
 	batch := records["batch"].(*store.Batch)

@@ -185,6 +185,8 @@ type Signal struct {
 
 	// Index is that of the log entry that delivered the signal. The state sets it from level 4 on.
 	Index uint64 `msg:"ix,omitempty"`
+	// Starts is true if the run was enqueued along with the signal. The state sets it from level 4 on.
+	Starts bool `msg:"st,omitempty"`
 }
 
 // Limits of a run's steps.
@@ -242,6 +244,8 @@ type NewStep struct {
 
 	Checkpoint []byte  `msg:"c,omitempty"`
 	Answer     *Signal `msg:"a,omitempty"` // that a [StepSignal] had received, but not yet accepted
+
+	StreamOffsets []uint32 `msg:"so,omitempty"` // the [Streams].Checkpoint that goes with Checkpoint; level 4
 }
 
 // Open returns the step's dependencies that had not finished when it was declared.

@@ -541,8 +541,8 @@ func (z FailurePause) Msgsize() (s int) {
 func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.Met == 0 {
 		zb0001Len--
@@ -571,6 +571,10 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Answer == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.StreamOffsets == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -640,6 +644,14 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Answer")
 					return
 				}
+			}
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "so"
+			o = append(o, 0xa2, 0x73, 0x6f)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.StreamOffsets)))
+			for za0001 := range z.StreamOffsets {
+				o = msgp.AppendUint32(o, z.StreamOffsets[za0001])
 			}
 		}
 	}
@@ -740,6 +752,25 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "so":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StreamOffsets")
+				return
+			}
+			if cap(z.StreamOffsets) >= int(zb0002) {
+				z.StreamOffsets = (z.StreamOffsets)[:zb0002]
+			} else {
+				z.StreamOffsets = make([]uint32, zb0002)
+			}
+			for za0001 := range z.StreamOffsets {
+				z.StreamOffsets[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "StreamOffsets", za0001)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -766,6 +797,7 @@ func (z *NewStep) Msgsize() (s int) {
 	} else {
 		s += z.Answer.Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize + (len(z.StreamOffsets) * (msgp.Uint32Size))
 	return
 }
 
@@ -1254,8 +1286,8 @@ func (z *SendSignal) Msgsize() (s int) {
 func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -1284,6 +1316,10 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Index == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.Starts == false {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1334,6 +1370,11 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "ix"
 			o = append(o, 0xa2, 0x69, 0x78)
 			o = msgp.AppendUint64(o, z.Index)
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "st"
+			o = append(o, 0xa2, 0x73, 0x74)
+			o = msgp.AppendBool(o, z.Starts)
 		}
 	}
 	return
@@ -1411,6 +1452,12 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Index")
 				return
 			}
+		case "st":
+			z.Starts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Starts")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1425,7 +1472,7 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Signal) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.BoolSize
 	return
 }
 

@@ -41,6 +41,23 @@ type Streams struct {
 	// Attempt is the attempt that made the first of those appends. Replays label their
 	// items with it, so that a reader sees a new number only if the output starts over.
 	Attempt uint32 `msg:"a,omitempty"`
+
+	// The following fields require format level 4.
+
+	Digests *AppendDigests `msg:"d,omitempty"` // of the appends that Position counts
+
+	// Checkpoint holds, for each of the owner's streams, the offset up to which the run's
+	// checkpoint covers its items. It is immutable. Uncovered has a bit for each stream to
+	// which the attempt has appended since.
+	Checkpoint []uint32 `msg:"c,omitempty"`
+	Uncovered  uint32   `msg:"u,omitempty"`
+}
+
+// AppendDigests lets the retry of a workflow check that the appends that it skips equal
+// those of the earlier attempt. Only workers interpret it. It is immutable.
+type AppendDigests struct {
+	Sums []uint64 `msg:"s,omitempty"`
+	Key  []byte   `msg:"k,omitempty"` // encoded by the codec; empty without one
 }
 
 // A Stream is an append-only list of items, numbered from 0.
@@ -72,6 +89,11 @@ type Append struct {
 	Seq      uint64       `msg:"q"`           // counts the attempt's appends, from 1
 	Position uint64       `msg:"p,omitempty"` // the new [Streams].Position
 	Items    []StreamItem `msg:"t,omitempty"`
+
+	// The following fields require format level 4.
+
+	Digests    *AppendDigests `msg:"d,omitempty"` // the new [Streams].Digests
+	StartsOver bool           `msg:"o,omitempty"` // the attempt could not use its checkpoint
 }
 
 // A StreamItem is an item to append.

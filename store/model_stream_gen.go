@@ -10,8 +10,8 @@ import (
 func (z *Append) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Position == 0 {
 		zb0001Len--
@@ -20,6 +20,14 @@ func (z *Append) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Items == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Digests == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.StartsOver == false {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -75,6 +83,50 @@ func (z *Append) MarshalMsg(b []byte) (o []byte, err error) {
 					o = msgp.AppendBytes(o, z.Items[za0001].Value)
 				}
 			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			if z.Digests == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0003Len := uint32(2)
+				var zb0003Mask uint8 /* 2 bits */
+				_ = zb0003Mask
+				if z.Digests.Sums == nil {
+					zb0003Len--
+					zb0003Mask |= 0x1
+				}
+				if z.Digests.Key == nil {
+					zb0003Len--
+					zb0003Mask |= 0x2
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					if (zb0003Mask & 0x1) == 0 { // if not omitted
+						// string "s"
+						o = append(o, 0xa1, 0x73)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Digests.Sums)))
+						for za0002 := range z.Digests.Sums {
+							o = msgp.AppendUint64(o, z.Digests.Sums[za0002])
+						}
+					}
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
+						// string "k"
+						o = append(o, 0xa1, 0x6b)
+						o = msgp.AppendBytes(o, z.Digests.Key)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendBool(o, z.StartsOver)
 		}
 	}
 	return
@@ -176,6 +228,71 @@ func (z *Append) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "d":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Digests = nil
+			} else {
+				if z.Digests == nil {
+					z.Digests = new(AppendDigests)
+				}
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Digests")
+					return
+				}
+				for zb0004 > 0 {
+					zb0004--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Digests")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "s":
+						var zb0005 uint32
+						zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Digests", "Sums")
+							return
+						}
+						if cap(z.Digests.Sums) >= int(zb0005) {
+							z.Digests.Sums = (z.Digests.Sums)[:zb0005]
+						} else {
+							z.Digests.Sums = make([]uint64, zb0005)
+						}
+						for za0002 := range z.Digests.Sums {
+							z.Digests.Sums[za0002], bts, err = msgp.ReadUint64Bytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Digests", "Sums", za0002)
+								return
+							}
+						}
+					case "k":
+						z.Digests.Key, bts, err = msgp.ReadBytesBytes(bts, z.Digests.Key)
+						if err != nil {
+							err = msgp.WrapError(err, "Digests", "Key")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Digests")
+							return
+						}
+					}
+				}
+			}
+		case "o":
+			z.StartsOver, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StartsOver")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -194,6 +311,111 @@ func (z *Append) Msgsize() (s int) {
 	for za0001 := range z.Items {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Items[za0001].Stream) + 2 + msgp.StringPrefixSize + len(z.Items[za0001].Step) + 2 + msgp.BytesPrefixSize + len(z.Items[za0001].Value)
 	}
+	s += 2
+	if z.Digests == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.ArrayHeaderSize + (len(z.Digests.Sums) * (msgp.Uint64Size)) + 2 + msgp.BytesPrefixSize + len(z.Digests.Key)
+	}
+	s += 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *AppendDigests) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Sums == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Key == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Sums)))
+			for za0001 := range z.Sums {
+				o = msgp.AppendUint64(o, z.Sums[za0001])
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "k"
+			o = append(o, 0xa1, 0x6b)
+			o = msgp.AppendBytes(o, z.Key)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *AppendDigests) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Sums")
+				return
+			}
+			if cap(z.Sums) >= int(zb0002) {
+				z.Sums = (z.Sums)[:zb0002]
+			} else {
+				z.Sums = make([]uint64, zb0002)
+			}
+			for za0001 := range z.Sums {
+				z.Sums[za0001], bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Sums", za0001)
+					return
+				}
+			}
+		case "k":
+			z.Key, bts, err = msgp.ReadBytesBytes(bts, z.Key)
+			if err != nil {
+				err = msgp.WrapError(err, "Key")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *AppendDigests) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Sums) * (msgp.Uint64Size)) + 2 + msgp.BytesPrefixSize + len(z.Key)
 	return
 }
 
@@ -522,8 +744,8 @@ func (z *StreamItem) Msgsize() (s int) {
 func (z *Streams) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.List == nil {
 		zb0001Len--
@@ -552,6 +774,18 @@ func (z *Streams) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Attempt == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Digests == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
+	}
+	if z.Checkpoint == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100
+	}
+	if z.Uncovered == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -599,6 +833,58 @@ func (z *Streams) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendUint32(o, z.Attempt)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			if z.Digests == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0002Len := uint32(2)
+				var zb0002Mask uint8 /* 2 bits */
+				_ = zb0002Mask
+				if z.Digests.Sums == nil {
+					zb0002Len--
+					zb0002Mask |= 0x1
+				}
+				if z.Digests.Key == nil {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					if (zb0002Mask & 0x1) == 0 { // if not omitted
+						// string "s"
+						o = append(o, 0xa1, 0x73)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Digests.Sums)))
+						for za0002 := range z.Digests.Sums {
+							o = msgp.AppendUint64(o, z.Digests.Sums[za0002])
+						}
+					}
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "k"
+						o = append(o, 0xa1, 0x6b)
+						o = msgp.AppendBytes(o, z.Digests.Key)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Checkpoint)))
+			for za0003 := range z.Checkpoint {
+				o = msgp.AppendUint32(o, z.Checkpoint[za0003])
+			}
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendUint32(o, z.Uncovered)
 		}
 	}
 	return
@@ -677,6 +963,90 @@ func (z *Streams) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Attempt")
 				return
 			}
+		case "d":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Digests = nil
+			} else {
+				if z.Digests == nil {
+					z.Digests = new(AppendDigests)
+				}
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Digests")
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Digests")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "s":
+						var zb0004 uint32
+						zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Digests", "Sums")
+							return
+						}
+						if cap(z.Digests.Sums) >= int(zb0004) {
+							z.Digests.Sums = (z.Digests.Sums)[:zb0004]
+						} else {
+							z.Digests.Sums = make([]uint64, zb0004)
+						}
+						for za0002 := range z.Digests.Sums {
+							z.Digests.Sums[za0002], bts, err = msgp.ReadUint64Bytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Digests", "Sums", za0002)
+								return
+							}
+						}
+					case "k":
+						z.Digests.Key, bts, err = msgp.ReadBytesBytes(bts, z.Digests.Key)
+						if err != nil {
+							err = msgp.WrapError(err, "Digests", "Key")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Digests")
+							return
+						}
+					}
+				}
+			}
+		case "c":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Checkpoint")
+				return
+			}
+			if cap(z.Checkpoint) >= int(zb0005) {
+				z.Checkpoint = (z.Checkpoint)[:zb0005]
+			} else {
+				z.Checkpoint = make([]uint32, zb0005)
+			}
+			for za0003 := range z.Checkpoint {
+				z.Checkpoint[za0003], bts, err = msgp.ReadUint32Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Checkpoint", za0003)
+					return
+				}
+			}
+		case "u":
+			z.Uncovered, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Uncovered")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -695,6 +1065,12 @@ func (z *Streams) Msgsize() (s int) {
 	for za0001 := range z.List {
 		s += z.List[za0001].Msgsize()
 	}
-	s += 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size
+	s += 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2
+	if z.Digests == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.ArrayHeaderSize + (len(z.Digests.Sums) * (msgp.Uint64Size)) + 2 + msgp.BytesPrefixSize + len(z.Digests.Key)
+	}
+	s += 2 + msgp.ArrayHeaderSize + (len(z.Checkpoint) * (msgp.Uint32Size)) + 2 + msgp.Uint32Size
 	return
 }

@@ -87,6 +87,10 @@ type WaitUpdate struct {
 	// ResumeAfter replaces the dependencies of the children in Resume when the
 	// retry repeats some of them. Only Run.ID, Step.Needs, Met, Skipped and Typed apply.
 	ResumeAfter []NewStep `msg:"a,omitempty"`
+	// Of the strict children in Resume, those in RenewDeadline get a new total timeout, and
+	// those in KeepDeadline, which had timed out, do so again. Both require level 4.
+	RenewDeadline []RunID `msg:"rd,omitempty"`
+	KeepDeadline  []RunID `msg:"kd,omitempty"`
 
 	Guard   *WaitGuard     `msg:"g,omitempty"`
 	Verdict *SignalVerdict `msg:"v,omitempty"`

@@ -1298,8 +1298,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(18)
+	var zb0001Mask uint32 /* 18 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1325,45 +1325,53 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Guard == nil {
+	if z.RenewDeadline == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Verdict == nil {
+	if z.KeepDeadline == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Inline == false {
+	if z.Guard == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Concurrent == false {
+	if z.Verdict == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Misuse == nil {
+	if z.Inline == false {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Omitted == "" {
+	if z.Concurrent == false {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Order == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Unordered == "" {
+	if z.Omitted == "" {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.InheritUnread == false {
+	if z.Order == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Unread == nil {
+	if z.Unordered == "" {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x10000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1440,6 +1448,30 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "rd"
+			o = append(o, 0xa2, 0x72, 0x64)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.RenewDeadline)))
+			for za0006 := range z.RenewDeadline {
+				o, err = z.RenewDeadline[za0006].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "RenewDeadline", za0006)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "kd"
+			o = append(o, 0xa2, 0x6b, 0x64)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.KeepDeadline)))
+			for za0007 := range z.KeepDeadline {
+				o, err = z.KeepDeadline[za0007].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "KeepDeadline", za0007)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			if z.Guard == nil {
@@ -1458,7 +1490,7 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint8(o, uint8(z.Guard.Guard))
 			}
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "v"
 			o = append(o, 0xa1, 0x76)
 			if z.Verdict == nil {
@@ -1488,17 +1520,17 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			o = msgp.AppendBool(o, z.Inline)
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "cg"
 			o = append(o, 0xa2, 0x63, 0x67)
 			o = msgp.AppendBool(o, z.Concurrent)
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "mu"
 			o = append(o, 0xa2, 0x6d, 0x75)
 			if z.Misuse == nil {
@@ -1513,12 +1545,12 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Misuse.Error)
 			}
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "om"
 			o = append(o, 0xa2, 0x6f, 0x6d)
 			o = msgp.AppendString(o, z.Omitted)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "ro"
 			o = append(o, 0xa2, 0x72, 0x6f)
 			if z.Order == nil {
@@ -1531,24 +1563,24 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "uo"
 			o = append(o, 0xa2, 0x75, 0x6f)
 			o = msgp.AppendString(o, z.Unordered)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
-			for za0006 := range z.Unread {
-				o, err = z.Unread[za0006].MarshalMsg(o)
+			for za0008 := range z.Unread {
+				o, err = z.Unread[za0008].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0006)
+					err = msgp.WrapError(err, "Unread", za0008)
 					return
 				}
 			}
@@ -1687,6 +1719,44 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "rd":
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RenewDeadline")
+				return
+			}
+			if cap(z.RenewDeadline) >= int(zb0007) {
+				z.RenewDeadline = (z.RenewDeadline)[:zb0007]
+			} else {
+				z.RenewDeadline = make([]RunID, zb0007)
+			}
+			for za0006 := range z.RenewDeadline {
+				bts, err = z.RenewDeadline[za0006].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "RenewDeadline", za0006)
+					return
+				}
+			}
+		case "kd":
+			var zb0008 uint32
+			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeepDeadline")
+				return
+			}
+			if cap(z.KeepDeadline) >= int(zb0008) {
+				z.KeepDeadline = (z.KeepDeadline)[:zb0008]
+			} else {
+				z.KeepDeadline = make([]RunID, zb0008)
+			}
+			for za0007 := range z.KeepDeadline {
+				bts, err = z.KeepDeadline[za0007].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "KeepDeadline", za0007)
+					return
+				}
+			}
 		case "g":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1698,14 +1768,14 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Guard == nil {
 					z.Guard = new(WaitGuard)
 				}
-				var zb0007 uint32
-				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0009 uint32
+				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Guard")
 					return
 				}
-				for zb0007 > 0 {
-					zb0007--
+				for zb0009 > 0 {
+					zb0009--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Guard")
@@ -1720,13 +1790,13 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						}
 					case "g":
 						{
-							var zb0008 uint8
-							zb0008, bts, err = msgp.ReadUint8Bytes(bts)
+							var zb0010 uint8
+							zb0010, bts, err = msgp.ReadUint8Bytes(bts)
 							if err != nil {
 								err = msgp.WrapError(err, "Guard", "Guard")
 								return
 							}
-							z.Guard.Guard = SignalGuard(zb0008)
+							z.Guard.Guard = SignalGuard(zb0010)
 						}
 					default:
 						bts, err = msgp.Skip(bts)
@@ -1748,14 +1818,14 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Verdict == nil {
 					z.Verdict = new(SignalVerdict)
 				}
-				var zb0009 uint32
-				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0011 uint32
+				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Verdict")
 					return
 				}
-				for zb0009 > 0 {
-					zb0009--
+				for zb0011 > 0 {
+					zb0011--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Verdict")
@@ -1806,14 +1876,14 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Misuse == nil {
 					z.Misuse = new(Misuse)
 				}
-				var zb0010 uint32
-				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0012 uint32
+				zb0012, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Misuse")
 					return
 				}
-				for zb0010 > 0 {
-					zb0010--
+				for zb0012 > 0 {
+					zb0012--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Misuse")
@@ -1877,21 +1947,21 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "u":
-			var zb0011 uint32
-			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0013 uint32
+			zb0013, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unread")
 				return
 			}
-			if cap(z.Unread) >= int(zb0011) {
-				z.Unread = (z.Unread)[:zb0011]
+			if cap(z.Unread) >= int(zb0013) {
+				z.Unread = (z.Unread)[:zb0013]
 			} else {
-				z.Unread = make([]Signal, zb0011)
+				z.Unread = make([]Signal, zb0013)
 			}
-			for za0006 := range z.Unread {
-				bts, err = z.Unread[za0006].UnmarshalMsg(bts)
+			for za0008 := range z.Unread {
+				bts, err = z.Unread[za0008].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0006)
+					err = msgp.WrapError(err, "Unread", za0008)
 					return
 				}
 			}
@@ -1931,6 +2001,14 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	for za0005 := range z.ResumeAfter {
 		s += z.ResumeAfter[za0005].Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0006 := range z.RenewDeadline {
+		s += z.RenewDeadline[za0006].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0007 := range z.KeepDeadline {
+		s += z.KeepDeadline[za0007].Msgsize()
+	}
 	s += 2
 	if z.Guard == nil {
 		s += msgp.NilSize
@@ -1956,8 +2034,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 		s += z.Order.Msgsize()
 	}
 	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
-	for za0006 := range z.Unread {
-		s += z.Unread[za0006].Msgsize()
+	for za0008 := range z.Unread {
+		s += z.Unread[za0008].Msgsize()
 	}
 	return
 }

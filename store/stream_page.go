@@ -8,13 +8,18 @@ import (
 
 // A page, like a stream's tail, is a sequence of fields. Each begins with a uvarint: twice
 // its length, plus 1 for a source. A source applies to the items after it, and holds the
-// run's ID, the attempt as a uvarint and the step's name. Other fields are items.
+// run's ID, a uvarint with the attempt in its low 32 bits and the checkpoint above them,
+// and the step's name. Other fields are items.
 
 // An ItemSource identifies the attempt that appended an item.
 type ItemSource struct {
 	Run     RunID
 	Attempt uint32
 	Step    string // "" for the handler of the stream's own run
+
+	// Checkpoint is the offset up to which the writer's checkpoint covered its items. It
+	// is 0 below format level 4.
+	Checkpoint uint32
 }
 
 // A StoredItem is an item that was read from a stream.
@@ -26,7 +31,7 @@ type StoredItem struct {
 
 func (s *Stream) add(from ItemSource, value []byte) {
 	source := make([]byte, 0, 64)
-	source = append(binary.AppendUvarint(append(source, from.Run[:]...), uint64(from.Attempt)), from.Step...)
+	source = append(binary.AppendUvarint(append(source, from.Run[:]...), uint64(from.Checkpoint)<<32|uint64(from.Attempt)), from.Step...)
 	if !bytes.Equal(source, s.Source) {
 		s.Source = bytes.Clone(source)
 		s.Tail = append(binary.AppendUvarint(s.Tail, uint64(len(source))<<1|1), source...)
@@ -108,7 +113,7 @@ func (c *StreamCursor) next(data []byte) (value []byte, ok bool) {
 		if n <= 0 {
 			break
 		}
-		c.source = ItemSource{RunID(field), uint32(attempt), string(field[id+n:])}
+		c.source = ItemSource{RunID(field), uint32(attempt), string(field[id+n:]), uint32(attempt >> 32)}
 	}
 	return nil, false
 }

@@ -80,11 +80,14 @@ func (t *streamTable) edit(r *Run) *Streams {
 // to skip. A run without steps is not replayed, so it starts over.
 func (t *streamTable) lease(n *Run) {
 	st := t.byRun[n.ID]
+	if st != nil && st.Uncovered != 0 && !n.hasSteps() {
+		t.edit(n).Uncovered = 0
+	}
 	switch {
 	case st == nil || st.Position == 0 && n.Streams() == nil:
 	case n.hasSteps():
 		n.More = n.cloneMore()
-		n.More.Streams = &Streams{Position: st.Position, Epoch: st.Epoch}
+		n.More.Streams = &Streams{Position: st.Position, Epoch: st.Epoch, Digests: st.Digests}
 	default:
 		t.edit(n).Position = 0
 	}
@@ -100,9 +103,9 @@ func (t *streamTable) finish(n *Run) {
 	t.changed[n.ID] = struct{}{}
 
 	if !n.hasSteps() {
-		st.Position = 0
+		st.Position, st.Digests = 0, nil
 	}
-	if len(st.List) > 0 || n.hasSteps() {
+	if len(st.List) > 0 || n.hasSteps() || len(st.Checkpoint) > 0 && n.State != Succeeded {
 		n.More = n.cloneMore()
 		n.More.Streams = st
 	}
@@ -131,7 +134,7 @@ func (t *streamTable) pagesToRetain(byHour map[uint32]*neededSteps) {
 func (s *State) StreamsOf(id RunID) *Streams { return s.streams.byRun[id] }
 
 // Streams returns the streams of a finished run, or nil. For an unfinished run, only
-// Position and Epoch are meaningful; see [State.StreamsOf].
+// Position, Epoch and Digests are meaningful; see [State.StreamsOf].
 func (r *Run) Streams() *Streams {
 	if r.More == nil {
 		return nil
@@ -177,13 +180,14 @@ func (st *Streams) pages() (n int) {
 	return n
 }
 
-func (st *Streams) find(name string) *Stream {
+// index returns the position of a stream in st.List, or -1.
+func (st *Streams) index(name string) int {
 	for i := range st.List {
 		if st.List[i].Name == name {
-			return &st.List[i]
+			return i
 		}
 	}
-	return nil
+	return -1
 }
 
 // pageID returns the ID of a page, which has the same prefix as the IDs of owner's steps.

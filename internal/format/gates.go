@@ -59,6 +59,14 @@ const UnstartedKeepsExpiry Gate = 3
 // waits for a retry before its cleanup. Before, the cleanup always started at once.
 const PauseOnFailure Gate = 3
 
+// PauseAtFirstStep pauses a failing workflow whose only step was inline and failed.
+// Before, it ended at once, because such a failure is not stored as a step.
+const PauseAtFirstStep Gate = 4
+
+// ChildDeadlines renews the total timeout of a strict child workflow on a retry if that
+// child failed its parent or was paused on failure. Before, it was renewed if it had passed.
+const ChildDeadlines Gate = 4
+
 // RetentionClasses stores finished runs in separate history segments by outcome and by
 // their Retain options, and keeps the steps of an unsuccessful workflow, at any depth,
 // for as long as the workflow. Before, all runs of an hour expired together.
@@ -93,6 +101,10 @@ const ReleaseOrder Gate = 4
 // SignalIndex stores the log index at which a signal arrived. Before, only the wall clock
 // ordered signals of different names.
 const SignalIndex Gate = 4
+
+// StartingSignal marks the signal or request with which a run was started. Before,
+// CallOrStart could not tell whether it was safe to start another run.
+const StartingSignal Gate = 4
 
 // PublishPosition stores where in its handler a workflow published its state. Before, a
 // replay compared counts that included the calls of the inline steps that it skips.
@@ -156,6 +168,14 @@ const SessionUpdates Gate = 4
 
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
+
+// StreamCheckpoints labels stream items with the offset that their writer's checkpoint
+// covers. Before, a retry that resumed looked like one that started over.
+const StreamCheckpoints Gate = 4
+
+// StreamDigests stores digests of the items that a workflow appends outside of steps.
+// Before, a retry skipped them by count even if its own items differed.
+const StreamDigests Gate = 4
 
 // TypedErrors stores the names and payloads of declared errors with a failed run, the
 // steps that it skips and the graph that it fails. Before, only the message was stored.

@@ -311,6 +311,9 @@ func (g *Generator) appendItems(s *store.State) store.Command {
 		value := fmt.Appendf(nil, "%*d", pickOf(g.rng, 1, 1, 1, 16<<10), g.rng.IntN(1000))
 		a.Items = append(a.Items, store.StreamItem{Stream: pickOf(g.rng, "a", "b"), Step: pickOf(g.rng, "", "inline"), Value: value})
 	}
+	if format.StreamDigests.Open(s) && format.StreamCheckpoints.Open(s) && g.oneIn(2) {
+		a.Digests, a.StartsOver = &store.AppendDigests{Sums: []uint64{g.rng.Uint64()}}, g.oneIn(4)
+	}
 	c := new(store.AppendItems)
 	if r != nil && !g.oneIn(10) {
 		a.Fence, c.Session = r.Fence, r.Session

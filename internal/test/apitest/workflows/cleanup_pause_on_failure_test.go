@@ -271,15 +271,49 @@ func TestPauseOnFailure_Child(t *testing.T) {
 	}
 }
 
-func TestPauseOnFailure_StrictChildKeepsDeadline(t *testing.T) {
-	scenario{payment: lockedSaga, order: func(ctx context.Context, _ *fixture, _ string) error {
-		return wait(ctx, declare(ctx, payment, "child", pauseAnHour, scheduler.TotalTimeout(30*time.Minute)))
-	}}.runLocal(t, func(f *fixture) {
-		id := f.start("", scheduler.StrictRetry())
-		f.want(20*time.Minute, "lock", "pay")
+func TestPauseOnFailure_RetryRenewsDeadlineOfStrictChild(t *testing.T) {
+	for level, left := range map[uint16]time.Duration{3: 10 * time.Minute, 4: 30 * time.Minute} {
+		scenario{payment: lockedSaga, options: []scheduler.Option{apitest.WithMaxLevel(level)}, order: func(ctx context.Context, _ *fixture, _ string) error {
+			return wait(ctx, declare(ctx, payment, "child", pauseAnHour, scheduler.TotalTimeout(30*time.Minute)))
+		}}.runLocal(t, func(f *fixture) {
+			id := f.start("", scheduler.StrictRetry())
+			f.want(20*time.Minute, "lock", "pay")
+			f.do(f.RetryNow, id)
+			f.want(left - time.Minute)
+			f.want(2*time.Minute, "refund", "unlock")
+			f.wantState(id, scheduler.Failed)
+		})
+	}
+}
+
+func TestPauseOnFailure_FirstStepIsInline(t *testing.T) {
+	inline := scenario{order: func(ctx context.Context, f *fixture, _ string) error {
+		return apitest.ErrOf(scheduler.Step(ctx, "check", func(context.Context) (int, error) {
+			if !f.repaired.Load() {
+				return 0, scheduler.Permanent(errFlaky)
+			}
+			return 0, nil
+		}))
+	}}
+	inline.run(t, func(f *fixture) {
+		abandoned := f.start("", pauseAnHour)
+		f.want(30 * time.Minute)
+		id := f.start("", pauseAnHour)
+		f.want(31 * time.Minute)
+		f.wantState(abandoned, scheduler.Failed)
+		f.wantPaused(id)
+		apitest.WantEqual(f.t, "gate", string(f.explain(id).Gate), "paused_on_failure")
+
+		f.repaired.Store(true)
 		f.do(f.RetryNow, id)
-		f.want(9 * time.Minute)
-		f.want(2*time.Minute, "refund", "unlock")
+		f.want(time.Second)
+		f.wantState(id, scheduler.Succeeded)
+	})
+
+	inline.options = []scheduler.Option{apitest.WithMaxLevel(3)}
+	inline.runLocal(t, func(f *fixture) {
+		id := f.start("", pauseAnHour)
+		f.want(time.Second)
 		f.wantState(id, scheduler.Failed)
 	})
 }
