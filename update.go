@@ -104,6 +104,9 @@ func (u Update[In, Out]) Call(ctx context.Context, c Client, run RunID, in In) (
 // [WithID] ID. If there is none, it atomically enqueues the call with the request
 // buffered; see [Signal.SendOrStart]. It also returns the ID of the run that got the
 // request, even with an error if there is such a run.
+//
+// If an existing run succeeds without reading the request, the call starts over, and
+// so reaches a new run. This requires data format level 4.
 func (u Update[In, Out]) CallOrStart(ctx context.Context, c Client, call Call, in In) (Out, RunID, error) {
 	return u.call(ctx, c, SignalRequest{Start: &call}, in)
 }
@@ -159,15 +162,19 @@ func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipien
 	if req.Key == "" {
 		req.Key = rand.Text()
 	}
-	id, err := s.sendRequest(ctx, req)
-	if err != nil {
-		return RunID(id), Run{}, err
+	for {
+		id, err := s.sendRequest(ctx, req)
+		if err != nil {
+			return RunID(id), Run{}, err
+		}
+		step, err := componentsOf(s).node.Workflows.AwaitReply(ctx, id, req.Name, workflowops.RequestID(req.Name, req.Key))
+		if err == nil {
+			return RunID(id), s.view(step), nil
+		}
+		if req.Start == nil || !errors.Is(err, workflowops.ErrUnread) {
+			return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
+		}
 	}
-	step, err := componentsOf(s).node.Workflows.AwaitReply(ctx, id, req.Name, workflowops.RequestID(req.Name, req.Key))
-	if err != nil {
-		return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
-	}
-	return RunID(id), s.view(step), nil
 }
 
 // sendRequest is the first half of [Scheduler.sendUpdate]. req.Key must be set.

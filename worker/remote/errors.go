@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -40,7 +41,7 @@ var wireErrors = []struct {
 	{scheduler.ErrNotFound, "not_found", codes.NotFound},
 	{scheduler.ErrLeaseLost, "lease_lost", codes.FailedPrecondition},
 	{ErrReplaced, "replaced", codes.FailedPrecondition},
-	{scheduler.ErrRunEnded, "run_ended", codes.FailedPrecondition},
+	{scheduler.ErrRunEnded, runEnded, codes.FailedPrecondition},
 	{scheduler.ErrConflict, "conflict", codes.FailedPrecondition},
 	{scheduler.ErrCorrupt, "corrupt", codes.DataLoss},
 }
@@ -48,6 +49,10 @@ var wireErrors = []struct {
 const (
 	unknownOutcome = "outcome_unknown"
 	formatLevel    = "format_level"
+	runEnded       = "run_ended"
+
+	// unreadKey is the Fault.Key of [workflowops.ErrUnread].
+	unreadKey = "unread"
 
 	// levelsKey formats the levels of a [scheduler.LevelError] for Fault.Key.
 	levelsKey = "required=%d active=%d"
@@ -71,6 +76,9 @@ func statusOf(err error) error {
 		}
 		if low, ok := errors.AsType[*scheduler.LevelError](err); ok {
 			detail.Key, detail.What = fmt.Sprintf(levelsKey, low.Required, low.Active), low.Feature
+		}
+		if errors.Is(err, workflowops.ErrUnread) {
+			detail.Key = unreadKey
 		}
 		st, detailErr := status.New(k.code, err.Error()).WithDetails(detail)
 		if detailErr != nil {
@@ -118,6 +126,8 @@ func errorOf(err error) error {
 				if _, err := fmt.Sscanf(d.Key, levelsKey, &low.Required, &low.Active); err == nil {
 					f.cause = low
 				}
+			case d.Name == runEnded && d.Key == unreadKey:
+				f.cause = workflowops.ErrUnread
 			case d.Run != nil:
 				f.cause = &scheduler.UniqueError{Key: d.Key, Holder: scheduler.RunID(runID(d.Run))}
 			case d.What != "":

@@ -27,6 +27,16 @@ func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (r
 		return recipient, reply, callError(err, "update %q", req.Name)
 	}
 
+	for {
+		recipient, reply, err = c.requestReply(ctx, &req, q)
+		if req.Start == nil || !errors.Is(err, workflowops.ErrUnread) {
+			return recipient, reply, err
+		}
+	}
+}
+
+// requestReply sends q, the encoding of req, and waits for its recipient's reply.
+func (c *Client) requestReply(ctx context.Context, req *scheduler.SignalRequest, q *pb.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
 	res, err := c.sendRequest(ctx, q)
 	if err != nil {
 		return recipient, reply, callError(err, "update %q", req.Name)

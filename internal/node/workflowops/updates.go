@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/format"
@@ -17,6 +18,9 @@ import (
 var (
 	// ErrRunEnded means that a run ended without replying to an update's request.
 	ErrRunEnded = errors.New("run ended without a reply")
+	// ErrUnread is an [ErrRunEnded] for a request that the run will never read. A caller
+	// that may start a run should send it again.
+	ErrUnread = fmt.Errorf("%w", ErrRunEnded)
 	// ErrNoReplyYet means that a run accepted a request, and the wait for the reply failed.
 	ErrNoReplyYet = fmt.Errorf("the request was accepted and has no reply yet: %w", cluster.ErrOutcomeUnknown)
 )
@@ -43,7 +47,7 @@ func (r *Service) Request(ctx context.Context, id store.RunID, task string, star
 		id, err = r.Signal(ctx, id, request)
 	} else {
 		start.Signal = &request
-		id, err = r.SignalOrStart(ctx, task, start)
+		id, err = r.requestOrStart(ctx, task, start)
 	}
 	if errors.Is(err, store.ErrConflict) {
 		if run, lookupErr := r.runs.Latest(ctx, id); lookupErr == nil && run.HasEnded() {
@@ -51,6 +55,46 @@ func (r *Service) Request(ctx context.Context, id store.RunID, task string, star
 		}
 	}
 	return id, err
+}
+
+// requestOrStart is [Service.SignalOrStart] for a request. If the recipient has already
+// left that request unread, it waits for that run to release its key and tries once more.
+func (r *Service) requestOrStart(ctx context.Context, task string, start *store.Enqueue) (store.RunID, error) {
+	var ended store.RunID
+	for {
+		id, err := r.SignalOrStart(ctx, task, start)
+		if err != nil {
+			return id, err
+		}
+		run, err := r.runs.Latest(ctx, id)
+		if err != nil || !leftUnread(run, start.Signal.Request) {
+			return id, nil //nolint:nilerr // the request was accepted, and AwaitReply repeats the lookup
+		}
+		if run.ID == ended {
+			return id, runEnded(run)
+		}
+
+		if _, err := r.runner.Await(ctx, run.ID); err != nil {
+			return id, fmt.Errorf("%w: %w", ErrStillFinishing, err)
+		}
+		if run, err = r.runs.Latest(ctx, id); err != nil {
+			return id, err
+		}
+		if run.State != store.Succeeded { // a step has failed it after all
+			return id, runEnded(run)
+		}
+		ended = run.ID
+	}
+}
+
+// leftUnread reports whether another run may get a request that is in the buffer of run.
+// An unsuccessful run would still read it if retried. If the request started the run,
+// another one would repeat its work and probably not read the request either.
+func leftUnread(run *store.Run, request uint64) bool {
+	return run.HasEnded() && run.Becomes() == store.Succeeded && run.Steps() != nil &&
+		slices.ContainsFunc(run.Steps().Signals, func(s store.Signal) bool {
+			return s.Request == request && s.Index != 0 && !s.Starts // both are set from the same level on
+		})
 }
 
 func runEnded(run *store.Run) error {
@@ -101,6 +145,8 @@ func (r *Service) awaitRequestChange(ctx context.Context, id store.RunID, reques
 func (r *Service) replyOf(run *store.Run, update string, request uint64) (reply *store.Run, err error) {
 	requests := run.Waits().Requests
 	switch outcome := requests.Outcome(request); {
+	case leftUnread(run, request):
+		return nil, fmt.Errorf("%w: its outcome is %v", ErrUnread, run.Becomes())
 	case requests.IsOpen(request):
 		return nil, runEnded(run)
 	case outcome == nil:

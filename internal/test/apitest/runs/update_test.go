@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -258,6 +259,55 @@ func TestUpdate_WaitsDuringPauseOnFailure(t *testing.T) {
 		t.wantResult(failing, 1)
 		t.wantResult(buffered, 2)
 	})
+}
+
+func TestUpdate_CallOrStartReplacesRunThatLeftRequestUnread(t *testing.T) {
+	for name, tc := range map[string]struct {
+		opt     scheduler.RunOption
+		level   uint16
+		outcome error
+		starts  bool // the request starts the first run
+		want    error
+	}{
+		"succeeds":           {opt: scheduler.Unique("u"), level: 4},
+		"fails":              {opt: scheduler.Unique("u"), level: 4, outcome: scheduler.Permanent(errors.New("jammed")), want: scheduler.ErrRunEnded},
+		"keeps its ID":       {opt: scheduler.WithID(scheduler.NewRunID()), level: 4, want: scheduler.ErrRunEnded},
+		"started by request": {opt: scheduler.Unique("u"), level: 4, starts: true, want: scheduler.ErrRunEnded},
+		"level 3":            {opt: scheduler.Unique("u"), level: 3, want: scheduler.ErrRunEnded},
+	} {
+		for _, mode := range []string{"local", "remote"} {
+			t.Run(name+"/"+mode, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					var runs atomic.Int32
+					s := apitest.Start(t, apitest.WithMaxLevel(tc.level), scheduler.WithHandler(till, func(ctx context.Context, total int) (int, error) {
+						if runs.Add(1) > 1 {
+							return runTill(ctx, total)
+						}
+						ring.Receive(ctx, "never read")
+						tillWork.Step(ctx, "close", 0, scheduler.Finally())
+						time.Sleep(2 * time.Second)
+						return 0, tc.outcome
+					}), scheduler.WithHandler(tillWork, func(context.Context, int) (int, error) {
+						time.Sleep(time.Minute)
+						return 0, nil
+					}))
+					var c scheduler.Client = s
+					if mode == "remote" {
+						c, _ = remotetest.NewClient(t, s)
+					}
+					if !tc.starts {
+						apitest.Enqueue(t, s, till, 0, tc.opt)
+						time.Sleep(time.Second)
+					}
+
+					total, _, err := ring.CallOrStart(t.Context(), c, till.With(10, tc.opt), tillOrder{Add: 1})
+					if !errors.Is(err, tc.want) || err == nil && total != 11 || err != nil && runs.Load() != 1 {
+						t.Errorf("CallOrStart = %d, %v after %d runs; want the error %v", total, err, runs.Load(), tc.want)
+					}
+				})
+			})
+		}
+	}
 }
 
 func TestUpdate_CallOrStart(t *testing.T) {
