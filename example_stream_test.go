@@ -43,3 +43,37 @@ func ExampleStream() {
 	// 0 it
 	// 1 depends
 }
+
+func ExampleStream_Follow() {
+	ctx := context.Background()
+
+	var (
+		Countdown = scheduler.NewTask[int, scheduler.None]("countdown")
+		Numbers   = scheduler.NewStream[int]("numbers")
+	)
+
+	countdown := func(ctx context.Context, n int) (scheduler.None, error) {
+		if err := Numbers.Append(ctx, n); err != nil || n == 1 {
+			return scheduler.None{}, err
+		}
+		return scheduler.None{}, Countdown.ContinueAsNew(ctx, n-1)
+	}
+
+	s := begin(scheduler.WithHandler(Countdown, countdown))
+	defer s.Shutdown(ctx)
+
+	run, err := Countdown.Enqueue(ctx, s, 3)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for item, err := range Numbers.Follow(ctx, s, run.ID(), 0) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(item.Value, "from the first run:", item.Owner == run.ID())
+	}
+	// Output:
+	// 3 from the first run: true
+	// 2 from the first run: false
+	// 1 from the first run: false
+}

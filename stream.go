@@ -29,17 +29,28 @@ func NewStream[T any](name string) Stream[T] { return Stream[T]{name} }
 // A StreamItem is an item of a [Stream].
 //
 // The items of a failed attempt stay in the stream. If Run or Attempt changes between two
-// items of a step, the step was retried and its output starts over. A replayed workflow
-// continues after the items that it appended outside of steps, and keeps their Attempt.
+// items of a step, the step was retried. Its output starts over, unless it resumes from a
+// checkpoint; see [FollowedItem]. A replayed workflow continues after the items that it
+// appended outside of steps, and keeps their Attempt.
 type StreamItem[T any] struct {
 	Offset  int64  `json:"offset"`         // position in the stream, from 0 and without gaps
 	Run     RunID  `json:"run"`            // the run or task step whose handler appended it
 	Step    string `json:"step,omitempty"` // name of the innermost step; empty outside of steps
 	Attempt int    `json:"attempt"`        // of Run, from 1
 	Value   T      `json:"value"`
+}
 
-	// Owner is the run whose stream holds the item. It changes during [Stream.Follow].
-	Owner RunID `json:"owner,omitzero"`
+// A FollowedItem is an item that [Stream.Follow] yields.
+type FollowedItem[T any] struct {
+	StreamItem[T]
+
+	// Owner is the run whose stream holds the item. It changes with [Task.ContinueAsNew].
+	Owner RunID `json:"owner"`
+
+	// Checkpoint is the offset up to which the writer's latest [Execution.Checkpoint] covers
+	// its items. If this item is the first of a retry, it supersedes the step's earlier items
+	// from that offset on. It is 0 without a checkpoint, and below data format level 4.
+	Checkpoint int64 `json:"checkpoint,omitempty"`
 }
 
 // Name returns the stream's name.
@@ -54,7 +65,8 @@ func (s Stream[T]) Name() string { return s.name }
 // never visible to readers.
 //
 // A replayed workflow skips the calls that it has already made outside of its steps. A
-// retried step, or a retried run without steps, appends its items again.
+// retried step, or a retried run without steps, appends its items again. So does a retried
+// workflow whose calls since its last recorded step differ from the failed attempt's.
 //
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrLeaseLost], [ErrCanceled], [ErrFormatLevel].
@@ -95,7 +107,7 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 		if len(item.Value) > limit {
 			return runspec.PayloadTooLarge("item", len(item.Value), limit)
 		}
-		if err = workerbridge.AppendItem(ctx, x, item); err == nil && item.Step == "" {
+		if err = workerbridge.AppendItem(ctx, x, item, value); err == nil && item.Step == "" {
 			workflow.CheckAppend(ctx, x, stream, value)
 		}
 		return err
@@ -122,8 +134,8 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 }
 
 // Read yields a run's items from offset on, and waits for new ones until the run has
-// finished, whatever its outcome. To continue past [Task.ContinueAsNew], use
-// [Stream.Follow]. A stream to which nothing was appended is empty.
+// finished, whatever its outcome. A stream to which nothing was appended is empty. If the
+// run uses [Task.ContinueAsNew] or checkpoints, use [Stream.Follow].
 //
 // An error ends the iteration. To resume, on any node, pass the last item's Offset plus
 // one. c must be, or wrap, a [*Scheduler] or a remote client. A remote client fails over
@@ -132,7 +144,17 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 // Errors: [ErrNotFound]; [ErrInvalid] if run is a step, or an item does not decode as T.
 func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
 	return func(yield func(StreamItem[T], error) bool) {
-		fail := func(err error) { yield(StreamItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
+		for item, err := range s.read(ctx, c, run, offset) {
+			if !yield(item.StreamItem, err) {
+				return
+			}
+		}
+	}
+}
+
+func (s Stream[T]) read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[FollowedItem[T], error] {
+	return func(yield func(FollowedItem[T], error) bool) {
+		fail := func(err error) { yield(FollowedItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
 		source := extensionsOf(c).ReadStream
 		if source == nil {
 			fail(unsupportedError(c, "streams"))
@@ -146,11 +168,11 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 				owner, err = c.Get(ctx, run)
 			}
 			if err != nil {
-				yield(StreamItem[T]{}, err)
+				yield(FollowedItem[T]{}, err)
 				return
 			}
 
-			*item = StreamItem[T]{Offset: raw.Offset, Run: RunID(raw.Run), Step: raw.Step, Attempt: int(raw.Attempt), Owner: run}
+			*item = StreamItem[T]{Offset: raw.Offset, Run: RunID(raw.Run), Step: raw.Step, Attempt: int(raw.Attempt)}
 			plain, err := worker.Open(ctx, c.Codec(), owner, raw.Value)
 			if err != nil {
 				fail(fmt.Errorf("item %d: %w", raw.Offset, err))
@@ -160,7 +182,7 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 				fail(fmt.Errorf("decode item %d: %w: %w", raw.Offset, ErrInvalid, err))
 				return
 			}
-			if !yield(*item, nil) {
+			if !yield(FollowedItem[T]{*item, run, int64(raw.Checkpoint)}, nil) {
 				return
 			}
 		}
@@ -169,18 +191,19 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 
 // Follow is like [Stream.Read], but if the run continues as new ([Task.ContinueAsNew]),
 // it goes on with the next run's stream, whose offsets start at 0. To resume, pass the
-// last item's Owner, and its Offset plus one.
-func (s Stream[T]) Follow(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
-	return func(yield func(StreamItem[T], error) bool) {
+// last item's Owner, and its Offset plus one. Its items also show whether a retry resumes
+// from a checkpoint or starts over.
+func (s Stream[T]) Follow(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[FollowedItem[T], error] {
+	return func(yield func(FollowedItem[T], error) bool) {
 		for run, offset := run, offset; ; offset = 0 {
-			for item, err := range s.Read(ctx, c, run, offset) {
+			for item, err := range s.read(ctx, c, run, offset) {
 				if !yield(item, err) || err != nil {
 					return
 				}
 			}
 			ended, err := c.Get(Linearizable(ctx), run) // another node may have served the stream
 			if err != nil {
-				yield(StreamItem[T]{}, err)
+				yield(FollowedItem[T]{}, err)
 				return
 			}
 			if run = ended.ContinuedAs; run.IsZero() {

@@ -31,4 +31,6 @@ type runStreamItem struct {
 	Step    string          `json:"step,omitempty"`  // name of the innermost step
 	Attempt int             `json:"attempt"`         // a step was retried if this or "run" changes
 	Value   json.RawMessage `json:"value,omitempty"` // omitted if the caller may not read that step's results
+
+	Checkpoint int64 `json:"checkpoint,omitempty"` // a retry supersedes the step's earlier items from this offset on; 0 without a checkpoint
 }

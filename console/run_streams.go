@@ -155,7 +155,7 @@ const maxItemSources = 1000
 
 // redact authorizes and redacts an item like the result of the run or step that appended it.
 func (r *itemResponse) redact(stored store.StoredItem) (runStreamItem, error) {
-	item := runStreamItem{Offset: stored.Offset, Run: scheduler.RunID(stored.Run), Step: stored.Step, Attempt: int(stored.Attempt)}
+	item := runStreamItem{Offset: stored.Offset, Run: scheduler.RunID(stored.Run), Step: stored.Step, Attempt: int(stored.Attempt), Checkpoint: int64(stored.Checkpoint)}
 	source, known := r.sources[item.Run]
 	if !known {
 		run, err := r.sched.Get(r.q.ctx(), item.Run)

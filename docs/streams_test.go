@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,18 +56,24 @@ func TestStreams_ReaderDiscardsFailedAttempt(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		latest, text := make(map[string]scheduler.StreamItem[string]), make(map[string]string)
-		for item, err := range Tokens.Read(ctx, s, run.ID(), 0) {
+		kept := make(map[string][]scheduler.FollowedItem[string])
+		for item, err := range Tokens.Follow(ctx, s, run.ID(), 0) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if last, ok := latest[item.Step]; ok && (last.Run != item.Run || last.Attempt != item.Attempt) {
-				text[item.Step] = "" // the step started over
+			items := kept[item.Step]
+			if n := len(items); n > 0 && (items[n-1].Run != item.Run || items[n-1].Attempt != item.Attempt) {
+				items = slices.DeleteFunc(items, func(old scheduler.FollowedItem[string]) bool {
+					return old.Offset >= item.Checkpoint
+				})
 			}
-			latest[item.Step] = item
-			text[item.Step] += item.Value
+			kept[item.Step] = append(items, item)
 		}
-		if err := printTokens(ctx, s, run); err != nil || text[""] != "it depends\n" {
+		var text string
+		for _, item := range kept[""] {
+			text += item.Value
+		}
+		if err := printTokens(ctx, s, run); err != nil || text != "it depends\n" {
 			t.Errorf("read %q, %v; want the second attempt's answer", text, err)
 		}
 	}, scheduler.WithHandler(AnswerQuestion, flaky))

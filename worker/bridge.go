@@ -11,10 +11,11 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	AwaitAbandoned: (*Execution).awaitAbandoned,
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
 
-	AppendItem:      (*Execution).appendItem,
-	FlushStreams:    (*Execution).flushStreams,
-	EndStreamReplay: (*Execution).endStreamReplay,
-	LastAppend:      (*Execution).lastAppend,
+	AppendItem:       (*Execution).appendItem,
+	FlushStreams:     (*Execution).flushStreams,
+	EndStreamReplay:  (*Execution).endStreamReplay,
+	EndStreamSegment: (*Execution).endStreamSegment,
+	LastAppend:       (*Execution).lastAppend,
 
 	SetHandlers: func(pool, handlers any) { pool.(*Pool).setHandlers(handlers.(map[string]Handler)) },
 })

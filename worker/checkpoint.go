@@ -38,6 +38,7 @@ func (x *Execution) Checkpoint(v any) error {
 
 	ctx, cancel := x.writeContext()
 	defer cancel()
+	x.endStreamSegment(true)
 	if err = x.flushStreams(ctx); err == nil && ctx.Err() == nil {
 		err = x.pool.cfg.Checkpoint(ctx, store.Checkpoint{Run: x.run.ID, Fence: x.fence, Data: data})
 		if err == nil {
@@ -123,6 +124,9 @@ func (x *Execution) Resume(v any) bool {
 	if err == nil {
 		err = x.Unquoted(json.Unmarshal(data, v))
 	}
+	x.mu.Lock()
+	x.startsOver = err != nil
+	x.mu.Unlock()
 	if err != nil {
 		x.PoolLogger().LogAttrs(x.pool.base, slog.LevelWarn, "cannot decode checkpoint", slog.Any(keyError, err))
 		return false

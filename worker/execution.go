@@ -51,8 +51,9 @@ type Execution struct {
 	inner atomic.Pointer[cancelableContext] // set once, under mu
 	over  atomic.Bool                       // cause is set; written under mu
 
-	logged   bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
-	returned bool // the handler has ended; guarded by mu
+	logged     bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
+	returned   bool // the handler has ended; guarded by mu
+	startsOver bool // Resume could not decode the checkpoint; guarded by mu
 
 	mu      sync.Mutex     // guards the fields below
 	cause   error          // first cancellation cause

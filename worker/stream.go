@@ -44,12 +44,12 @@ type streamWriter struct {
 	items []store.StreamItem // not yet sent
 	bytes int                // of items
 
-	calls uint64 // appends that a replay repeats, so far
-	skip  uint64 // how many of these appends an earlier attempt committed
+	replay     appendReplay
+	backlog    []store.Append // to send before items, when the output starts over
+	startsOver bool           // see [store.Append]
 
 	sent, settled uint64 // Seq of the last [store.Append] sent, and of the last acknowledged
 	queued        bool
-	discarded     bool          // items of a cleanup step did not fit
 	err           error         // the first rejection; it also applies to all later items
 	changed       chan struct{} // closed when sent or settled changes; nil without waiters
 }
@@ -59,13 +59,22 @@ type streamWriter struct {
 // attempt's checkpoints and outcome. If they are rejected, later calls return the reason
 // and the attempt cannot succeed.
 //
-// An item without a Step is skipped if a replayed handler has appended it before.
-func (x *Execution) appendItem(ctx context.Context, item store.StreamItem) error {
+// An item without a Step is skipped if a replayed handler has appended it before. plain
+// is its value before the codec.
+func (x *Execution) appendItem(ctx context.Context, item store.StreamItem, plain []byte) error {
 	resume := x.pauseHeartbeat()
 	defer resume()
 	s := &x.pool.streams
 	if err := s.checkSupported(ctx, x); err != nil {
 		return err
+	}
+	var sum uint64
+	if item.Step == "" {
+		key, err := s.digestKey(ctx, x)
+		if err != nil {
+			return err
+		}
+		sum = itemSum(key, item.Stream, plain)
 	}
 
 	s.mu.Lock()
@@ -76,7 +85,7 @@ func (x *Execution) appendItem(ctx context.Context, item store.StreamItem) error
 		case err != nil:
 			return err
 		case w.bytes < maxQueuedItemBytes.Get():
-			s.addLocked(w, item)
+			s.addLocked(w, item, sum)
 			return nil
 		}
 		if err := s.awaitLocked(ctx, w); err != nil {
@@ -104,7 +113,7 @@ func (s *streamSender) checkSupported(ctx context.Context, x *Execution) error {
 // writerLocked returns the writer of x, or the reason why x cannot append.
 func (s *streamSender) writerLocked(x *Execution) (*streamWriter, error) {
 	x.mu.Lock()
-	returned, verdict := x.returned, x.verdict
+	returned, verdict, startsOver := x.returned, x.verdict, x.startsOver
 	x.mu.Unlock()
 	switch {
 	case returned:
@@ -115,23 +124,40 @@ func (s *streamSender) writerLocked(x *Execution) (*streamWriter, error) {
 
 	w := s.writers[x]
 	if w == nil {
-		w = &streamWriter{x: x}
-		if earlier := x.run.Streams(); earlier != nil {
-			w.skip = earlier.Position
-		}
+		w = &streamWriter{x: x, replay: newAppendReplay(x.run), startsOver: startsOver}
 		s.writers[x] = w
 	}
 	return w, w.err
 }
 
-func (s *streamSender) addLocked(w *streamWriter, item store.StreamItem) {
+func (s *streamSender) addLocked(w *streamWriter, item store.StreamItem, sum uint64) {
 	if item.Step == "" {
-		if w.calls++; w.calls <= w.skip {
+		if w.replay.calls == w.replay.skip {
+			s.verifyLocked(w)
+		}
+		if w.replay.add(item, sum) {
 			return
 		}
 	}
-	w.items, w.bytes = append(w.items, item), w.bytes+item.Size()+len(item.Stream)+len(item.Step)
+	w.push(item)
 	s.enqueueLocked(w)
+}
+
+func (w *streamWriter) push(item store.StreamItem) {
+	w.items, w.bytes = append(w.items, item), w.bytes+item.Size()+len(item.Stream)+len(item.Step)
+}
+
+// pop removes the next command's items from w. more is true if another command follows.
+func (w *streamWriter) pop() (a store.Append, more bool) {
+	if more = len(w.backlog) > 0; more {
+		a, w.backlog = w.backlog[0], w.backlog[1:]
+	} else {
+		a = store.Append{Position: max(w.replay.calls, w.replay.skip), Digests: w.replay.digests(), Items: w.items}
+		w.items, w.bytes = nil, 0
+	}
+	w.sent++
+	a.Run, a.Fence, a.Seq, a.StartsOver = w.x.run.ID, w.x.fence, w.sent, w.startsOver && w.sent == 1
+	return a, more
 }
 
 func (s *streamSender) enqueueLocked(w *streamWriter) {
@@ -166,36 +192,6 @@ func (w *streamWriter) notifyLocked() {
 	}
 }
 
-// endStreamReplay notes that the handler has declared a new step. After a failed attempt,
-// it may now take another path, so none of its further appends are skipped.
-func (x *Execution) endStreamReplay() {
-	if x.pool == nil || x.pool.cfg.Append == nil {
-		return
-	}
-	if earlier := x.run.Streams(); earlier == nil || earlier.Position == 0 || earlier.Epoch == x.run.StreamEpoch() {
-		return
-	}
-	s := &x.pool.streams
-	s.used.Store(true)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if w, err := s.writerLocked(x); err == nil && w.calls < w.skip {
-		w.skip = w.calls
-		s.enqueueLocked(w) // later replays must not skip more either
-	}
-}
-
-// lastAppend implements workerbridge.LastAppend.
-func (x *Execution) lastAppend() (position uint64, skipped bool) {
-	s := &x.pool.streams
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if w := s.writers[x]; w != nil {
-		return w.calls, w.calls <= w.skip
-	}
-	return 0, false
-}
-
 // flushStreams blocks until the items that the attempt has appended so far are committed
 // or rejected. It returns an error only if ctx is done or the pool closes first.
 func (x *Execution) flushStreams(ctx context.Context) error {
@@ -212,7 +208,7 @@ func (x *Execution) flushStreams(ctx context.Context) error {
 }
 
 func (s *streamSender) flushLocked(ctx context.Context, w *streamWriter) error {
-	last := w.sent
+	last := w.sent + uint64(len(w.backlog))
 	if w.queued {
 		last++
 	}
@@ -245,7 +241,11 @@ func (x *Execution) closeStreams(err error) error {
 
 	ctx, cancel := x.writeContext()
 	defer cancel()
+	succeeded := err == nil && !x.Left()
 	s.mu.Lock()
+	if succeeded {
+		s.verifyLocked(w)
+	}
 	lost := s.flushLocked(ctx, w)
 	lost = cmp.Or(w.err, lost)
 	s.mu.Unlock()
@@ -282,21 +282,26 @@ func (s *streamSender) take() (writers []*streamWriter, appends []store.Append) 
 	defer s.mu.Unlock()
 	n := min(len(s.queue), maxBatch)
 	writers, appends = make([]*streamWriter, 0, n), make([]store.Append, 0, n)
+	var again []*streamWriter
 	taken := 0
 	for size := 0; taken < len(s.queue) && len(appends) < maxBatch; taken++ {
 		w := s.queue[taken]
-		if size += w.bytes; len(appends) > 0 && size > maxBatchBytes.Get() {
+		if size += w.bytes + min(len(w.backlog), 1)*maxQueuedItemBytes.Get(); len(appends) > 0 && size > maxBatchBytes.Get() {
 			break
 		}
 		if w.err == nil {
-			w.sent++
-			writers = append(writers, w)
-			appends = append(appends, store.Append{Run: w.x.run.ID, Fence: w.x.fence, Seq: w.sent, Position: max(w.calls, w.skip), Items: w.items})
+			var a store.Append
+			a, w.queued = w.pop()
+			writers, appends = append(writers, w), append(appends, a)
+		} else {
+			w.items, w.bytes, w.backlog, w.queued = nil, 0, nil, false
 		}
-		w.items, w.bytes, w.queued = nil, 0, false
+		if w.queued {
+			again = append(again, w)
+		}
 		w.notifyLocked()
 	}
-	s.queue = slices.Delete(s.queue, 0, taken) // keeps the array for reuse
+	s.queue = append(slices.Delete(s.queue, 0, taken), again...) // keeps the array for reuse
 	return writers, appends
 }
 
@@ -324,12 +329,6 @@ func (s *streamSender) settle(writers []*streamWriter, codes []store.Code, err e
 		case err != nil:
 			w.err = err
 		case i >= len(codes) || codes[i] == store.OK:
-		case codes[i] == store.CodeFull && w.x.run.Step != nil && w.x.run.Step.When != store.StepNow:
-			// Cleanup must not fail because other steps have filled the streams.
-			if !w.discarded {
-				w.discarded = true
-				w.x.PoolLogger().Warn("discarding stream items of a cleanup step, because the workflow's streams are full")
-			}
 		case codes[i] == store.CodeFull:
 			w.err = errStreamsAreFull
 		default:

@@ -77,7 +77,7 @@ func New(cfg Config) (*Node, error) {
 		waiters: &runWaiters{rescan: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
 	}
 	r := replica.New(replica.Config{
-		ID: cfg.ID, SingleNode: cfg.Cluster == nil, App: AppAuthor(cfg.App, cfg.Generation), Clock: cfg.Clock, Lifecycle: n.lifecycle,
+		ID: cfg.ID, SingleNode: cfg.Cluster == nil, App: AppAuthor(cfg.App, cfg.Generation), Clock: cfg.Clock, Logger: n.log, Lifecycle: n.lifecycle,
 		Defaults: func(task string) *store.TaskDefaults { return n.cfg.handlers().Defaults[task] },
 	})
 	n.Replica, n.Files = r, &FileVersions{r}

@@ -18,10 +18,11 @@ type Operations[E any] struct {
 	AwaitAbandoned func(E, context.Context, <-chan struct{}, func(error)) bool
 	Now            func(E) time.Time
 
-	AppendItem      func(E, context.Context, store.StreamItem) error
-	FlushStreams    func(E, context.Context) error
-	EndStreamReplay func(E)
-	LastAppend      func(E) (uint64, bool)
+	AppendItem       func(E, context.Context, store.StreamItem, []byte) error
+	FlushStreams     func(E, context.Context) error
+	EndStreamReplay  func(E)
+	EndStreamSegment func(E, bool)
+	LastAppend       func(E) (uint64, bool)
 
 	SetHandlers func(pool, handlers any)
 }
@@ -55,8 +56,9 @@ func AwaitAbandoned[E any](ctx context.Context, x E, released <-chan struct{}, i
 func Now[E any](x E) time.Time { return operations[E]().Now(x) }
 
 // AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
-func AppendItem[E any](ctx context.Context, x E, item store.StreamItem) error {
-	return operations[E]().AppendItem(x, ctx, item)
+// plain is the item's value before the codec.
+func AppendItem[E any](ctx context.Context, x E, item store.StreamItem, plain []byte) error {
+	return operations[E]().AppendItem(x, ctx, item, plain)
 }
 
 // FlushStreams blocks until the queued items of attempt x are committed or rejected.
@@ -68,6 +70,10 @@ func LastAppend[E any](x E) (position uint64, skipped bool) { return operations[
 
 // EndStreamReplay stops a retried attempt x from skipping the items of earlier attempts.
 func EndStreamReplay[E any](x E) { operations[E]().EndStreamReplay(x) }
+
+// EndStreamSegment notes that the handler of x has reached a step. If isNew, a retry first
+// compares the items that it has skipped since the previous step with the stored ones.
+func EndStreamSegment[E any](x E, isNew bool) { operations[E]().EndStreamSegment(x, isNew) }
 
 // SetHandlers adds a map[string]worker.Handler to a *worker.Pool that already has handlers.
 // They replace those of the same tasks, except in attempts that have started.

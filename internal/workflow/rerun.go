@@ -60,6 +60,9 @@ func (t *StepTracker) resumeLocked(ctx context.Context, n *store.NewStep, r *sto
 	}
 	if keep {
 		n.Checkpoint = r.More.Checkpoint
+		if streams := r.Streams(); streams != nil && format.StreamCheckpoints.Open(&t.level) {
+			n.StreamOffsets = streams.Checkpoint
+		}
 	}
 	return err
 }

@@ -212,6 +212,8 @@ func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order 
 	if found.id != id {
 		t.declared[found.id] = name
 	}
+	isNew := err == nil && found.record == nil && found.previous == nil && order == sequential
+	workerbridge.EndStreamSegment(t.attempt, isNew && t.history.pastRecords())
 	t.order.noteDeclared(found.record)
 	t.inputs.noteDeclared(id, found.record)
 	return found, err

@@ -30,7 +30,7 @@ func (c *Client) readStream(ctx context.Context, run store.RunID, name string, o
 				break
 			}
 			for _, got := range res.Items {
-				source := store.ItemSource{Run: runID(got.Run), Attempt: got.Attempt, Step: got.Step}
+				source := store.ItemSource{Run: runID(got.Run), Attempt: got.Attempt, Step: got.Step, Checkpoint: got.Checkpoint}
 				if !yield(store.StoredItem{ItemSource: source, Offset: next, Value: got.Value}, nil) {
 					return
 				}
@@ -103,6 +103,9 @@ func (s streamsServer) AppendItems(ctx context.Context, q *pb.AppendItemsRequest
 	return res, nil
 }
 
+// maxDigestBytes limits a [store.AppendDigests], apart from its key, which is a payload.
+const maxDigestBytes = 1 << 10
+
 // readAppends decodes and validates a worker's items before they enter the Raft log.
 func readAppends(data []byte, maxPayload int) ([]store.Append, error) {
 	entry, err := store.DecodeBatch(data)
@@ -111,6 +114,9 @@ func readAppends(data []byte, maxPayload int) ([]store.Append, error) {
 	}
 	appends := entry.Commands[0].Append.Appends
 	for i := range appends {
+		if d := appends[i].Digests; d != nil && d.Msgsize() > maxPayload+maxDigestBytes {
+			return nil, runspec.PayloadTooLarge("digests", d.Msgsize(), maxPayload+maxDigestBytes)
+		}
 		for _, item := range appends[i].Items {
 			if err := errors.Join(runspec.CheckName("stream name", item.Stream), checkOptionalName("step name", item.Step)); err != nil {
 				return nil, err
@@ -166,7 +172,7 @@ func (s streamsServer) readStream(ctx context.Context, q *pb.ReadStreamRequest) 
 	res := &pb.ReadStreamResponse{Ended: ended}
 	for i := range items {
 		item := &items[i]
-		res.Items = append(res.Items, &pb.StreamItem{Run: item.Run[:], Step: item.Step, Attempt: item.Attempt, Value: item.Value})
+		res.Items = append(res.Items, &pb.StreamItem{Run: item.Run[:], Step: item.Step, Attempt: item.Attempt, Checkpoint: item.Checkpoint, Value: item.Value})
 	}
 	return res, nil
 }

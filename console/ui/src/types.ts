@@ -788,6 +788,7 @@ export type RunStream = {
 
 export type RunStreamItem = {
   attempt: number;
+  checkpoint?: number;
   offset: number;
   run: string;
   step?: string;

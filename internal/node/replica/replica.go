@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -24,6 +26,7 @@ type Config struct {
 	SingleNode bool
 	App        string // default author in the audit log; may be empty
 	Clock      clock.Clock
+	Logger     *slog.Logger
 	Lifecycle  Lifecycle
 	Defaults   func(task string) *store.TaskDefaults // of this node's handler, or nil
 }
@@ -54,6 +57,8 @@ type Replica struct {
 
 	storage Storage
 	waiting waitingAttempts // see [Replica.TrackWait]
+
+	discardedFence atomic.Uint64 // of the last attempt whose discarded stream items were logged
 
 	// id and raft are written only during startup, so only readers that can run
 	// at that time need mu.
@@ -389,15 +394,6 @@ func (r *Replica) historicalMembers() (list []cluster.Member) {
 		list = []cluster.Member{{ID: r.id, Voter: true, Leader: true}}
 	}
 	return list
-}
-
-// AppendItems commits stream items for a worker session; see [worker.Config].Append.
-func (r *Replica) AppendItems(ctx context.Context, session uint64, appends []store.Append) ([]store.Code, error) {
-	if len(appends) == 0 {
-		return nil, r.RequireLevel(ctx, format.Streams.Level(), "appending to a stream")
-	}
-	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindAppendItems, Append: &store.AppendItems{Session: session, Appends: appends}})
-	return res.Each, nodeerr.CallError(err)
 }
 
 // AwaitStored waits until Storage has reached a log index.

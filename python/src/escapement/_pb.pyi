@@ -30,7 +30,8 @@ class StreamItem(_Message):
     step: _b.str
     attempt: _b.int
     value: _b.bytes
-    def __init__(self, *, run: _b.bytes = ..., step: _b.str = ..., attempt: _b.int = ..., value: _b.bytes = ...) -> None: ...
+    checkpoint: _b.int
+    def __init__(self, *, run: _b.bytes = ..., step: _b.str = ..., attempt: _b.int = ..., value: _b.bytes = ..., checkpoint: _b.int = ...) -> None: ...
 
 class OpenRequest(_Message):
     name: _b.str

@@ -454,11 +454,14 @@ func (x *ReadStreamResponse) GetEnded() bool {
 }
 
 type StreamItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`   // the run or step whose handler appended the item
-	Step          string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"` // empty outside of steps
-	Attempt       uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Value         []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // JSON
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Run     []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`   // the run or step whose handler appended the item
+	Step    string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"` // empty outside of steps
+	Attempt uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Value   []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // JSON
+	// When run or attempt changes within a step, the step's earlier items from this offset
+	// on are superseded. It is 0 unless the writer has a checkpoint.
+	Checkpoint    uint32 `protobuf:"varint,5,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -519,6 +522,13 @@ func (x *StreamItem) GetValue() []byte {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *StreamItem) GetCheckpoint() uint32 {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return 0
 }
 
 type OpenRequest struct {
@@ -4860,13 +4870,16 @@ const file_workers_proto_rawDesc = "" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\"[\n" +
 	"\x12ReadStreamResponse\x12/\n" +
 	"\x05items\x18\x01 \x03(\v2\x19.escapement.v1.StreamItemR\x05items\x12\x14\n" +
-	"\x05ended\x18\x02 \x01(\bR\x05ended\"b\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x82\x01\n" +
 	"\n" +
 	"StreamItem\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\rR\aattempt\x12\x14\n" +
-	"\x05value\x18\x04 \x01(\fR\x05value\"\xbb\x05\n" +
+	"\x05value\x18\x04 \x01(\fR\x05value\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x05 \x01(\rR\n" +
+	"checkpoint\"\xbb\x05\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05tasks\x18\x02 \x03(\tR\x05tasks\x12\x14\n" +

@@ -1375,7 +1375,8 @@ type WorkflowUpdatesClient interface {
 	// it has ExtendedSignal.start.
 	Update(ctx context.Context, in *SignalRequest, opts ...grpc.CallOption) (*UpdateResponse, error)
 	// AwaitReply waits for the reply to a request that Update has delivered. If the run ends
-	// first, it fails with the Fault "run_ended".
+	// first, it fails with the Fault "run_ended". If its key is "unread", the run succeeded
+	// without reading the request, and an Update that may start a run can be repeated.
 	AwaitReply(ctx context.Context, in *AwaitReplyRequest, opts ...grpc.CallOption) (*AwaitReplyResponse, error)
 }
 
@@ -1417,7 +1418,8 @@ type WorkflowUpdatesServer interface {
 	// it has ExtendedSignal.start.
 	Update(context.Context, *SignalRequest) (*UpdateResponse, error)
 	// AwaitReply waits for the reply to a request that Update has delivered. If the run ends
-	// first, it fails with the Fault "run_ended".
+	// first, it fails with the Fault "run_ended". If its key is "unread", the run succeeded
+	// without reading the request, and an Update that may start a run can be repeated.
 	AwaitReply(context.Context, *AwaitReplyRequest) (*AwaitReplyResponse, error)
 	mustEmbedUnimplementedWorkflowUpdatesServer()
 }

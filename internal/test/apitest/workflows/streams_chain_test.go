@@ -19,21 +19,24 @@ func TestStream_FollowsContinueAsNew(t *testing.T) {
 			}
 			return "", flow.ContinueAsNew(ctx, rest)
 		}))
-		follow := func(run scheduler.RunID, offset int64) []scheduler.StreamItem[string] {
+		follow := func(run scheduler.RunID, offset int64) []scheduler.FollowedItem[string] {
 			return apitest.Collect(t, tokens.Follow(apitest.Context(t), c, run, offset))
 		}
 		id := apitest.Enqueue(t, s, flow, "a b||c d|e").ID()
 
 		items := follow(id, 1)
-		wantValues(t, items, []string{"b", "c", "d", "e"})
-		wantValues(t, follow(items[1].Owner, items[1].Offset+1), []string{"d", "e"})
+		apitest.WantEqual(t, "items", joinValues(items), "b c d e")
+		apitest.WantEqual(t, "resumed items", joinValues(follow(items[1].Owner, items[1].Offset+1)), "d e")
 		wantValues(t, read(t, c, id, 0), []string{"a", "b"})
 	})
 }
 
 func TestStream_LimitDoesNotFailCleanup(t *testing.T) {
 	localAndRemote(t, func(t *testing.T, start starter) {
-		s, _ := start(speaks, handle(flow, func(ctx context.Context) error {
+		s, _ := start(speaks, handle(child, func(ctx context.Context) error {
+			return apitest.ErrOf(speak.Step(ctx, "nested", "releasing").Wait(ctx))
+		}), handle(flow, func(ctx context.Context) error {
+			child.Step(ctx, "release", "", scheduler.Finally())
 			speak.Step(ctx, "revert", "reverting", scheduler.Undo())
 			for i := range 32 { // leaves no room for the stream of the cleanup step
 				if err := scheduler.NewStream[int](strings.Repeat("s", i+1)).Append(ctx, i); err != nil {
@@ -47,6 +50,7 @@ func TestStream_LimitDoesNotFailCleanup(t *testing.T) {
 
 		apitest.WantState(t, s, run.ID(), scheduler.Failed)
 		apitest.WantEqual(t, "cleanup step", apitest.Steps(t, s, run.ID())["revert"].State, scheduler.Succeeded)
+		apitest.WantEqual(t, "cleanup workflow", apitest.Steps(t, s, run.ID())["release"].State, scheduler.Succeeded)
 		wantValues(t, read(t, s, run.ID(), 0), nil)
 	})
 }

@@ -103,7 +103,7 @@ func TestLongStream_RemoteReaderAndWorkerSurviveFailover(t *testing.T) {
 		// The worker keeps its lease, so its resent items must not be duplicated.
 		apitest.WantEqual(t, "items", len(seen), count)
 		for i, item := range seen {
-			apitest.WantEqual(t, "item", item, scheduler.StreamItem[string]{Offset: int64(i), Run: id, Owner: id, Attempt: 1, Value: strconv.Itoa(i)})
+			apitest.WantEqual(t, "item", item, scheduler.StreamItem[string]{Offset: int64(i), Run: id, Attempt: 1, Value: strconv.Itoa(i)})
 		}
 		for _, s := range w.Nodes {
 			apitest.WantEqual(t, "items on a node", read(t, s, id, 0), seen)
