@@ -25,6 +25,8 @@ type uncommittedStepBuffer struct {
 
 	resumeAfter []store.NewStep // dependencies of the resumed children
 
+	renewDeadline, keepDeadline []store.RunID // as in [store.WaitUpdate]
+
 	failedOn        lazySet[string] // goroutines whose failed inline steps are buffered
 	failedOnHandler bool            // one of them is the handler's own
 
@@ -65,6 +67,10 @@ func (b *uncommittedStepBuffer) addResume(child *store.Run, needs []store.RunID)
 		b.resumeAfter = append(b.resumeAfter, n)
 		b.size += variableSize(&n)
 	}
+}
+
+func (b *uncommittedStepBuffer) clearResumed() {
+	b.resume, b.resumeAfter, b.renewDeadline, b.keepDeadline = nil, nil, nil, nil
 }
 
 func (b *uncommittedStepBuffer) full() bool {
@@ -119,7 +125,7 @@ func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 	})
 	b.steps, b.next = b.steps[:b.sent+len(kept)], nil
 	if b.sent == 0 { // otherwise the sent steps may need them
-		b.resume, b.resumeAfter = nil, nil
+		b.clearResumed()
 	}
 	return dropped
 }

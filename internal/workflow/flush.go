@@ -73,7 +73,8 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 
 		t.batch.commit(len(add.Steps))
 		if !resend { // the update of a duplicate is ignored
-			t.batch.resume, t.batch.resumeAfter, t.batch.next = nil, nil, nil
+			t.batch.clearResumed()
+			t.batch.next = nil
 			t.outcomes.commit(add.Waits)
 			t.signals.commit(add.Waits)
 			commitOrder()
@@ -161,6 +162,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 		add.Late = &store.RunCommand{ID: t.run.ID}
 	}
 	update := store.WaitUpdate{Handled: t.outcomes.newlyHandled(add), Causes: t.outcomes.causes, Next: b.next, ResumeAfter: all[count:]}
+	update.RenewDeadline, update.KeepDeadline = b.renewDeadline, b.keepDeadline
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}

@@ -67,6 +67,17 @@ func (t *StepTracker) resumeLocked(ctx context.Context, n *store.NewStep, r *sto
 	return err
 }
 
+// continueChildDeadlineLocked is [continueDeadlines] for a child workflow that resumes.
+func (t *StepTracker) continueChildDeadlineLocked(child *store.Run) {
+	switch b := &t.batch; {
+	case !child.Spec.StrictRetry || child.Step.When != store.StepNow || !format.ChildDeadlines.Open(&t.level):
+	case failedWorkflow(t.run, child):
+		b.renewDeadline = append(b.renewDeadline, child.ID)
+	case child.More.TimedOut:
+		b.keepDeadline = append(b.keepDeadline, child.ID)
+	}
+}
+
 // failedWorkflow reports whether step r is a reason why run, which has been retried, failed.
 func failedWorkflow(run, r *store.Run) bool {
 	causes := run.Waits().Repeat

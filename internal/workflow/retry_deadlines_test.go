@@ -46,3 +46,30 @@ func TestLongStrictRetry_RenewsOnlyDeadlineOfCause(t *testing.T) {
 		})
 	}
 }
+
+// Both children reach their deadline before the retry, but only one failed the workflow.
+func TestLongStrictRetry_RenewsOnlyDeadlineOfFailedChild(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.runStrictly(func(ctx context.Context, _ string) (string, error) {
+			shipped := child.Step(ctx, "shipping", "ship", scheduler.TotalTimeout(5*time.Minute))
+			offer := child.Step(ctx, "offer", "accept", scheduler.TotalTimeout(long+30*time.Second))
+			if _, err := shipped.Wait(ctx); err != nil {
+				return "", err
+			}
+			if _, err := offer.Wait(ctx); err != nil {
+				return "lapsed", nil
+			}
+			return "accepted", nil
+		}, scheduler.WithHandler(child, func(ctx context.Context, in string) (string, error) {
+			if err := scheduler.Sleep(ctx, "prepare", 2*long); err != nil {
+				return "", err
+			}
+			return step(ctx, in)
+		}))
+		time.Sleep(time.Hour)
+		f.retry(scheduler.Failed)
+		f.wantResult("lapsed")
+		f.wantEffects("ship")
+	})
+}

@@ -155,6 +155,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		t.declared[found.id] = n.Step.Name
 		t.addedWork = true
 		t.batch.addResume(found.previous, n.Step.Needs)
+		t.continueChildDeadlineLocked(found.previous)
 		t.endStreamReplayLocked()
 	} else {
 		n.Run.ID = found.id
