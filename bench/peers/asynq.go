@@ -14,7 +14,7 @@ type asynqQueue struct {
 	inspector *asynq.Inspector
 }
 
-func withAsynq(_ context.Context, dir string, handle func(), use func(jobQueue) error) error {
+func withAsynq(_ context.Context, dir string, handle jobHandler, use func(jobQueue) error) error {
 	redis := asynq.RedisClientOpt{Network: "unix", Addr: redisSocket(dir), PoolSize: callers}
 
 	// A server fetches one task at a time and each fetch waits for an fsync, so
@@ -29,8 +29,10 @@ func withAsynq(_ context.Context, dir string, handle func(), use func(jobQueue) 
 	for range servers {
 		s := asynq.NewServer(redis, asynq.Config{Concurrency: 8, TaskCheckInterval: 20 * time.Millisecond, LogLevel: asynq.ErrorLevel})
 		err := s.Start(asynq.HandlerFunc(func(_ context.Context, t *asynq.Task) error {
-			defer handle()
-			return json.Unmarshal(t.Payload(), new(invoicePayload))
+			var job invoicePayload
+			err := json.Unmarshal(t.Payload(), &job)
+			handle(job)
+			return err
 		}))
 		if err != nil {
 			return err

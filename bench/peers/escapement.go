@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -11,14 +12,24 @@ import (
 
 var invoiceTask = scheduler.NewJob[invoicePayload]("invoice")
 
-type escapementQueue struct{ s *scheduler.Scheduler }
+// An escapementQueue sends its calls to each node in turn.
+type escapementQueue struct {
+	nodes []*scheduler.Scheduler
+	calls *atomic.Uint64
+}
 
-func withEscapementQueue(ctx context.Context, dir string, handle func(), use func(jobQueue) error) error {
-	handler := scheduler.WithFunc(invoiceTask, func(context.Context, invoicePayload) error {
-		handle()
+func withEscapementQueue(ctx context.Context, dir string, handle jobHandler, use func(jobQueue) error) error {
+	return withEscapementNodes(ctx, dir, 1, nil, handle, use)
+}
+
+func withEscapementNodes(ctx context.Context, dir string, nodes int, opts []scheduler.Option, handle jobHandler, use func(jobQueue) error) error {
+	handler := scheduler.WithFunc(invoiceTask, func(_ context.Context, job invoicePayload) error {
+		handle(job)
 		return nil
 	})
-	return program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) error { return use(escapementQueue{s}) }, handler)
+	return program.ClusterIn(ctx, dir, nodes, func(all []*scheduler.Scheduler) error {
+		return use(escapementQueue{all, new(atomic.Uint64)})
+	}, append([]scheduler.Option{handler}, opts...)...)
 }
 
 func (q escapementQueue) enqueue(ctx context.Context, jobs []invoicePayload, delay time.Duration) error {
@@ -30,12 +41,12 @@ func (q escapementQueue) enqueue(ctx context.Context, jobs []invoicePayload, del
 	for i, job := range jobs {
 		calls[i] = invoiceTask.With(job, opts...)
 	}
-	_, _, err := program.EnqueueMany(ctx, q.s, calls)
+	_, _, err := program.EnqueueMany(ctx, q.nodes[q.calls.Add(1)%uint64(len(q.nodes))], calls)
 	return err
 }
 
 func (q escapementQueue) completed(ctx context.Context) (int64, error) {
-	stats, err := q.s.Stats(ctx)
+	stats, err := q.nodes[0].Stats(ctx)
 	return stats.History, err
 }
 

@@ -2,7 +2,7 @@
 // DBOS, and prints a Markdown table. It needs Linux, PostgreSQL and Redis, and
 // starts its own servers on Unix sockets. See README.md for the method.
 //
-//	go run . [-passes n] [-d time] [-backlog n] [-only workloads] [-docs dir]
+//	go run . [-passes n] [-d time] [-backlog n] [-production] [-only workloads] [-docs dir]
 package main
 
 import (
@@ -23,6 +23,7 @@ var (
 	duration    = flag.Duration("d", 4*time.Second, "how long each pass enqueues")
 	backlogSize = flag.Int("backlog", 200_000, "pending jobs in the backlog workload")
 	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, latency, workflows (default all)")
+	production  = flag.Bool("production", false, "compare bulk, single and latency with replication and slow disks")
 	docs        = flag.String("docs", "", "update performance.md and pictures/peers.svg in this directory")
 )
 
@@ -36,11 +37,19 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	case *passes < 1 || *duration <= 0 || *backlogSize < 1:
 		return errors.New("-passes, -d and -backlog must be positive")
 	case program.Nodes() != 1:
-		return errors.New("-nodes must be 1, because the other systems are not replicated")
+		return errors.New("-nodes must be 1; -production measures replication")
 	case *docs != "" && (*only != "" || p.Once):
 		return errors.New("-docs needs a full run, without -only or -once")
 	case p.Once:
 		*passes, *duration, *backlogSize = 1, 200*time.Millisecond, batchSize
+	}
+
+	if *production {
+		table, err := compareInProduction(ctx, p.Dir, strings.FieldsFunc(*only, func(r rune) bool { return r == ',' }))
+		if fmt.Printf("\n%s", table); err != nil || *docs == "" {
+			return err
+		}
+		return replaceSection(*docs, "bench/peers -production", table+"\n")
 	}
 
 	r, err := newBenchmarkReport(ctx)
@@ -48,16 +57,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		return err
 	}
 	for _, w := range selected {
-		// Alternate the systems, so that changing conditions affect all of them.
-		for range w.passes() {
-			for _, sys := range w.systems {
-				values, err := measure(ctx, p.Dir, w, sys)
-				if err != nil {
-					return fmt.Errorf("%s on %s: %w", w.name, sys.name, err)
-				}
-				fmt.Printf("%-10s %-10s %.2f\n", w.name, sys.name, values)
-				r.add(w.metrics, sys, values)
-			}
+		if err := r.measure(ctx, p.Dir, w); err != nil {
+			return err
 		}
 	}
 
@@ -83,8 +84,24 @@ func selectWorkloads(names string) ([]workload, error) {
 	return selected, nil
 }
 
-// measure runs one pass of w with an empty directory and a new server.
-func measure(ctx context.Context, parent string, w workload, sys *systemUnderTest) (values []float64, err error) {
+// measure runs all passes of w and adds their results. It alternates the systems, so that
+// changing conditions affect all of them.
+func (r *benchmarkReport) measure(ctx context.Context, dir string, w workload) error {
+	for range w.passes() {
+		for _, sys := range w.systems {
+			values, err := runPass(ctx, dir, w, sys)
+			if err != nil {
+				return fmt.Errorf("%s on %s: %w", w.name, sys.name, err)
+			}
+			fmt.Printf("%-10s %-10s %.2f\n", w.name, sys.name, values)
+			r.add(w.metrics, sys, values)
+		}
+	}
+	return nil
+}
+
+// runPass runs one pass of w with an empty directory and a new server.
+func runPass(ctx context.Context, parent string, w workload, sys *systemUnderTest) (values []float64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2**duration+10*time.Minute)
 	defer cancel()
 
@@ -94,7 +111,7 @@ func measure(ctx context.Context, parent string, w workload, sys *systemUnderTes
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	t := &benchmarkRun{system: sys, dir: dir}
+	t := &benchmarkRun{system: sys, dir: dir, wait: w.wait}
 	if sys.startServer != nil {
 		if t.server, err = sys.startServer(ctx, dir); err != nil {
 			return nil, err

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -27,7 +26,8 @@ type metric struct{ title, unit string }
 func (m metric) higherIsBetter() bool { return strings.HasSuffix(m.unit, "/s") }
 
 type benchmarkReport struct {
-	conditions string   // versions, sizes and machine load
+	conditions string   // versions and sizes
+	passes     string   // their number and length, and the machine's load
 	metrics    []metric // in the order measured
 	samples    map[metric]map[*systemUnderTest][]float64
 }
@@ -53,9 +53,10 @@ func newBenchmarkReport(ctx context.Context) (*benchmarkReport, error) {
 	return &benchmarkReport{
 		samples: make(map[metric]map[*systemUnderTest][]float64),
 		conditions: fmt.Sprintf("River %s and DBOS %s on PostgreSQL %s; asynq %s on Redis %s.\n"+
-			"Backlog: %s jobs. Passes: %d × %v. Cores: %d, with a load average of %s at the start.",
+			"Backlog: %s jobs.",
 			versions["river"], versions["dbos-transact-golang"], versions["postgres"], versions["asynq"], versions["redis-server"],
-			humanize.Comma(int64(*backlogSize)), *passes, *duration, runtime.NumCPU(), load),
+			humanize.Comma(int64(*backlogSize))),
+		passes: fmt.Sprintf("Passes: %d × %v. Cores: %d, with a load average of %s at the start.", *passes, *duration, runtime.NumCPU(), load),
 	}, nil
 }
 
@@ -73,9 +74,53 @@ func (r *benchmarkReport) add(metrics []metric, sys *systemUnderTest, values []f
 func (r *benchmarkReport) medians(m metric) map[*systemUnderTest]float64 {
 	medians := make(map[*systemUnderTest]float64)
 	for sys, values := range r.samples[m] {
-		medians[sys], _ = strconv.ParseFloat(fmt.Sprintf("%.2g", spread.Median(values)), 64)
+		medians[sys] = rounded(spread.Median(values))
 	}
 	return medians
+}
+
+func rounded(value float64) float64 {
+	value, _ = strconv.ParseFloat(fmt.Sprintf("%.2g", value), 64)
+	return value
+}
+
+// formatMedian returns the median of sys, in bold if no other is better.
+func (r *benchmarkReport) formatMedian(m metric, sys *systemUnderTest) string {
+	medians := r.medians(m)
+	ranked := slices.Sorted(maps.Values(medians))
+	if m.higherIsBetter() {
+		slices.Reverse(ranked)
+	}
+	if medians[sys] == ranked[0] {
+		return "**" + humanize.Commaf(medians[sys]) + "**"
+	}
+	return humanize.Commaf(medians[sys])
+}
+
+// headerBySystem returns the header for [benchmarkReport.rowsBySystem].
+func (r *benchmarkReport) headerBySystem(labels ...string) string {
+	header := "| " + strings.Join(labels, " | ") + " | System |"
+	for _, m := range r.metrics {
+		header += fmt.Sprintf(" %s (%s) |", m.title, m.unit)
+	}
+	return header + "\n|" + strings.Repeat(" --- |", len(labels)+1) + strings.Repeat(" ---: |", len(r.metrics)) + "\n"
+}
+
+// rowsBySystem returns one table row per system, with the median and range of each metric.
+// The first row starts with labels.
+func (r *benchmarkReport) rowsBySystem(compared []*systemUnderTest, labels ...string) string {
+	var b strings.Builder
+	for _, sys := range compared {
+		fmt.Fprintf(&b, "| %s | %s |", strings.Join(labels, " | "), sys.name)
+		for _, m := range r.metrics {
+			values := r.samples[m][sys]
+			fmt.Fprintf(&b, " %s (%s to %s) |", r.formatMedian(m, sys),
+				humanize.Commaf(rounded(slices.Min(values))), humanize.Commaf(rounded(slices.Max(values))))
+		}
+		b.WriteString("\n")
+		labels = make([]string, len(labels))
+	}
+	return b.String()
 }
 
 func (r *benchmarkReport) markdown() string {
@@ -87,32 +132,32 @@ func (r *benchmarkReport) markdown() string {
 	fmt.Fprintf(&b, "\n| --- |%s\n", strings.Repeat(" ---: |", len(systems)))
 
 	for _, m := range r.metrics {
-		medians := r.medians(m)
-		ranked := slices.Sorted(maps.Values(medians))
-		if m.higherIsBetter() {
-			slices.Reverse(ranked)
-		}
 		fmt.Fprintf(&b, "| %s (%s) |", m.title, m.unit)
 		for _, sys := range systems {
-			switch value, measured := medians[sys]; {
-			case !measured:
+			if r.samples[m][sys] == nil {
 				b.WriteString(" |")
-			case value == ranked[0]:
-				fmt.Fprintf(&b, " **%s** |", humanize.Commaf(value))
-			default:
-				fmt.Fprintf(&b, " %s |", humanize.Commaf(value))
+			} else {
+				fmt.Fprintf(&b, " %s |", r.formatMedian(m, sys))
 			}
 		}
 		b.WriteString("\n")
 	}
-	fmt.Fprintf(&b, "\n%s\n", r.conditions)
+	fmt.Fprintf(&b, "\n%s %s\n", r.conditions, r.passes)
 	return b.String()
 }
 
 // publish writes the results table and chart to the documentation directory dir.
 func (r *benchmarkReport) publish(dir string) error {
-	const begin, end = "<!-- begin bench/peers -->", "<!-- end bench/peers -->"
 	const image = "\n![Bar charts of the table above](pictures/peers.svg)\n\n"
+	if err := replaceSection(dir, "bench/peers", r.markdown()+image); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "pictures", "peers.svg"), []byte(r.chart()), 0o644)
+}
+
+// replaceSection replaces the text between the named markers of performance.md in dir.
+func replaceSection(dir, name, text string) error {
+	begin, end := "<!-- begin "+name+" -->", "<!-- end "+name+" -->"
 	path := filepath.Join(dir, "performance.md")
 	page, err := os.ReadFile(path)
 	if err != nil {
@@ -123,8 +168,5 @@ func (r *benchmarkReport) publish(dir string) error {
 	if !found {
 		return fmt.Errorf("%s lacks the markers %s and %s", path, begin, end)
 	}
-	return errors.Join(
-		os.WriteFile(path, []byte(before+begin+"\n\n"+r.markdown()+image+end+after), 0o644),
-		os.WriteFile(filepath.Join(dir, "pictures", "peers.svg"), []byte(r.chart()), 0o644),
-	)
+	return os.WriteFile(path, []byte(before+begin+"\n\n"+text+end+after), 0o644)
 }

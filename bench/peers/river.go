@@ -13,6 +13,8 @@ import (
 	"github.com/riverqueue/river/rivermigrate"
 )
 
+const riverWorkers = 2000
+
 func (invoicePayload) Kind() string { return "invoice" }
 
 type riverQueue struct {
@@ -20,7 +22,7 @@ type riverQueue struct {
 	completions atomic.Int64
 }
 
-func withRiver(ctx context.Context, dir string, handle func(), use func(jobQueue) error) error {
+func withRiver(ctx context.Context, dir string, handle jobHandler, use func(jobQueue) error) error {
 	pool, err := pgxpool.New(ctx, postgresDSN(dir))
 	if err != nil {
 		return err
@@ -37,15 +39,15 @@ func withRiver(ctx context.Context, dir string, handle func(), use func(jobQueue
 	}
 
 	workers := river.NewWorkers()
-	river.AddWorker(workers, river.WorkFunc(func(context.Context, *river.Job[invoicePayload]) error {
-		handle()
+	river.AddWorker(workers, river.WorkFunc(func(_ context.Context, job *river.Job[invoicePayload]) error {
+		handle(job.Args)
 		return nil
 	}))
 	client, err := river.NewClient(driver, &river.Config{
 		Logger: errorLog, Workers: workers,
 		// The settings of River's own benchmark, "river bench".
 		FetchCooldown: 2 * time.Millisecond, FetchPollInterval: 20 * time.Millisecond,
-		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 2000}},
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: riverWorkers}},
 	})
 	if err != nil {
 		return err

@@ -21,6 +21,7 @@ import (
 type databaseServer struct {
 	process *os.Process
 	exited  chan struct{}
+	standby *databaseServer // may be nil
 }
 
 func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*databaseServer, error) {
@@ -29,7 +30,7 @@ func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*databa
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	s := &databaseServer{cmd.Process, make(chan struct{})}
+	s := &databaseServer{process: cmd.Process, exited: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // an early exit is reported below, or fails the workload
 		close(s.exited)
@@ -53,6 +54,9 @@ func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*databa
 func (s *databaseServer) stop() {
 	_ = s.process.Signal(os.Interrupt) // fails only if it has exited
 	<-s.exited
+	if s.standby != nil {
+		s.standby.stop()
+	}
 }
 
 // memory returns the anonymous and shared memory of the server and its child
@@ -103,18 +107,40 @@ func postgresProgram(name string) string {
 	return name
 }
 
-func startPostgres(ctx context.Context, dir string) (*databaseServer, error) {
+// postgresCommands returns a function that creates commands for the data directory
+// called name in dir.
+func postgresCommands(dir, name string) (func(program string, args ...string) *exec.Cmd, error) {
 	owner, err := unprivilegedOwner(dir)
+	return func(program string, args ...string) *exec.Cmd {
+		cmd := exec.Command(postgresProgram(program), append(args, "-D", name)...)
+		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Credential: owner}
+		return cmd
+	}, err
+}
+
+func postgresSettings(dir string, port int) []string {
+	return []string{
+		"-k", dir, "--port=" + strconv.Itoa(port), "--listen_addresses=",
+		"--shared_buffers=1GB", "--max_wal_size=4GB", "--random_page_cost=1.1", "--jit=off",
+	}
+}
+
+// prepare runs a command that creates a data directory, and then syncs all files at once.
+func prepare(cmd *exec.Cmd) error {
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", cmd.Path, err, output)
+	}
+	syscall.Sync()
+	return nil
+}
+
+func startPostgres(ctx context.Context, dir string) (*databaseServer, error) {
+	command, err := postgresCommands(dir, "data")
 	if err != nil {
 		return nil, err
 	}
-	command := func(name string, args ...string) *exec.Cmd {
-		cmd := exec.Command(postgresProgram(name), append(args, "-D", "data")...)
-		cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Credential: owner}
-		return cmd
-	}
-	if output, err := command("initdb", "--username=postgres", "--auth=trust", "--no-locale", "--encoding=UTF8").CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("initdb: %w: %s", err, output)
+	if err := prepare(command("initdb", "--username=postgres", "--auth=trust", "--no-locale", "--encoding=UTF8", "--no-sync")); err != nil {
+		return nil, err
 	}
 
 	pool, err := pgxpool.New(ctx, postgresDSN(dir))
@@ -122,9 +148,7 @@ func startPostgres(ctx context.Context, dir string) (*databaseServer, error) {
 		return nil, err
 	}
 	defer pool.Close()
-	cmd := command("postgres", "-k", dir, "--port=5432", "--listen_addresses=",
-		"--shared_buffers=1GB", "--max_wal_size=4GB", "--random_page_cost=1.1", "--jit=off")
-	return startServer(ctx, cmd, func() bool { return pool.Ping(ctx) == nil })
+	return startServer(ctx, command("postgres", postgresSettings(dir, 5432)...), func() bool { return pool.Ping(ctx) == nil })
 }
 
 // unprivilegedOwner returns the credentials with which to start PostgreSQL, which

@@ -15,7 +15,7 @@ import (
 type systemUnderTest struct {
 	name        string
 	startServer func(ctx context.Context, dir string) (*databaseServer, error) // nil if embedded
-	withQueue   func(ctx context.Context, dir string, handle func(), use func(jobQueue) error) error
+	withQueue   func(ctx context.Context, dir string, handle jobHandler, use func(jobQueue) error) error
 	withEngine  func(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) error
 }
 
@@ -29,6 +29,9 @@ var (
 	queues  = []*systemUnderTest{escapementSystem, riverSystem, asynqSystem}
 	engines = []*systemUnderTest{escapementSystem, dbosSystem}
 )
+
+// A jobHandler is called with the input of each job.
+type jobHandler func(invoicePayload)
 
 // A jobQueue is a running job queue with a worker. It is safe for concurrent use.
 type jobQueue interface {

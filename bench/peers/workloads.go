@@ -26,6 +26,7 @@ type workload struct {
 	name       string
 	systems    []*systemUnderTest
 	singlePass bool
+	wait       time.Duration // in each handler
 	metrics    []metric
 	run        func(context.Context, *benchmarkRun) ([]float64, error)
 }
@@ -57,11 +58,19 @@ var workloads = []workload{
 type benchmarkRun struct {
 	system   *systemUnderTest
 	dir      string
+	wait     time.Duration
 	server   *databaseServer // nil if the system is embedded
 	executed atomic.Int64    // jobs or steps
 }
 
 func (t *benchmarkRun) count() { t.executed.Add(1) }
+
+func (t *benchmarkRun) handle(invoicePayload) {
+	if t.wait > 0 {
+		time.Sleep(t.wait)
+	}
+	t.count()
+}
 
 func (t *benchmarkRun) verify(want int64) error {
 	if got := t.executed.Load(); got != want {
@@ -88,7 +97,7 @@ func (t *benchmarkRun) drain(ctx context.Context, q jobQueue, n int64) error {
 func throughput(producers, perCall int) func(context.Context, *benchmarkRun) ([]float64, error) {
 	return func(ctx context.Context, t *benchmarkRun) (values []float64, err error) {
 		jobs := newInvoices(perCall)
-		err = t.system.withQueue(ctx, t.dir, t.count, func(q jobQueue) error {
+		err = t.system.withQueue(ctx, t.dir, t.handle, func(q jobQueue) error {
 			var enqueued atomic.Int64
 			return afterWarmUp(func(d time.Duration) error {
 				began, before := time.Now(), enqueued.Load()
@@ -115,7 +124,7 @@ func throughput(producers, perCall int) func(context.Context, *benchmarkRun) ([]
 func latency(ctx context.Context, t *benchmarkRun) ([]float64, error) {
 	var calls, starts []time.Duration
 	job, started := newInvoices(1), make(chan time.Time, 1)
-	err := t.system.withQueue(ctx, t.dir, func() { started <- time.Now() }, func(q jobQueue) error {
+	err := t.system.withQueue(ctx, t.dir, func(invoicePayload) { started <- time.Now() }, func(q jobQueue) error {
 		return repeat(ctx, 1, *duration, func() error {
 			began := time.Now()
 			if err := q.enqueue(ctx, job, 0); err != nil {
@@ -137,7 +146,7 @@ func latency(ctx context.Context, t *benchmarkRun) ([]float64, error) {
 // backlog measures the memory added by jobs that are due later, and then the time
 // to restart the library and execute a new job. The server keeps running.
 func backlog(ctx context.Context, t *benchmarkRun) (values []float64, err error) {
-	err = t.system.withQueue(ctx, t.dir, t.count, func(q jobQueue) error {
+	err = t.system.withQueue(ctx, t.dir, t.handle, func(q jobQueue) error {
 		own, server := ownMemory(), t.server.memory()
 		for left := *backlogSize; left > 0; left -= batchSize {
 			if err := q.enqueue(ctx, newInvoices(min(left, batchSize)), time.Hour); err != nil {
@@ -154,7 +163,7 @@ func backlog(ctx context.Context, t *benchmarkRun) (values []float64, err error)
 	}
 
 	began := time.Now()
-	err = t.system.withQueue(ctx, t.dir, t.count, func(q jobQueue) error {
+	err = t.system.withQueue(ctx, t.dir, t.handle, func(q jobQueue) error {
 		if err := q.enqueue(ctx, newInvoices(1), 0); err != nil {
 			return err
 		}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
+	"github.com/escapement-go/scheduler/bench/internal/slowdisk"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 )
@@ -42,9 +43,11 @@ func Nodes() int { return nodes }
 // Main parses the flags, prints the machine's hardware and load, and calls run. It
 // exits with 1 if run fails.
 func Main(run func(ctx context.Context, p *BenchmarkConfig) error) {
+	slowdisk.Supervise()
 	once := flag.Bool("once", false, "run a short smoke test; results are not meaningful")
 	dir := flag.String("dir", os.TempDir(), "parent of the temporary data directory")
 	bolt := flag.Bool("bolt", false, "use raft-boltdb for the log")
+	syncDelay := flag.Duration("sync-delay", 0, "time added to every fsync, to simulate a slow disk (Linux)")
 	flag.IntVar(&nodes, "nodes", 1, "number of in-process cluster nodes")
 	flag.Parse()
 
@@ -59,6 +62,11 @@ func Main(run func(ctx context.Context, p *BenchmarkConfig) error) {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := withTempDir(*dir, func(dir string) error {
+		if *syncDelay > 0 {
+			if err := slowdisk.Enable(*syncDelay); err != nil {
+				return err
+			}
+		}
 		if err := conditions.Print(os.Stdout, dir); err != nil {
 			return err
 		}
@@ -112,8 +120,13 @@ func (p *BenchmarkConfig) Node(ctx context.Context, do func(s *scheduler.Schedul
 // NodeIn calls do with a scheduler that stores its data in dir, and does not delete
 // dir afterward. In a cluster, do receives the leader.
 func NodeIn(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) error {
+	return ClusterIn(ctx, dir, nodes, func(all []*scheduler.Scheduler) error { return do(leader(ctx, all)) }, opts...)
+}
+
+// ClusterIn is like [NodeIn] for the given number of nodes, and passes all of them to do.
+func ClusterIn(ctx context.Context, dir string, nodes int, do func(all []*scheduler.Scheduler) error, opts ...scheduler.Option) error {
 	if nodes == 1 {
-		return runSingle(ctx, dir, do, opts...)
+		return runSingle(ctx, dir, func(s *scheduler.Scheduler) error { return do([]*scheduler.Scheduler{s}) }, opts...)
 	}
 
 	peers, err := freePeers(nodes)
@@ -137,7 +150,7 @@ func NodeIn(ctx context.Context, dir string, do func(s *scheduler.Scheduler) err
 	starts.Wait()
 	err = errors.Join(errs...)
 	if err == nil {
-		err = do(leader(ctx, all))
+		err = do(all)
 	}
 
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
@@ -169,16 +182,17 @@ func freePeers(n int) (peers []cluster.Peer, err error) {
 }
 
 func leader(ctx context.Context, all []*scheduler.Scheduler) *scheduler.Scheduler {
-	for {
+	for len(all) > 1 {
 		for _, s := range all {
 			if s.Health(ctx).Role == "leader" {
 				return s
 			}
 		}
 		if Pause(ctx, time.Millisecond) != nil {
-			return all[0]
+			break
 		}
 	}
+	return all[0]
 }
 
 func logger() scheduler.Option {
