@@ -43,7 +43,7 @@ func (w *world) checkOrder() {
 func (w *world) precedes(a, b *life) bool {
 	position := func(l *life) (span, bool) {
 		if l.began != nil {
-			return l.began.span, l.began.revived && (l.began.kind == "retry" || l.run.last.DebounceKey == "")
+			return l.began.span, l.began.revived && !w.waitedForOverlap(l) && (l.began.kind == "retry" || l.run.last.DebounceKey == "")
 		}
 		if l.run.enqueue == nil {
 			return span{}, false
@@ -64,6 +64,16 @@ func (w *world) precedes(a, b *life) bool {
 	// One call retried both.
 	untouched := func(l *life) bool { return l.run.enqueue != nil && l.run.changes[0] == *l.began }
 	return untouched(a) && untouched(b) && a.run.enqueue.index < b.run.enqueue.index
+}
+
+// waitedForOverlap reports whether a retried run may have waited for another run of its
+// schedule. It then joined its line only when it was released.
+func (w *world) waitedForOverlap(l *life) bool {
+	id := l.run.last.Schedule
+	return slices.ContainsFunc(w.schedules, func(s schedule) bool { return s.id == id && s.overlap != scheduler.OverlapAllow }) &&
+		slices.ContainsFunc(w.order, func(o *run) bool {
+			return o != l.run && o.last.Schedule == id && l.began.overlaps(span{instantOf(o.last.Created), instantOf(o.last.Finished)})
+		})
 }
 
 // position returns the period in which the run that e created joined its line. A

@@ -372,7 +372,7 @@ func (w *world) checkOverlap() {
 // checkBroadcasts checks that a broadcast executes once on each matching process.
 func (w *world) checkBroadcasts() {
 	for _, r := range w.order {
-		if r.last.Broadcast == "" || r.last.State != scheduler.Succeeded || len(r.changesOf()) > 0 ||
+		if r.last.Broadcast == "" || r.last.State != scheduler.Succeeded || r.last.Resolution != nil || len(r.changesOf()) > 0 ||
 			w.disturbed(span{instantOf(r.last.Created), instantOf(r.last.Finished)}) {
 			continue
 		}

@@ -41,8 +41,7 @@ func (w *world) resolve() {
 		return
 	}
 
-	var value result
-	continued, err := w.client().Resolve(w.context(), r.id, value)
+	continued, err := w.client().Resolve(w.context(), r.id, r.call.result())
 	if w.accepted(r, "Resolve", err, scheduler.ErrConflict, scheduler.ErrInvalid, scheduler.ErrFormatLevel) {
 		if v := w.get(r); v.State != scheduler.Succeeded || v.Resolution == nil || v.OutcomeUnknown {
 			w.violate("outcomes", "%v is %v after Resolve, with the resolution %v", r, v.State, v.Resolution)
