@@ -103,8 +103,8 @@ func openLog(dir string, open func(dir string) (LogStore, error)) (LogStore, err
 	return log, nil
 }
 
-// segmentBytes is the size of a busy log's files. A start reads all of them, including one
-// that is mostly deleted and two that are mostly unused.
+// segmentBytes is the size of a busy log's files. A start reads those that it must
+// replay, and up to two that are mostly unused.
 const segmentBytes = 16 << 20
 
 func openSegments(dir string) (LogStore, error) {
@@ -113,7 +113,7 @@ func openSegments(dir string) (LogStore, error) {
 	}
 
 	path := filepath.Join(dir, segmentsName)
-	log, err := seglog.Open(path, seglog.WithSegmentBytes(segmentBytes))
+	log, err := seglog.Open(path, seglog.WithSegmentBytes(segmentBytes), seglog.WithDeferredScan())
 	switch {
 	case errors.Is(err, seglog.ErrInUse):
 		return nil, fmt.Errorf("%w: %s", ErrFolderInUse, path)

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/cluster/seglog"
 	"golang.org/x/sys/unix"
 )
 
@@ -118,20 +120,23 @@ func BenchmarkOpen(b *testing.B) {
 			b.StartTimer()
 		}
 	})
-	b.Run("64MiB", func(b *testing.B) {
-		dir := b.TempDir()
-		l := open(b, dir)
-		for i := range uint64(1024) {
-			store(b, l, entry(i+1, 1, 64<<10))
-		}
-		closeLog(b, l)
-		for b.Loop() {
-			l := open(b, dir)
-			b.StopTimer()
-			closeLog(b, l)
-			b.StartTimer()
-		}
-	})
+
+	dir, size := b.TempDir(), seglog.WithSegmentBytes(16<<20)
+	l := open(b, dir, size)
+	for i := range uint64(4096) {
+		store(b, l, entry(i+1, 1, 64<<10))
+	}
+	closeLog(b, l)
+	for name, opts := range map[string][]seglog.Option{"256MiB": {size}, "256MiB/deferred": {size, seglog.WithDeferredScan()}} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				l := open(b, dir, opts...)
+				b.StopTimer()
+				closeLog(b, l)
+				b.StartTimer()
+			}
+		})
+	}
 }
 
 // BenchmarkDisk measures a 4 KiB write and fdatasync under three allocation strategies.

@@ -27,6 +27,9 @@ func (l *Log) Compact() error {
 	if head == nil || err != nil {
 		return err
 	}
+	if err := l.ensureScanned(head); err != nil {
+		return err
+	}
 	s, err := l.copyFrom(head, first)
 	if err != nil {
 		return err

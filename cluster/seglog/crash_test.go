@@ -90,7 +90,7 @@ func (w *workload) step(l *seglog.Log) error {
 
 // run performs operations until one fails, then closes the log.
 func (w *workload) run(d *disk, steps int) error {
-	l, err := seglog.OpenIn(d, small...)
+	l, err := seglog.OpenIn(d, smallDeferred...)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (w *workload) run(d *disk, steps int) error {
 	for i := 0; i < steps && err == nil; i++ {
 		if i == steps/2 { // also exercise Open
 			if err = l.Close(); err == nil {
-				l, err = seglog.OpenIn(d, small...)
+				l, err = seglog.OpenIn(d, smallDeferred...)
 			}
 			if err != nil {
 				return err
@@ -112,7 +112,7 @@ func (w *workload) run(d *disk, steps int) error {
 // reopen checks that the log matches acked or maybe, and adopts that state.
 func (w *workload) reopen(t *testing.T, d *disk) *seglog.Log {
 	t.Helper()
-	l, err := seglog.OpenIn(d, small...)
+	l, err := seglog.OpenIn(d, smallDeferred...)
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
@@ -177,7 +177,7 @@ func restart(t *testing.T, w *workload, d *disk, r *rand.Rand) {
 		}
 	}()
 	d.dieAt = r.IntN(12)
-	if l, err := seglog.OpenIn(d, small...); err == nil {
+	if l, err := seglog.OpenIn(d, smallDeferred...); err == nil {
 		_ = l.Close() // may lose power
 	} else if !errors.Is(err, errPower) {
 		t.Errorf("open: %v", err)
@@ -298,7 +298,7 @@ func TestLog_AlmostFullDiskGetsSmallerSegments(t *testing.T) {
 func TestLog_FullDiskStoresNothingAndRecovers(t *testing.T) {
 	d := newDisk()
 	d.capacity = 128<<10 + 40<<10
-	l, err := seglog.OpenIn(d, small...)
+	l, err := seglog.OpenIn(d, smallDeferred...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -319,7 +319,7 @@ func TestLog_FullDiskStoresNothingAndRecovers(t *testing.T) {
 	want = append(want, entry(uint64(len(want)+1), 1, 900))
 	store(t, l, want[len(want)-1])
 	closeLog(t, l)
-	if l, err = seglog.OpenIn(d, small...); err != nil {
+	if l, err = seglog.OpenIn(d, smallDeferred...); err != nil {
 		t.Fatal(err)
 	}
 	wantLogs(t, l, want)

@@ -101,7 +101,7 @@ func (l *Log) deleteTail(last uint64) error {
 
 	l.mu.Lock()
 	l.last = last
-	end.locations = end.locations[:last+1-end.base]
+	end.truncate(last)
 	l.segments = l.segments[:keep:keep]
 	l.mu.Unlock()
 	return l.unlink(dropped)

@@ -31,7 +31,7 @@ func TestLongLog_BehavesAsRaftBoltDB(t *testing.T) {
 			t.Parallel()
 			p := &differential{t: t, r: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), term: 1}
 			p.want = openBolt(t, true)
-			p.got = open(t, p.dir, small...)
+			p.got = open(t, p.dir, smallDeferred...)
 			for range 250 {
 				p.step()
 			}
@@ -109,7 +109,7 @@ func (p *differential) delete(lo, hi uint64) {
 func (p *differential) reopen() {
 	p.t.Helper()
 	closeLog(p.t, p.got)
-	p.got = open(p.t, p.dir, small...)
+	p.got = open(p.t, p.dir, smallDeferred...)
 }
 
 var stableKeys = []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand", "other"}

@@ -65,6 +65,12 @@ func (f *logBatchHeader) seal(b []byte, s *segment) {
 // parseFrame parses and validates the header of a batch of log entries. b holds the
 // segment file from the header's offset, off, to its end.
 func parseFrame(b []byte, salt uint64, off int64) (f logBatchHeader, ok bool) {
+	f, ok = parseFrameHeader(b, salt, off)
+	return f, ok && frameHeader+int64(f.n) <= int64(len(b))
+}
+
+// parseFrameHeader is like parseFrame, but b may end after the header.
+func parseFrameHeader(b []byte, salt uint64, off int64) (f logBatchHeader, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
 		binary.LittleEndian.Uint32(b) != headerChecksum(b, salt, off) {
 		return logBatchHeader{}, false
@@ -76,7 +82,7 @@ func parseFrame(b []byte, salt uint64, off int64) (f logBatchHeader, ok bool) {
 		first:       binary.LittleEndian.Uint64(b[16:]),
 		zeroSectors: binary.LittleEndian.Uint32(b[24:]),
 	}
-	return f, f.n > 0 && f.count > 0 && f.first > 0 && frameHeader+int64(f.n) <= int64(len(b))
+	return f, f.n > 0 && f.count > 0 && f.first > 0
 }
 
 // countZeroSectors counts the all-zero disk sectors in b, which starts at file offset off.

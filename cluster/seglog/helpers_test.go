@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,6 +20,9 @@ func TestMain(m *testing.M) { testmain.Run(m) }
 
 // small makes every test cross segments.
 var small = []seglog.Option{seglog.WithFirstSegmentBytes(8 << 10), seglog.WithSegmentBytes(16 << 10)}
+
+// smallDeferred is like small, with the option that nodes use.
+var smallDeferred = append(slices.Clone(small), seglog.WithDeferredScan())
 
 func open(tb testing.TB, dir string, opts ...seglog.Option) *seglog.Log {
 	tb.Helper()

@@ -38,6 +38,8 @@ type Log struct {
 	written      int64           // bytes appended since Open or Compact
 	prealloc     segmentPreallocator
 
+	scanMu sync.Mutex // held during a deferred scan; acquired before mu
+
 	mu          sync.RWMutex // never held during I/O
 	segments    []*segment   // in log order; some may be empty
 	first, last uint64       // 0 if there are no entries
@@ -131,11 +133,19 @@ func (l *Log) GetLog(index uint64, log *raft.Log) error {
 		return raft.ErrLogNotFound
 	}
 
+	if loc == (entryLocation{}) {
+		if err := errors.Join(l.ensureScanned(s), s.release()); err != nil {
+			return err
+		}
+		return l.GetLog(index, log)
+	}
+
 	err := s.read(loc, index, log)
 	return errors.Join(err, s.release())
 }
 
-// find locates a log entry. The caller must release its segment file.
+// find locates a log entry. The location is zero if its segment is not scanned yet. The
+// caller must release the segment.
 func (l *Log) find(index uint64) (*segment, entryLocation, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -146,6 +156,9 @@ func (l *Log) find(index uint64) (*segment, entryLocation, bool) {
 	i := sort.Search(len(l.segments)-1, func(i int) bool { return l.segments[i].last() >= index })
 	s := l.segments[i]
 	s.acquire()
+	if s.unscanned > 0 {
+		return s, entryLocation{}, true
+	}
 	return s, s.locations[index-s.base], true
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 // Open opens or creates the log in dir. A new log allocates its first segment in
-// the background. For an existing log, Open reads and verifies every segment,
-// discards a torn final write and removes orphaned files.
+// the background. For an existing log, Open reads and verifies every segment
+// (but see [WithDeferredScan]), discards a torn final write and removes orphaned files.
 //
 // Errors include ErrInUse, CorruptError and VersionError. No segment is modified if
 // corruption is found.
@@ -28,10 +28,10 @@ func openIn(in logDirectory, opts ...Option) (*Log, error) {
 		return nil, err
 	}
 
-	l := &Log{dir: in, lock: lock}
-	l.prealloc = segmentPreallocator{dir: in, sizes: newSegmentSizeLimits(opts), nextID: l.nextID, register: l.registerSegment}
+	l, set := &Log{dir: in, lock: lock}, newSettings(opts)
+	l.prealloc = segmentPreallocator{dir: in, sizes: set.segmentSizeLimits, nextID: l.nextID, register: l.registerSegment}
 
-	if err := l.load(); err != nil {
+	if err := l.load(set.deferScan); err != nil {
 		err = errors.Join(err, lock.Close())
 		if l.meta.file != nil {
 			err = errors.Join(err, l.meta.file.f.Close())
@@ -57,7 +57,7 @@ func (l *Log) registerSegment(id uint64) error {
 	})
 }
 
-func (l *Log) load() error {
+func (l *Log) load(deferScans bool) error {
 	names, err := l.dir.List()
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (l *Log) load() error {
 		return err
 	}
 	l.lastID.Store(l.meta.current.Load().nextID - 1)
-	if err := l.loadSegments(); err != nil {
+	if err := l.loadSegments(deferScans); err != nil {
 		return err
 	}
 	return l.removeOrphans(names)
@@ -102,22 +102,40 @@ func (l *Log) loadManifest(names []string) error {
 // loadSegments rebuilds the log's index by scanning its segment files in order.
 // Appends resume in the last segment that has entries. Empty segments after it are
 // kept for future appends.
-func (l *Log) loadSegments() error {
+func (l *Log) loadSegments(deferScans bool) error {
+	current := l.meta.current.Load()
+	for _, listed := range current.segments {
+		if err := l.openListedSegment(listed.id); err != nil {
+			return err
+		}
+	}
+	all := slices.Clone(l.prealloc.queue)
+
 	var tail, torn *segmentScanner // last segment with entries; segment with only a torn write
 	var buf []byte
 	var mem scanBuffers
 	defer mem.free()
 
-	for _, listed := range l.meta.current.Load().segments {
-		s, err := l.openListedSegment(listed.id)
-		if err != nil {
-			return err
+	for i, s := range all {
+		limit := current.segments[i].limit
+
+		// Only a prefix of the segments is deferred.
+		if deferScans = deferScans && i+1 < len(all); deferScans {
+			var err error
+			if deferScans, err = deferScan(s, all[i+1], limit, current.minLast); err != nil {
+				return err
+			}
+		}
+		if deferScans {
+			l.appendSegment(s)
+			continue
 		}
 
-		scanner := &segmentScanner{seg: s, mem: &mem, limit: listed.limit}
-		if tail != nil {
-			scanner.next = tail.next
+		scanner := &segmentScanner{seg: s, mem: &mem, limit: limit}
+		if l.last != 0 {
+			scanner.next = l.last + 1
 		}
+		var err error
 		if buf, err = scanner.load(buf); err != nil {
 			return err
 		}
@@ -149,29 +167,30 @@ func (l *Log) loadSegments() error {
 }
 
 // openListedSegment opens a segment file that the manifest lists.
-func (l *Log) openListedSegment(id uint64) (*segment, error) {
+func (l *Log) openListedSegment(id uint64) error {
 	s, err := openSegment(l.dir, id)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = &CorruptError{segmentName(id), 0, "file is missing"}
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 
 	// Treat the file as an empty spare for now. If the caller's scan finds entries
 	// in it, appendSegment moves it from this queue into the log.
 	l.prealloc.queue = append(l.prealloc.queue, s)
 	l.prealloc.lastSize = s.size
-	return s, nil
+	return nil
 }
 
 // appendSegment adds the scanned segment s, and any empty segments before it, to the log.
 func (l *Log) appendSegment(s *segment) {
-	for _, blank := range l.prealloc.queue {
+	n := slices.Index(l.prealloc.queue, s) + 1
+	for _, blank := range l.prealloc.queue[:n] {
 		blank.base = s.base
 	}
-	l.segments = append(l.segments, l.prealloc.queue...)
-	l.prealloc.queue = nil
+	l.segments = append(l.segments, l.prealloc.queue[:n]...)
+	l.prealloc.queue = l.prealloc.queue[n:]
 
 	if l.last == 0 {
 		l.first = s.base

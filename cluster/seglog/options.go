@@ -2,23 +2,35 @@ package seglog
 
 type segmentSizeLimits struct{ first, max int64 }
 
+type settings struct {
+	segmentSizeLimits
+	deferScan bool
+}
+
 // An Option configures a Log. Options may differ between nodes and between calls to Open.
-type Option func(*segmentSizeLimits)
+type Option func(*settings)
 
 // WithSegmentBytes sets the maximum segment size, clamped to between 8 KiB and 1
 // GiB. The default is 64 MiB. Disk space is reclaimed in whole segments.
 func WithSegmentBytes(n int64) Option {
-	return func(s *segmentSizeLimits) { s.max = min(max(n, 8<<10), maxSegment) }
+	return func(s *settings) { s.max = min(max(n, 8<<10), maxSegment) }
 }
 
 // WithFirstSegmentBytes sets the size of a new log's first segment (default 256
 // KiB, minimum 8 KiB). Each later segment is four times larger, up to [WithSegmentBytes].
 func WithFirstSegmentBytes(n int64) Option {
-	return func(s *segmentSizeLimits) { s.first = min(max(n, 8<<10), maxSegment) }
+	return func(s *settings) { s.first = min(max(n, 8<<10), maxSegment) }
 }
 
-func newSegmentSizeLimits(opts []Option) segmentSizeLimits {
-	s := segmentSizeLimits{first: 256 << 10, max: 64 << 20}
+// WithDeferredScan makes Open read only the last segments. Each earlier one is read and
+// verified when one of its entries is first needed, and that call reports any corruption.
+// Until then, [Log.Bytes] counts it as full.
+func WithDeferredScan() Option {
+	return func(s *settings) { s.deferScan = true }
+}
+
+func newSettings(opts []Option) settings {
+	s := settings{segmentSizeLimits: segmentSizeLimits{first: 256 << 10, max: 64 << 20}}
 	for _, o := range opts {
 		o(&s)
 	}

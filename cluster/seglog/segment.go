@@ -29,6 +29,7 @@ type segment struct {
 	// Guarded by Log.mu once the segment is in Log.segments.
 	base      uint64 // index of locations[0], even if it is empty
 	locations []entryLocation
+	unscanned uint64 // number of entries while locations is not loaded; see [WithDeferredScan]
 }
 
 type entryLocation struct {
@@ -131,10 +132,23 @@ func (s *segment) zeroAhead(n, avgSize int64) (zeros int64) {
 }
 
 // last returns the index of the last entry, base-1 if there is none. The caller holds Log.mu.
-func (s *segment) last() uint64 { return s.base + uint64(len(s.locations)) - 1 }
+func (s *segment) last() uint64 { return s.base + uint64(len(s.locations)) + s.unscanned - 1 }
 
-// bytesFrom returns the size of the entries from index on. The caller holds Log.mu.
+// truncate drops the entries after index last. The caller holds Log.mu.
+func (s *segment) truncate(last uint64) {
+	if s.unscanned > 0 {
+		s.unscanned = last + 1 - s.base
+	} else {
+		s.locations = s.locations[:last+1-s.base]
+	}
+}
+
+// bytesFrom returns the size of the entries from index on, which is an estimate if s is
+// not scanned. The caller holds Log.mu.
 func (s *segment) bytesFrom(index uint64) int64 {
+	if s.unscanned > 0 && index <= s.last() {
+		return (s.size - pageSize) * int64(s.last()+1-max(index, s.base)) / int64(s.unscanned)
+	}
 	if len(s.locations) == 0 || index > s.last() {
 		return 0
 	}
