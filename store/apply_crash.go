@@ -27,7 +27,7 @@ func (s *stateMachineContext) chargeCrash(r, n *Run, e *EndLease) (exhausted boo
 	next := Suspicion{Shared: r.Suspicion().Shared}
 	if e.Suspicion != nil {
 		next = *e.Suspicion
-		next.Shared = min(next.Shared, r.Crashes) // progress may have reset the count meanwhile
+		next.Shared = min(next.Shared, r.Crashes) // progress may have reset the count
 	}
 	n.setSuspicion(next)
 	if e.Blame != 0 {

@@ -2,7 +2,7 @@ package store
 
 import "github.com/escapement-go/scheduler/internal/format"
 
-// maxReportDelay is how long after its attempt a report counts as prompt, in ns. The
+// maxReportDelay is the longest delay (ns) after which a report counts as prompt. The
 // leader's clock then gives the finish time, so that such times follow the log's order.
 const maxReportDelay = int64(1e9)
 

@@ -10,8 +10,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// evictedFailures stands in for the parts of a run's attempt history and last error
-// that are only on disk. It keeps what Apply needs of them, so that a run can fail
+// evictedFailures summarizes the parts of a run's attempt history and last error
+// that are only on disk. It keeps the fields that Apply needs, so that a run can fail
 // again, or finish, without being loaded. It is immutable.
 type evictedFailures struct {
 	// attempts are the oldest of the run's attempts. If there are any, the last one is
@@ -292,7 +292,7 @@ func (m *RunMore) markFailuresLost() *RunMore {
 }
 
 // lostAttempt returns the marker for the i-th evicted attempt. It has no finish time, but
-// keeps what Apply reads: the size, the outcome, and the lease of the last attempt.
+// keeps the fields that Apply reads: the size, the outcome, and the lease of the last attempt.
 func (m *RunMore) lostAttempt(i int, p attemptRef) *Attempt {
 	a := Attempt{Outcome: p.outcome}
 	if i == len(m.evicted.attempts)-1 {

@@ -151,8 +151,14 @@ func (q *Query) finishedSince(r *Run) bool {
 
 // containsText reports whether data contains q.Text, verbatim or JSON-escaped.
 func (q *Query) containsText(data []byte) bool {
-	return bytes.Contains(data, q.Quoted) || bytes.Contains(data, []byte(q.Text))
+	if bytes.Contains(data, q.Quoted) || bytes.Contains(data, []byte(q.Text)) {
+		return true
+	}
+	return bytes.Contains(q.Quoted, []byte(`\u00`)) && bytes.Contains(data, []byte(unescapeHTML.Replace(string(q.Quoted))))
 }
+
+// unescapeHTML reverts the escapes that Go's JSON encoder adds, and those of other languages do not.
+var unescapeHTML = strings.NewReplacer(`\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
 // A Brief is a compact run summary, so that backends can count runs by state without
 // decoding their full records.

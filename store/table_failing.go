@@ -18,13 +18,13 @@ type Failing struct {
 	// These describe the latest failure.
 	Run     RunID // it may have finished since
 	Error   string
-	RetryAt int64 // ns elapsed at which its backoff ends, or 0 if it has none
+	RetryAt int64 // ns elapsed at which its backoff ends, or 0 without a backoff
 
 	Runs     int // unfinished runs with a failed attempt
 	LongRuns int // those with many failed attempts, which took at least [LongFailure]
 }
 
-// LongFailure is how long attempts must keep failing before that is reported.
+// LongFailure is the duration of repeated failures after which they are reported.
 const LongFailure = 5 * time.Minute
 
 // manyFailures is about how many attempts the default backoff makes in a minute.
@@ -37,7 +37,7 @@ func (r *Run) isRetrying() bool {
 }
 
 // Failing summarizes the run's failed attempts. It is zero unless the run is being
-// retried. If the first failure is no longer on record, the run's creation stands in.
+// retried. If the first failure is no longer on record, the run's creation time is used.
 func (r *Run) Failing() (f Failing) {
 	if !r.isRetrying() {
 		return f

@@ -11,7 +11,7 @@ import (
 
 // A crashJudge gathers the facts of each [processLoss], and keeps its verdicts while the
 // leases end, which may take several entries. Unlike the rest of the dispatcher it is not
-// derived from the state: a new leader judges the remaining leases by themselves.
+// derived from the state: a new leader judges the remaining leases in isolation.
 type crashJudge struct {
 	detachedAt map[uint64]int64                   // elapsed ns, by session
 	verdicts   map[uint64]map[uint64]crashVerdict // by session and fencing token
@@ -28,7 +28,7 @@ func newCrashJudge() crashJudge {
 	return crashJudge{make(map[uint64]int64), make(map[uint64]map[uint64]crashVerdict), make(map[string]nodeLoss)}
 }
 
-// forget drops what is known about a session that was deleted or has reconnected.
+// forget deletes the record of a session that was deleted or has reconnected.
 func (j *crashJudge) forget(session uint64) {
 	delete(j.detachedAt, session)
 	delete(j.verdicts, session)

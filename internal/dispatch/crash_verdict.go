@@ -14,11 +14,11 @@ const (
 	// maxClosed limits how long (ns) a run's last trial has its worker to itself.
 	maxClosed = int64(10 * time.Minute)
 
-	// confineFor is how long (ns) runs are confined after several nodes were lost with
+	// confineFor is the duration (ns) of confinement after several nodes were lost with
 	// runs of their task. The cause may be a power failure, so they are not yet suspects.
 	confineFor = int64(time.Minute)
 
-	// maxSharedCrashes ends the restarts of runs that are never told apart. Halving a
+	// maxSharedCrashes ends the restarts of runs that are never separated. Halving a
 	// worker's runs takes far fewer.
 	maxSharedCrashes = 20
 )
@@ -32,7 +32,7 @@ type processLoss struct {
 	widespread func(task string) bool // another node was just lost with runs of the task
 }
 
-// A crashVerdict is what a [processLoss] means for one of its runs; see [store.EndLease].
+// A crashVerdict is the effect of a [processLoss] on one of its runs; see [store.EndLease].
 type crashVerdict struct {
 	suspicion *store.Suspicion
 	blame     store.Blame
@@ -68,7 +68,7 @@ func (p *processLoss) judge(now int64) map[uint64]crashVerdict {
 	for _, r := range p.runs {
 		var v crashVerdict
 		culprit := slices.Contains(culprits, r)
-		// A run beside the suspects may have been new and fatal. So a suspect fails, and a
+		// Another run on the worker may have been new and fatal. So a suspect fails, and a
 		// task is first named, only if there was none or the worker could not stay closed.
 		certain := culprit && (len(culprits) == len(p.runs) || p.at > r.Suspicion().Since+maxClosed)
 		charged := culprit && len(culprits) == 1 && (certain || !onLastTrial(r))

@@ -11,7 +11,7 @@ import (
 )
 
 // An isolationClass determines which runs may share a process; see [trialPlanner]. Each
-// class has a [workerGroup] of its own, so that its runs never block those of another.
+// class has a [workerGroup] of its own, so that its runs never block another class.
 type isolationClass struct {
 	kind   isolationKind
 	cohort cohortID // for suspectRuns and probeRuns
@@ -103,7 +103,7 @@ func (t *crashingTasks) classify(task string, own isolationClass) (class isolati
 // workerIsolation restricts the runs that a worker gets. The [trialPlanner] sets it for
 // each pass. The zero value admits every run that needs no trial and is not confined.
 type workerIsolation struct {
-	trial      isolationClass // the runs that are, or are about to be, on trial here
+	trial      isolationClass // the runs of the current or next trial on this worker
 	restricted bool           // any of the next four is set
 
 	hosts     bool // it executes a suspect, possibly past the window

@@ -12,7 +12,7 @@ type Voter struct {
 	Reachable bool
 }
 
-// votersValidFor is how long (ns) a list of voters is relied on.
+// votersValidFor is the lifetime (ns) of a cached list of voters.
 const votersValidFor = int64(3 * time.Second)
 
 // A quorumGuard keeps runs that may crash their process from so many voters at once that

@@ -38,7 +38,7 @@ func (d *Dispatcher) OccupiedWorkers(st *store.State, age time.Duration) (occupi
 }
 
 // longAttempts returns, by session, the runs that have held a slot for at least age. The
-// start of an adopted lease is not replicated, so its run's due time stands in.
+// start of an adopted lease is not replicated, so its run's due time is used.
 func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.Duration) map[uint64][]*store.Run {
 	bySession := make(map[uint64][]*store.Run)
 	for id, l := range r.leases {

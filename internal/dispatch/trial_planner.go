@@ -221,7 +221,7 @@ func (p *trialPlanner) pendingCohorts(e *logEntryBuilder) (cohorts []*pendingCoh
 	return cohorts, slices.ContainsFunc(p.ready.index.isolated, func(g *workerGroup) bool { return g.partitions > 0 })
 }
 
-// isEligible reports whether the first entry of w stands for a run that may still start.
+// isEligible reports whether the first entry of w refers to a run that may still start.
 func (b *readyQueue) isEligible(w *runHeap, st *store.State) bool {
 	r := st.LiveRun(w.head().id)
 	return w.isCurrent(w.head(), r) && st.PausedBy(r) == nil

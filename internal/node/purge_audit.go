@@ -21,7 +21,7 @@ const OperationRecords = "console.operations"
 var redactCommandRuns = threshold.New(65_536, 1)
 
 // redactAudit removes users' values from the audit records and events up to a log index:
-// those of all filters, and of the signals to runs that are gone. The state machine cannot
+// the values of all filters, and of signals to runs that are gone. The state machine cannot
 // tell which runs have expired, so each node looks for them before it purges its files.
 func (n *Node) redactAudit(ctx context.Context, through uint64) error {
 	if err := n.redactOperations(ctx); err != nil || !n.Replica.Meta().PurgeRedacts {

@@ -70,7 +70,7 @@ func (d *troubleDetector) find(ctx context.Context) []health.Problem {
 		health.Summarize(tasks, health.MoreFailingTasks), health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows))
 }
 
-// keepsFailing reports whether failures have outlasted a brief outage: they went on for
+// keepsFailing reports whether failures have outlasted a brief outage: they lasted for
 // [store.LongFailure], or the backoff has delayed the next attempt by troubleWait.
 func keepsFailing(f *store.Failing, wall, elapsed int64) bool {
 	if f.LongRuns >= manyLongFailures {
@@ -167,7 +167,7 @@ func (d *troubleDetector) describeStarvedSchedules(waits map[*store.Schedule]*st
 	return problems
 }
 
-// starvedBy returns what keeps run, of schedule sc, from starting, or "" if the wait is
+// starvedBy describes the blocker of run, of schedule sc, or "" if the wait is
 // intended or reported by another rule.
 func (d *troubleDetector) starvedBy(sc *store.Schedule, run *store.Run) string {
 	gates, _ := d.dispatch.Explain(run)
@@ -248,7 +248,7 @@ func wasLost(run *store.Run) bool {
 }
 
 // checkSlots reports the task that holds the most slots of each worker on which no
-// attempt has ended for troubleWait. Long attempts are acceptable if they have a time
+// attempt has finished for troubleWait. Long attempts are acceptable if they have a time
 // limit and delay no other task.
 func (d *troubleDetector) checkSlots() (problems []health.Problem) {
 	var workers []dispatch.OccupiedWorker

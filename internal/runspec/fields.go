@@ -112,7 +112,7 @@ var Fields = []RunOptionField{
 	},
 	{
 		"heartbeat_timeout", "2m", limitCodec(true, func(t *RunTemplate) *int64 { return &t.HeartbeatTimeout }),
-		"Time after which an attempt that reports no progress fails. Only Go workers enforce it. Defaults to the task's setting.",
+		"Time after which an attempt that reports no progress fails. Defaults to the task's setting.",
 	},
 }
 

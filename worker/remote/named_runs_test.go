@@ -31,6 +31,11 @@ func TestNamedRun_InputKeepsItsSize(t *testing.T) {
 			}
 		}
 
+		_, err = enqueue(`"<a href=\"x\">"`)
+		apitest.NoError(t, err)
+		found := apitest.Collect(t, w.s.Runs(t.Context(), scheduler.RunFilter{Text: `<a href="x">`}))
+		apitest.WantEqual(t, "runs found by their text", len(found), 1)
+
 		for name, input := range map[string]string{
 			"too large": `"x` + largest[1:],
 			"too deep":  strings.Repeat("[", 1001) + strings.Repeat("]", 1001),

@@ -56,7 +56,7 @@ func (r *Service) resolveCommand(ctx context.Context, id store.RunID) (c *store.
 	c = new(store.Resolve)
 	c.Run, err = r.finishedRunCommand(ctx, id)
 	if errors.Is(err, store.ErrNotFound) || err == nil && !c.Run.Row.Resolvable() {
-		err = nodeerr.ErrOutdated // it has changed meanwhile
+		err = nodeerr.ErrOutdated // it changed after the read
 	}
 	if err != nil {
 		return nil, nil, err
