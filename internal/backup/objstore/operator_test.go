@@ -59,14 +59,22 @@ func (in *instance) reasons(ctx context.Context) (all []string) {
 }
 
 type ack struct {
-	id scheduler.RunID
-	at time.Time
+	id       scheduler.RunID
+	sent, at time.Time // its log entry has a time in between
 }
 
-// matches reports whether r has exactly the runs that were acknowledged until a time.
+// matches reports whether r has the runs that were acknowledged until a time, and none that
+// was sent later.
 func (in *instance) matches(r restored, until time.Time) (acked []ack, ok bool) {
-	acked = slices.DeleteFunc(slices.Clone(in.acked), func(a ack) bool { return a.at.After(until) })
-	return acked, len(acked) == len(r.runs) && !slices.ContainsFunc(acked, func(a ack) bool { return !slices.Contains(r.runs, a.id) })
+	for _, a := range in.acked {
+		switch has := slices.Contains(r.runs, a.id); {
+		case has && a.sent.After(until), !has && !a.at.After(until):
+			return nil, false
+		case has:
+			acked = append(acked, a)
+		}
+	}
+	return acked, len(acked) == len(r.runs)
 }
 
 // An operator applies random actions to the instances that share a location.
@@ -199,8 +207,9 @@ func (o *operator) work(in *instance) {
 	o.resume(in, false)
 	for range 1 + o.random.IntN(3) {
 		time.Sleep(time.Millisecond)
+		sent := time.Now()
 		run := apitest.Enqueue(o.t, in.members[0].s, apitest.Echo, "input", scheduler.In(1000*time.Hour))
-		in.acked = append(in.acked, ack{run.ID(), time.Now()})
+		in.acked = append(in.acked, ack{run.ID(), sent, time.Now()})
 		time.Sleep(policy.SyncInterval + time.Millisecond)
 	}
 }
