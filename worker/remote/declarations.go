@@ -75,9 +75,8 @@ func (w *Worker) declare(ctx context.Context) error {
 		res, err := w.sendDeclarations(ctx)
 		switch {
 		case err == nil:
-			for _, warning := range res.Warnings {
-				w.log.Warn("node warned about a declaration", keyWorker, w.name, keyReason, warning)
-			}
+			w.warnings = nil
+			w.logNewWarnings(res)
 			if w.pending = res.Pending; w.pending != "" {
 				w.log.Info("some declarations must wait; will retry", keyWorker, w.name, keyReason, w.pending)
 			}
@@ -103,12 +102,23 @@ func (w *Worker) repeatDeclarations(ctx context.Context) {
 		res, err := w.sendDeclarations(ctx)
 		switch {
 		case err == nil:
+			w.logNewWarnings(res)
 			w.pending = res.Pending
 		case ctx.Err() == nil && err.Error() != w.pending:
 			w.pending = err.Error()
 			w.log.Warn("cannot complete the declarations; will retry", keyWorker, w.name, keyError, err)
 		}
 	}
+}
+
+// logNewWarnings logs the warnings of res that the previous response lacked.
+func (w *Worker) logNewWarnings(res *pb.DeclareResponse) {
+	for _, warning := range res.Warnings {
+		if !slices.Contains(w.warnings, warning) {
+			w.log.Warn("node warned about a declaration", keyWorker, w.name, keyReason, warning)
+		}
+	}
+	w.warnings = res.Warnings
 }
 
 func (w *Worker) sendDeclarations(ctx context.Context) (*pb.DeclareResponse, error) {

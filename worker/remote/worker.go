@@ -46,6 +46,7 @@ type Worker struct {
 
 	declarations *pb.DeclareRequest // without a session; nil if there are none
 	pending      string             // why some declarations must be repeated, if they must
+	warnings     []string           // of the last response to the declarations
 	cluster      string             // ID of the session's cluster; written only while no stream can attach
 
 	streamLoop, reportLoop, logLoop *stall.RetryLoopMonitor

@@ -30,6 +30,7 @@ class Schedules:
         self._entries: dict[str, pb.ScheduleFile] = {}
         self._stored_in: str | None = None  # the ID of the cluster that has them all
         self._superseded = threading.Event()
+        self._warnings: list[str] = []  # of the last response
 
     def add(self, name: str, task: str, value: object, options: Mapping[str, Any]) -> None:
         if not isinstance(name, str) or not isinstance(task, str):
@@ -71,8 +72,6 @@ class Schedules:
                     raise Error(f"declare schedules: {error}", error.code) from None
                 backoff.wait(error, check)
 
-        for warning in response.warnings:
-            logger.warning("node warned about a schedule: %s", warning)
         if response.pending:
             logger.info("some schedule changes must wait; will retry: %s", response.pending)
             superseded = self._superseded = threading.Event()
@@ -88,6 +87,10 @@ class Schedules:
         )
         call = Call(self._connection, "Declarations/Declare", request, pb.DeclareResponse, _TIMEOUT)
         response = call.run(check)
+        for warning in response.warnings:
+            if warning not in self._warnings:
+                logger.warning("node warned about a schedule: %s", warning)
+        self._warnings = list(response.warnings)
         if not response.pending:
             self._stored_in = opened.cluster
         return response
