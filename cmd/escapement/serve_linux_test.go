@@ -45,7 +45,11 @@ type server struct {
 }
 
 func (o *operator) serve(args ...string) *server {
-	s := &server{operator: o, cmd: o.command(append([]string{"serve", "--http-addr", "127.0.0.1:0"}, args...)...)}
+	return o.start(o.command(append([]string{"serve", "--http-addr", "127.0.0.1:0"}, args...)...))
+}
+
+func (o *operator) start(cmd *exec.Cmd) *server {
+	s := &server{operator: o, cmd: cmd}
 	out, err := s.cmd.StdoutPipe()
 	apitest.NoError(o.T, err)
 	s.cmd.Stderr, s.output = s.cmd.Stdout, bufio.NewScanner(out)
