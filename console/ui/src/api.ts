@@ -47,7 +47,7 @@ export function dated(path: string): string {
   return !past || /[?&]as_of=/.test(path) ? path : `${path}${path.includes('?') ? '&' : '?'}as_of=${encodeURIComponent(past)}`;
 }
 
-type Options = { headers?: Record<string, string>; signal?: AbortSignal };
+type Options = { headers?: Record<string, string>; signal?: AbortSignal; lines?: boolean };
 
 export async function call<T>(method: string, path: string, body?: unknown, options: Options = {}): Promise<T> {
   const headers: Record<string, string> = { Accept: 'application/json', ...options.headers };
@@ -56,7 +56,7 @@ export async function call<T>(method: string, path: string, body?: unknown, opti
 
   let answer: Response;
   try {
-    answer = await fetch(`${api}${dated(path)}`, {
+    answer = await fetch(`${api}${options.lines ? path : dated(path)}`, {
       method,
       headers,
       body: method === 'GET' || method === 'DELETE' ? undefined : JSON.stringify(body ?? {}),
@@ -73,7 +73,7 @@ export async function call<T>(method: string, path: string, body?: unknown, opti
 
   const text = await answer.text();
   if (answer.ok) {
-    const value = text ? parse(text) : undefined;
+    const value = options.lines ? text.split('\n').filter(Boolean).map(parse) : text ? parse(text) : undefined;
     if (method !== 'GET' && value?.warnings) warnings.value = value.warnings;
     return value as T;
   }
@@ -91,6 +91,9 @@ export function problemOf(method: string, answer: Response, text: string): Probl
 }
 
 export const get = <T>(path: string, signal?: AbortSignal) => call<T>('GET', path, undefined, { signal });
+
+// getLines reads JSON Lines. Such routes have no past.
+export const getLines = <T>(path: string, signal?: AbortSignal) => call<T[]>('GET', path, undefined, { signal, lines: true });
 
 // newID makes a version 7 UUID. As Idempotency-Key it becomes the ID of what a call asks for, so asking again does nothing twice.
 export function newID(): string {

@@ -60,6 +60,10 @@ document.addEventListener('visibilitychange', connect); // at once: a page that 
 
 const rest = 1000; // between two questions for the same thing, however much happens
 
+// usePoll calls ask at once and then repeatedly. Logs and streams use it instead of an event stream of their own: a browser allows
+// six connections per host across all windows. A failed request is repeated at the next turn.
+export const usePoll = (ask: (stop: AbortSignal) => Promise<void>, every: number, on: unknown[]) => useLive(stop => ask(stop).catch(() => {}), '', every, on);
+
 // useLive calls ask at once, and again whenever its topic has news. It returns a way to ask out of turn.
 export function useLive(ask: (stop: AbortSignal) => Promise<void>, topic: Topic, every: number, on: unknown[]): () => Promise<void> {
   const now = useRef<() => Promise<void>>(async () => {});

@@ -8,6 +8,7 @@ import { mark } from './marks';
 import { prefs } from './prefs';
 import { complaint } from './reasons';
 import { mount, to } from './router';
+import { has } from './session';
 import { clock, full, now, relative, span } from './time';
 import { type Key, t } from './words';
 
@@ -122,10 +123,11 @@ export function trouble(err: Error, again: () => unknown) {
 // failed says in a note that an action did not work, and why.
 export const failed = (err: unknown) => toast([h('b', t('Action failed')), ': ', complaint(err)]);
 
-// Snippet shows the same call in Go and over HTTP, to be copied.
+// Snippet shows the same call in Go and over HTTP, to be copied. Users of "escapement serve" get only the latter.
 export function Snippet({ go, http }: { go: string; http: string }) {
   const which = useSignal('Go');
   const text = which.value === 'Go' ? go : http;
+  if (has('serve')) return http ? h('div.always.code-box', h('pre.code.wrap', { tabindex: 0 }, http), copy(http)) : null;
   return h(
     'div.stack.tight',
     h(
@@ -152,7 +154,7 @@ export function Snippet({ go, http }: { go: string; http: string }) {
     h('pre.code.wrap', { tabindex: 0 }, text),
   );
 }
-export const snippet = (go: string, http: string) => h('details', h('summary.small', t('Equivalent Go and HTTP calls')), h(Snippet, { go, http }));
+export const snippet = (go: string, http: string) => h('details', h('summary.small', t(has('serve') ? 'Equivalent HTTP request' : 'Equivalent Go and HTTP calls')), h(Snippet, { go, http }));
 
 // runCall is the snippet of a change of one run.
 export const runCall = (id: string, go: string, path: string, body: unknown = {}) =>

@@ -88,16 +88,16 @@ export const weekday = (at: number, z = zone()) => {
   return chinese() ? `周${'日一二三四五六'[w]}` : days[w]!;
 };
 
-// clock is a moment as short as it can be: the day only if it is another one, seconds only if it is near.
+// clock is a moment as short as it can be: the day only if it is another one, seconds only if it is near. It names its zone.
 export function clock(at: number, z = zone()): string {
   const there = local(at, z);
   const here = local(now.peek(), z);
   const day = there.day === here.day ? '' : `${date(at, z)}${there.year === here.year ? '' : ` ${there.year}`} `;
-  return day + (Math.abs(at - now.peek()) < 72e5 ? hms(at, z) : hm(at, z));
+  return day + (Math.abs(at - now.peek()) < 72e5 ? hms(at, z) : hm(at, z)) + ` ${zoneText(z, at)}`;
 }
 
-export function zoneText(z = zone()): string {
-  const m = offset(now.peek(), z) / 6e4;
+export function zoneText(z = zone(), at = now.peek()): string {
+  const m = offset(at, z) / 6e4;
   const a = Math.abs(m);
   return `UTC${m ? `${m < 0 ? '−' : '+'}${Math.floor(a / 60)}${a % 60 ? `:${two(a % 60)}` : ''}` : ''}`;
 }
@@ -105,7 +105,7 @@ export function zoneText(z = zone()): string {
 // full is for tooltips: the moment in the reader's zone, and in UTC.
 export function full(at: number): string {
   const p = local(at);
-  return `${p.year}-${two(p.month + 1)}-${two(p.date)} ${hms(at)} ${zoneText()}\n${new Date(at).toISOString()}`;
+  return `${p.year}-${two(p.month + 1)}-${two(p.date)} ${hms(at)} ${zoneText(zone(), at)}\n${new Date(at).toISOString()}`;
 }
 
 // span says how long something takes, in at most two units: "8 m 42 s".

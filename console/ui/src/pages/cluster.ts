@@ -8,7 +8,7 @@ import { mark } from '../marks';
 import { button, facts, failed, input, link, note, pageHead, Since, snippet, waiting, when } from '../parts';
 import { problemSentence, sentence } from '../reasons';
 import { asOf, mount, to } from '../router';
-import { can } from '../session';
+import { can, has as hasFeature } from '../session';
 import { goDuration, ms, span } from '../time';
 import type { Cluster as Answer, Need, Node, Worker } from '../types';
 import { type Key, num, size, t, tn, tx } from '../words';
@@ -45,7 +45,7 @@ export function Cluster() {
         figure('Finished runs', num(stats.history)),
         figure('Schedules', num(stats.schedules)),
         !!c.disk_used && figure('Disk usage', size(c.disk_used), c.disk_free ? t('{size} free', { size: size(c.disk_free) }) : ''),
-        figure('Last backup', backup?.time ? when(ms(backup.time), false) : '–', backup?.error ? sentence(backup.error) : backup?.time ? '' : t('Enable with WithBackups')),
+        figure('Last backup', backup?.time ? when(ms(backup.time), false) : '–', backup?.error ? sentence(backup.error) : backup?.time ? '' : t(hasFeature('serve') ? 'Enable with --backup-dir' : 'Enable with WithBackups')),
         backup?.since && figure('Earliest recovery point', when(ms(backup.since), false), t('Search for a time such as 02:15 to view past state')),
       ),
     ),

@@ -8,10 +8,10 @@ import { button, copy, link, Since, waiting, when } from '../parts';
 import { RangeChart } from '../rangechart';
 import { problemSentence } from '../reasons';
 import { asOf, route, to } from '../router';
-import { can } from '../session';
+import { can, has } from '../session';
 import { Pulsing, usePulse } from '../shell';
 import { displayError } from '../stored';
-import { clock, goDuration, hm, ms, now, span } from '../time';
+import { clock, goDuration, hm, ms, now, span, zoneText } from '../time';
 import { rangePicker } from '../timerange';
 import type { Need, Node, Overview as Answer, Pulse, Run } from '../types';
 import { type Key, percent, t, tn, tx } from '../words';
@@ -132,7 +132,7 @@ function need(x: Need, i: number) {
       'div.stack.tight.grow',
       h('h2', title),
       h('p.muted', say, ' ', x.since && h('span.faint.nowrap', t('Since {at}', { at: clock(ms(x.since)) }))),
-      x.proof && h('p.id.small.c-ruby.clip', { 'data-tip': displayError(x.proof) }, causeText(x.proof)),
+      x.proof && h('p.id.small.c-ruby.clip.proof', { 'data-tip': displayError(x.proof) }, causeText(x.proof)),
     ),
     h(
       'div.row',
@@ -201,7 +201,7 @@ const next = (o: Answer) =>
           'li',
           { key: x.schedule },
           h('a.clip.id', { href: to('schedules', x.schedule) }, x.schedule),
-          h('span.num.faint', hm(ms(x.at))),
+          h('span.num.faint.nowrap', `${hm(ms(x.at))} ${zoneText(undefined, ms(x.at))}`),
           h('span.end', when(Math.max(ms(x.at), now.peek()), false)), // it may have come since the answer
         ),
       ),
@@ -261,6 +261,12 @@ const beginning = [
   ],
 ] as const;
 
+const beginningWithoutGo = [
+  ['Declare a command', '# commands.conf\ncommands:\n  - {task: hello, shell: echo hello}'],
+  ['Add a schedule', '# schedules.yaml\nschedules:\n  - {id: hello, task: hello, cron: "* * * * *"}'],
+  ['Start with both files', 'escapement serve --commands commands.conf --schedules schedules.yaml'],
+] as const;
+
 const first = () =>
   h(
     'div',
@@ -274,7 +280,7 @@ const first = () =>
     ),
     h(
       'ol.steps',
-      beginning.map(([text, code], i) =>
+      (has('serve') ? beginningWithoutGo : beginning).map(([text, code], i) =>
         h('li', { key: text }, h('span.step', i + 1), h('div.stack.tight.grow', h('h2', t(text)), h('div.always.code-box', h('pre.code.wrap', code), copy(code)))),
       ),
     ),

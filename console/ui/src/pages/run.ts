@@ -7,14 +7,15 @@ import { mark, state } from '../marks';
 import { button, copy, facts, json, link, missing, note, runCall, runID, snippet, waiting, when } from '../parts';
 import { gateWord, reason, sentence, telling } from '../reasons';
 import { mount, to } from '../router';
-import { can } from '../session';
+import { can, has } from '../session';
 import { displayError } from '../stored';
-import { clock, goDuration, hm, hms, ms, now, span } from '../time';
+import { clock, goDuration, ms, now, span } from '../time';
 import type { Attempt, Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
 import { type Key, num, t, tn, tx, word } from '../words';
 import { approvalButtons } from './approval';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
+import { Command } from './command';
 import { deleteButton } from './deletion';
 import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Log } from './log';
@@ -59,12 +60,13 @@ export function Run({ id }: { id: string }) {
       ),
       h('div.row.wrap', acts(r, data)),
     ),
+    h(Command, { of: `runs/${r.id}`, topic: `run:${r.id}` }),
     r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r }) : ' '),
     resolutionNote(r),
     error && h('div.stack.loose.run-error', error, advice),
     continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
-    !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: hm(end) })].filter(Boolean).map(x => ` · ${x}`))),
+    !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: clock(end) })].filter(Boolean).map(x => ` · ${x}`))),
     r.state === 'running' && usual && !r.steps && h(Slow, { from: startOf(r), half: goDuration(usual.took_p50), most: goDuration(usual.took_p99) }),
     why?.gates && why.gates.length > 1 && why.gates.find(g => !g.open)?.name !== 'due' && gates(why.gates),
     !!why?.ahead && h('p.muted', tn('{n} run is ahead in the queue.', '{n} runs are ahead in the queue.', why.ahead)),
@@ -156,7 +158,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
         () =>
           ask(
             t('Cancel this run?'),
-            t(r.state === 'running' ? 'The handler’s context will be canceled. Work already done is not rolled back.' : 'No further attempts will start.'),
+            t(r.state === 'running' && has('serve') ? 'The run will be stopped. Work already done is not rolled back.' : r.state === 'running' ? 'The handler’s context will be canceled. Work already done is not rolled back.' : 'No further attempts will start.'),
             t('Cancel run'),
             () => then(cancelRun(r.id)),
             true,
@@ -201,7 +203,7 @@ function failure(r: Answer, failures: Attempt[]) {
     head(
       t(isFinal(r) ? 'Error' : 'Last error'),
       h('span.always', copy(displayError(text))),
-      last && h('span.faint.small', hms(ms(last.finished))),
+      last && h('span.faint.small', clock(ms(last.finished))),
     ),
     errorText(text),
     r.error_payloads !== undefined && h('div.gap-above', h('p.small.faint', t('Error payloads')), json(r.error_payloads)),
@@ -239,7 +241,7 @@ function errorText(stored: string) {
 }
 
 function payload(title: Key, value: unknown, shown: boolean) {
-  if (value === undefined && shown && title === 'Input') return null;
+  if ((value === undefined || value === null) && shown && title === 'Input') return null;
   return h(
     'section',
     head(t(title), value !== undefined && h('span.always', copy(JSON.stringify(value, null, 2)))),

@@ -22,6 +22,7 @@ import { Track } from '../track';
 import type { Cause, Causes, Count, Run, RunPage, Tally } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
 import { openBulk } from './bulk';
+import { taskCommand } from './command';
 import { deleteRun, deletionNotice } from './deletion';
 import { retryWithPlan } from './retryplan';
 import { openEnqueue } from './enqueue';
@@ -56,6 +57,7 @@ export function Runs() {
   return h(
     'div',
     head(query, { ...list, total }, causes),
+    taskCommand(query.get('task')),
     h('div.row.saved', saved(text), h('span.grow'), rangePicker()),
     h(FilterLine, { query, causes }),
     h('section.track.wide.match', { 'aria-label': t('Runs by creation time') }, needsRangeChart(query) ? h(RangeChart, { query, size: 44 }) : h(Matching, { query }), h('div.legend', barLegend())),
@@ -358,7 +360,7 @@ const nothing = (query: URLSearchParams, list: List) =>
       list.searched
         ? t('Searched back to {at} so far.', { at: clock(list.searched) })
         : query.has('text')
-          ? t('Text search scans inputs, errors and results. Use scheduler.Meta for fast lookups.')
+          ? t('Text search scans inputs, errors and results. Filters on metadata are faster.')
           : t('All retained runs were searched. Remove a filter or change the time range.'),
     ),
     h('div.row', list.more && button(t('Continue search'), list.older, { kind: 'primary' }), h('a.btn', { href: to('runs') }, t('Clear filters'))),
@@ -395,7 +397,7 @@ const none = () =>
     pageHead(t('Runs'), null, can('enqueue') && button(t('New run'), () => openEnqueue(), { icon: 'plus', kind: 'primary' })),
     empty(
       t('No runs yet'),
-      t('A run is one execution of a task. Enqueue one from Go or over HTTP:'),
+      t('A run is one execution of a task. To enqueue one:'),
       'run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})',
       'POST api/v1/runs\n\n{"name": "email.send", "payload": {"To": "a@example.com"}, "timeout": "30s"}',
     ),

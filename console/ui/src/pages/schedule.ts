@@ -7,12 +7,13 @@ import { legend, outcomes } from '../marks';
 import { button, link, note, pending, waiting, when } from '../parts';
 import { go, route, to } from '../router';
 import { can, has } from '../session';
-import { clock, date, hm, hms, ms, now, relative, weekday } from '../time';
+import { clock, date, hm, hms, ms, now, relative, weekday, zoneText } from '../time';
 import { tickKind } from '../ticks';
 import type { Days, Schedule as Answer, Ticks } from '../types';
 import { type Key, num, say, t, tn } from '../words';
 import { Advice } from './ask';
 import { Backfill } from './backfill';
+import { taskCommand } from './command';
 import { Editor } from './editor';
 import { Ledger, rowStart, scaleFor } from './ledger';
 import { Asked, Chosen } from './tick';
@@ -57,6 +58,7 @@ export function Schedule({ id }: { id: string }) {
         ],
       ),
     ),
+    taskCommand(s.task),
     h(
       'nav.tabs',
       { 'aria-label': t('Page sections') },
@@ -149,7 +151,7 @@ function upcoming(s: Answer, soon: number[], zone: string) {
         h(
           'li',
           { key: at },
-          h('span.num', (far ? `${weekday(at, zone)} ${date(at, zone)}, ` : '') + (near ? hms : hm)(at, zone)),
+          h('span.num', (far ? `${weekday(at, zone)} ${date(at, zone)}, ` : '') + `${(near ? hms : hm)(at, zone)} ${zoneText(zone, at)}`),
           h('span.end.faint', skips && i === 0 ? t('skipped if the previous run is unfinished') : relative(at)),
         ),
       ),

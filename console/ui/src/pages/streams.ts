@@ -1,17 +1,16 @@
 import { useSignal } from '@preact/signals';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { getLines } from '../api';
 import { h, type Kids } from '../h';
-import { held, useData } from '../live';
+import { useData, usePoll } from '../live';
 import { api, asOf } from '../router';
 import type { RunStream, RunStreamItem, RunStreamList } from '../types';
 import { t, tn } from '../words';
 
 const maxItems = 5000; // on the page; the download has all
-const redrawMillis = 100;
-const reconnectMillis = 15000;
+const pollMillis = 300;
 
-// Streams shows the items that a run and its steps append. It follows one stream at a
-// time, because a browser allows few connections per host.
+// Streams shows the items that a run and its steps append, one stream at a time.
 export function Streams({ id, final }: { id: string; final: boolean }): Kids {
   const list = useData<RunStreamList>(asOf() ? null : `runs/${id}/streams`, `run:${id}`, final ? 60000 : 2000);
   const chosen = useSignal('');
@@ -19,7 +18,7 @@ export function Streams({ id, final }: { id: string; final: boolean }): Kids {
   const stream = streams.find(s => s.name === chosen.value) ?? streams[0];
   if (!stream) return null;
 
-  const url = `${api}runs/${id}/streams/${encodeURIComponent(stream.name)}`;
+  const path = `runs/${id}/streams/${encodeURIComponent(stream.name)}`;
   const choose = (event: Event): void => {
     chosen.value = (event.target as HTMLSelectElement).value;
   };
@@ -33,14 +32,14 @@ export function Streams({ id, final }: { id: string; final: boolean }): Kids {
         : h('select.field', { 'aria-label': t('Stream'), value: stream.name, onchange: choose }, streams.map(s => h('option', { key: s.name, value: s.name }, s.name))),
       !final && h('span.row.small.c-green', h('i.live'), t('live')),
       h('span.grow'),
-      h('a.btn.tiny.quiet', { href: url, download: `${stream.name}.jsonl` }, t('Download all items')),
+      h('a.btn.tiny.quiet', { href: api + path, download: `${stream.name}.jsonl` }, t('Download all items')),
     ),
-    h(Items, { key: stream.name, url, stream, final }),
+    h(Items, { key: stream.name, path, stream, final }),
   );
 }
 
-function Items({ url, stream, final }: { url: string; stream: RunStream; final: boolean }): Kids {
-  const items = useItems(url, Math.max(stream.items - maxItems, 0), final);
+function Items({ path, stream, final }: { path: string; stream: RunStream; final: boolean }): Kids {
+  const items = useItems(path, Math.max(stream.items - maxItems, 0), final);
   const list = useRef<HTMLOListElement>(null);
   const atEnd = useRef(true);
   useLayoutEffect(() => {
@@ -63,49 +62,15 @@ function Items({ url, stream, final }: { url: string; stream: RunStream; final: 
   );
 }
 
-// useItems returns the latest items of a stream, from offset start on. It continues after
-// the stream's end if the run is retried.
-function useItems(url: string, start: number, final: boolean): RunStreamItem[] {
+// useItems returns the latest items of a stream, from offset start on.
+function useItems(path: string, start: number, final: boolean): RunStreamItem[] {
   const items = useSignal<RunStreamItem[]>([]);
-  const received = useRef<RunStreamItem[]>([]);
-  const next = useRef(start);
-
-  useEffect(() => {
-    let source: EventSource | undefined;
-    let redraw = 0;
-    let reconnect = 0;
-
-    const show = (): void => {
-      received.current = received.current.slice(-maxItems);
-      redraw = held.peek() ? window.setTimeout(show, redrawMillis) : 0;
-      if (!redraw) items.value = [...received.current];
-    };
-    const open = (): void => {
-      source?.close();
-      if (document.hidden) return;
-      source = new EventSource(`${url}?as=events&offset=${next.current}`);
-      source.addEventListener('item', event => {
-        const item = JSON.parse((event as MessageEvent<string>).data) as RunStreamItem;
-        received.current.push(item);
-        next.current = item.offset + 1;
-        redraw ||= window.setTimeout(show, redrawMillis);
-      });
-      source.addEventListener('end', () => source?.close());
-      source.onerror = () => {
-        if (source?.readyState === EventSource.CLOSED) reconnect = window.setTimeout(open, reconnectMillis);
-      };
-    };
-
-    show();
-    open();
-    document.addEventListener('visibilitychange', open);
-    return () => {
-      clearTimeout(redraw);
-      clearTimeout(reconnect);
-      document.removeEventListener('visibilitychange', open);
-      source?.close();
-    };
-  }, [url, final, items]);
+  const poll = async (stop: AbortSignal): Promise<void> => {
+    const last = items.peek().at(-1);
+    const fresh = await getLines<RunStreamItem>(`${path}?offset=${last ? last.offset + 1 : start}`, stop);
+    if (fresh.length > 0 && !stop.aborted) items.value = [...items.peek(), ...fresh].slice(-maxItems);
+  };
+  usePoll(poll, final ? 15000 : pollMillis, [path, final]);
   return items.value;
 }
 

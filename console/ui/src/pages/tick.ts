@@ -8,7 +8,7 @@ import { button, facts, failed, input, link, runID, snippet } from '../parts';
 import { sentence } from '../reasons';
 import { mount, to } from '../router';
 import { can } from '../session';
-import { atWall, clock, date, goDuration, hms, local, ms, now, relative, span, weekday } from '../time';
+import { atWall, clock, date, goDuration, hms, local, ms, now, relative, span, weekday, zoneText } from '../time';
 import { fine, tickKind } from '../ticks';
 import type { Schedule, Tick, TickAnswer } from '../types';
 import { type Key, t } from '../words';
@@ -45,7 +45,7 @@ function card(s: Schedule, zone: string, at: number, tick: Tick | undefined, ans
   return h(
     'section.panel',
     { 'aria-live': 'polite' },
-    h('div.panel-head', kind && tickMark(kind, 14, 16), h('h2.num', `${weekday(at, zone)} ${date(at, zone)}, ${hms(at, zone).replace(/:00$/, '')}`)),
+    h('div.panel-head', kind && tickMark(kind, 14, 16), h('h2.num', `${weekday(at, zone)} ${date(at, zone)}, ${hms(at, zone).replace(/:00$/, '')} ${zoneText(zone, at)}`)),
     h(
       'div.panel-body.stack',
       h('p.answer', text || ' '),
