@@ -135,7 +135,7 @@ func (c *Config) Validate(id string) error {
 	}
 
 	errs.checkTimeouts(cmp.Or(c.Heartbeat, DefaultHeartbeat), cmp.Or(c.Election, DefaultElection), cmp.Or(c.Lease, DefaultLease))
-	rejectIf(id != "" && len(c.Peers) > 0 && !seen[id], "Peers must include this node, %q", id)
+	rejectIf(id != "" && len(c.Peers) > 0 && !seen[id], "Peers must include this node, %q: set its node ID to one of theirs", id)
 	rejectIf(c.lacksCredentials() && !c.Insecure && !c.allowsLocalSecret(),
 		"Secret or TLS is required unless Bind is a loopback address; give all nodes the same Secret")
 	rejectIf(c.Secret != "" && len(c.Secret) < minSecretBytes, "Secret is %d bytes long, must be at least %d", len(c.Secret), minSecretBytes)

@@ -57,10 +57,10 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET runs/{id}/retry-plan", Read, "Show what a retry would do with each step of a workflow.", h.runs.planRetry),
 		newRoute("POST runs/{id}/retry", Retry, "Retry a run now, resetting its attempts.", h.runs.retry),
 		newRoute("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", h.runs.retrySteps),
-		newRoute("POST runs/{id}/resolve", Resolve, "Record the result of a failed run or step, and continue its workflow. Requires Config.AllowResolve.", h.runs.resolve),
+		newRoute("POST runs/{id}/resolve", Resolve, "Record the result of a failed run or step, and continue its workflow. Requires --console-allow-resolve (in Go, Config.AllowResolve).", h.runs.resolve),
 		newRoute("POST runs/{id}/reschedule", Retry, "Change a pending run's due time, priority or queue.", h.runs.reschedule),
 		newRoute("POST runs/{id}/cancel", Cancel, "Cancel a run.", h.runs.cancel),
-		newRoute("DELETE runs/{id}", Delete, "Delete a finished run with its steps and logs. Requires Config.AllowDelete.", h.runs.delete),
+		newRoute("DELETE runs/{id}", Delete, "Delete a finished run with its steps and logs. Requires --console-allow-delete (in Go, Config.AllowDelete).", h.runs.delete),
 		newRoute("POST runs/{id}/pause", Cancel, "Pause a run, so that no new attempt or step starts.", h.runs.pause),
 		newRoute("POST runs/{id}/resume", Cancel, "Resume a paused run.", h.runs.resume),
 		newRoute("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", h.enqueues.runAgain),
@@ -71,7 +71,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET runs/preview", Read, "Preview a bulk retry, cancel or delete.", h.bulk.preview),
 		newRoute("POST runs/retry", Bulk, "Retry all matching runs.", h.bulk.retry),
 		newRoute("POST runs/cancel", Bulk, "Cancel all matching runs.", h.bulk.cancel),
-		newRoute("POST runs/delete", Bulk, "Delete all matching finished runs. Requires Config.AllowDelete.", h.bulk.delete),
+		newRoute("POST runs/delete", Bulk, "Delete all matching finished runs. Requires --console-allow-delete (in Go, Config.AllowDelete).", h.bulk.delete),
 		newRoute("POST purge", Delete, "Remove the data of deleted and expired runs from every node's files now.", h.runs.purge),
 		newRoute("GET operations/{id}", Read, "Get the progress of a bulk operation.", h.runner.status),
 		newRoute("DELETE operations/{id}", Bulk, "Stop a bulk operation without reverting its changes.", h.runner.stop),
@@ -131,7 +131,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 
 		newRoute("GET settings", ReadAudit, "List the scheduler's and the console's options.", h.meta.settings),
 
-		newRoute("GET backup", Backup, "Download a backup of this node. Requires Config.AllowBackup.", h.backups.download),
+		newRoute("GET backup", Backup, "Download a backup of this node. Requires --console-allow-backup (in Go, Config.AllowBackup).", h.backups.download),
 
 		newRoute("GET health", Read, "Get this node's health. The status is 503 if it is unhealthy.", h.cluster.health),
 		newRoute("GET status", Read, "Get the status of all nodes, and all alerts.", h.cluster.status),

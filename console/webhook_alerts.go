@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/notify"
 )
@@ -137,7 +138,7 @@ func (e *alertEvaluator) workloadAlerts(ctx context.Context, in *alertRuleInput)
 // forWebhook returns a copy of n with its text masked and shortened.
 func (n *Need) forWebhook() Need {
 	out := *n
-	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskText(n.Text)), fmt.Sprintf("%.1000s", n.Proof), nil
+	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskText(n.Text)), fmt.Sprintf("%.1000s", message.Display(n.Proof)), nil
 	return out
 }
 

@@ -91,7 +91,7 @@ func (c *handlerContext) std() context.Context {
 // its own and used the default for scheduled runs.
 func (c *handlerContext) timedOut() error {
 	if t, set := c.run.Timeout(); !set {
-		return fmt.Errorf("%w after %v, the default for runs of its schedule: set scheduler.Timeout", ErrTimeout, time.Duration(t))
+		return fmt.Errorf("%w after %v, the default for runs of its schedule: give the task or schedule a timeout", ErrTimeout, time.Duration(t))
 	}
 	return ErrTimeout
 }

@@ -169,7 +169,7 @@ type SizeError struct {
 
 // Error returns the size, the limit and a remedy.
 func (e *SizeError) Error() string {
-	return fmt.Sprintf("%s of %d bytes exceeds the limit of %d: raise WithMaxPayload, or store the data elsewhere", e.What, e.Size, e.Limit)
+	return fmt.Sprintf("%s of %d bytes exceeds the limit of %d: raise --max-payload (in Go, WithMaxPayload), or store the data elsewhere", e.What, e.Size, e.Limit)
 }
 
 // Unwrap returns ErrTooLarge.

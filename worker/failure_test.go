@@ -395,7 +395,7 @@ func TestLongPool_LimitsPayloadSizes(t *testing.T) {
 					}
 					return
 				}
-				want := fmt.Sprintf("result of %d bytes exceeds the limit of %d: raise WithMaxPayload, or store the data elsewhere", size, limit)
+				want := fmt.Sprintf("result of %d bytes exceeds the limit of %d: raise --max-payload (in Go, WithMaxPayload), or store the data elsewhere", size, limit)
 				if got.Outcome != store.OutcomePermanent || got.Error != want || got.Result != nil {
 					t.Errorf("got %v %q with %d bytes", got.Outcome, got.Error, len(got.Result))
 				}

@@ -52,7 +52,7 @@ func (a *app) lintCommand() *cobra.Command {
 	cmd.Example = "  escapement lint schedules.yaml --strict\n  escapement lint commands.conf schedules.yaml\n  escapement lint '30 2 * * *' --zone Europe/Berlin"
 
 	flags := cmd.Flags()
-	flags.StringVar(&l.zone, "zone", "UTC", "default time zone, as set by WithZone")
+	flags.StringVar(&l.zone, "zone", "UTC", "default time zone of the node")
 	flags.StringVar(&l.dialect, "dialect", "standard|seconds?", "syntax of expression arguments, such as quartz")
 	flags.StringSliceVar(&l.tasks, "tasks", nil, "valid task names besides those of commands files (default any, without such a file)")
 	flags.Uint8VarP(&l.ticks, "ticks", "n", 3, "`number` of ticks to list")

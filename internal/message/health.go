@@ -120,7 +120,7 @@ const (
 	ScheduleFailed    = "schedule %q has failed (runs in a row: %d): %s"
 	ScheduleStarved   = "schedule %q has been unable to start run %v for over ten minutes: %s"
 	TaskFailing       = "task %q keeps failing (retrying runs: %d, such as %v): %s"
-	SlotsHeld         = "task %q has held %d of the %d slots of worker %q for over ten minutes (oldest run: %v); give it a Timeout or a queue with a Limit"
+	SlotsHeld         = "task %q has held %d of the %d slots of worker %q for over ten minutes (oldest run: %v); give it a timeout or a queue with a limit"
 	WorkflowOversized = "workflow %q keeps adding steps: run %v has %d, and the limit is %d; end its loop, or use ContinueAsNew or child workflows"
 
 	ScheduleKeepsFailing = "its schedule is reported as failing"

@@ -2,8 +2,8 @@ package message
 
 // Lint findings about queue and tenant settings.
 const (
-	LintQueueUndeclared     = "queue %q keeps settings that the application no longer declares: remove them with SetQueue or scheduler.WithPrune()"
-	LintTenantUndeclared    = "tenant %q keeps settings that the application no longer declares: remove them with SetTenant or scheduler.WithPrune()"
+	LintQueueUndeclared     = "queue %q keeps settings that the application no longer declares: clear them, or enable pruning"
+	LintTenantUndeclared    = "tenant %q keeps settings that the application no longer declares: clear them, or enable pruning"
 	LintKeyHoldsPermits     = "one key suspended by the KeyBreaker of queue %q can hold all of its MaxActive permits: set KeyMaxActive below MaxActive"
 	LintBreakerTripsFirst   = "one failing key can trip the Breaker of queue %q, which stops all keys: raise its Min above that of KeyBreaker"
 	LintBreakerUnreachable  = "the %[2]s of queue %[1]q needs more attempts within its window than %[3]s allows: lower Min or raise Within"

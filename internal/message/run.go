@@ -29,10 +29,10 @@ const (
 	ResourcesBusy      = "run requires %s, but no worker for task %q has that much available"
 	NotDue             = "run is not due yet"
 	NoWorkerAccepting  = "no worker for task %q is accepting runs"
-	OnlySlotBusy       = "the only slot for task %q is in use; raise WithConcurrency"
-	AllSlotsBusy       = "all %d slots for task %q are in use; raise WithConcurrency"
-	TaskUsesSlots      = "task %q is using %d of the %d slots for task %q; give it a Timeout or a queue with a Limit, or raise WithConcurrency"
-	TenantUsesOnlySlot = "tenant %q is using the only worker slot for task %q; raise WithConcurrency to run more at once"
+	OnlySlotBusy       = "the only slot for task %q is in use; raise the workers' concurrency"
+	AllSlotsBusy       = "all %d slots for task %q are in use; raise the workers' concurrency"
+	TaskUsesSlots      = "task %q is using %d of the %d slots for task %q; give it a timeout or a queue with a limit, or raise the workers' concurrency"
+	TenantUsesOnlySlot = "tenant %q is using the only worker slot for task %q; raise the workers' concurrency to run more at once"
 	TenantUsesAllSlots = "tenant %q is using all %d slots for task %q; limit its concurrency to leave capacity for other tenants"
 )
 

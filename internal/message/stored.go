@@ -34,7 +34,7 @@ const (
 	DeletedWhileQueued = "the schedule was deleted while the run was queued"
 	TotalTimeoutWith   = "total timeout exceeded: %s"
 	TotalTimeout       = "total timeout exceeded"
-	WorkerLost         = "%s: the attempt may have partly run (use RetryNow if repeating it is safe)"
+	WorkerLost         = "%s: the attempt may have partly run (retry it if repeating it is safe)"
 	CanaryRedeclared   = "reverted: the schedule's declaration was changed back to the active version"
 )
 

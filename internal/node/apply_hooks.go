@@ -79,7 +79,7 @@ func (rec *eventTelemetryReporter) recordTick(e *store.Event) {
 	rec.tel.Tick(e.Tick.Outcome)
 	rec.alerts.addForTick(e.Schedule, e.Tick)
 	if e.Tick.Outcome == store.TickSkipped && e.Schedule.Skips == store.ManySkips {
-		rec.log.Warn("schedule skipped 3 ticks in a row because a run is unfinished; consider scheduler.Timeout",
+		rec.log.Warn("schedule skipped 3 ticks in a row because a run is unfinished; consider a timeout",
 			keySchedule, e.Schedule.ID, keyRun, e.Tick.Run, keySince, e.Tick.Run.Time())
 	}
 }

@@ -241,7 +241,7 @@ func (w *localWorker) logUnreachableLimits() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.cfg.Queues)) {
 		if limit := w.cfg.Queues[name].Limit; limit > uint32(w.cfg.Slots) {
-			w.log.Warn("queue concurrency limit exceeds this node's worker concurrency: raise WithConcurrency", keyQueue, name, keyLimit, limit, keySlots, w.cfg.Slots)
+			w.log.Warn("queue concurrency limit exceeds this node's worker concurrency: raise --concurrency (in Go, WithConcurrency)", keyQueue, name, keyLimit, limit, keySlots, w.cfg.Slots)
 		}
 	}
 }

@@ -118,6 +118,6 @@ func CheckPayload(input []byte, meta []store.Pair, limit int) error {
 
 // PayloadTooLarge returns an error that wraps [store.ErrPayloadTooLarge].
 func PayloadTooLarge(what string, size, limit int) error {
-	return fmt.Errorf("%w: %s of %d bytes exceeds the limit of %d: raise it with WithMaxPayload, or pass a reference to the data",
+	return fmt.Errorf("%w: %s of %d bytes exceeds the limit of %d: raise --max-payload (in Go, WithMaxPayload), or pass a reference to the data",
 		store.ErrPayloadTooLarge, what, size, limit)
 }

@@ -177,7 +177,7 @@ func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	if err != nil {
 		text := errors.New(secretFilter.redact(err.Error()))
 		if prohibited(err) {
-			return Response{}, scheduler.Permanent(fmt.Errorf("%w: see Endpoint.Allow", text))
+			return Response{}, scheduler.Permanent(fmt.Errorf("%w: see allow in a commands file (in Go, Endpoint.Allow)", text))
 		}
 		return Response{}, text
 	}

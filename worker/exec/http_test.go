@@ -273,7 +273,7 @@ func TestHTTP_BlocksLoopback(t *testing.T) {
 			if err == nil || run.Attempt != 1 {
 				t.Errorf("after %d attempts: %v", run.Attempt, err)
 			}
-			contains(t, "error", run.Error, "see Endpoint.Allow", "/***")
+			contains(t, "error", run.Error, "see allow in a commands file (in Go, Endpoint.Allow)", "/***")
 		})
 	}
 }
@@ -287,7 +287,7 @@ func TestHTTP_IgnoresCustomDialer(t *testing.T) {
 	task := exec.HTTP("t", retryOnce)
 	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: strings.Replace(address, "http:", "https:", 1), Transport: &http.Transport{Dial: dial, DialTLS: dial}}))
 	run, _, _ := runTask(t, s, task, exec.Request{})
-	contains(t, "error", run.Error, "see Endpoint.Allow")
+	contains(t, "error", run.Error, "see allow in a commands file (in Go, Endpoint.Allow)")
 }
 
 func TestHTTP_RejectsInvalidInput(t *testing.T) {

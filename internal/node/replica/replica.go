@@ -273,9 +273,9 @@ func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueueP
 		return err
 	}
 	if _, ok := q.OfTenant(); ok {
-		return fmt.Errorf("%w: the tenant is not configured and has no runs; create it with SetTenant", err)
+		return fmt.Errorf("%w: the tenant is not configured and has no runs; give it settings first", err)
 	}
-	hint := "the queue is not configured and has no runs; create it with SetQueue"
+	hint := "the queue is not configured and has no runs; give it settings first"
 	if suggestion := suggest.Nearest(q.Name, r.QueueNames()); suggestion != "" {
 		hint = fmt.Sprintf("did you mean %q?", suggestion)
 	}

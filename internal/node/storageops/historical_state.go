@@ -73,7 +73,7 @@ func (s *Service) openArchive(ctx context.Context, t time.Time) (*archive.Archiv
 		return nil, err
 	}
 	if s.cfg.Backups.Dir == "" {
-		return nil, fmt.Errorf("viewing the scheduler's state at a past time requires WithBackups: %w", store.ErrNotFound)
+		return nil, fmt.Errorf("viewing the scheduler's state at a past time requires --backup-dir (in Go, WithBackups): %w", store.ErrNotFound)
 	}
 	if now := s.replica.Clock().Now(); t.After(now) {
 		return nil, fmt.Errorf("requested time %v is in the future: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)

@@ -41,7 +41,7 @@ func (r *Reconciler) warnOfNewer(newer []*store.Schedule) {
 	for _, sc := range newer {
 		if sc.Next != 0 && !sc.Paused && warnings < maxUndeclaredWarnings {
 			warnings++
-			r.log.Warn("schedule of a newer generation stays active; to roll back, raise the generation number in WithApp", keyScheduleID, sc.ID)
+			r.log.Warn("schedule of a newer generation stays active; to roll back, raise the generation number", keyScheduleID, sc.ID)
 		}
 	}
 }

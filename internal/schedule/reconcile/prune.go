@@ -103,7 +103,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 		if !files.deletes(orphan) {
 			ids = append(ids, orphan.sc.ID)
 			if warn && !r.cfg.Authoritative && orphan.sc.Next != 0 && !orphan.sc.Paused && len(ids) <= maxUndeclaredWarnings {
-				r.log.Warn("schedule is no longer declared but is still active; remove it with DeleteSchedule or WithPrune", keyScheduleID, orphan.sc.ID)
+				r.log.Warn("schedule is no longer declared but is still active; delete it, or set prune: true in a schedule file (in Go, WithPrune)", keyScheduleID, orphan.sc.ID)
 			}
 			continue
 		}

@@ -91,7 +91,7 @@ func (r *Reconciler) reviewQueues() bool {
 		if r.undeclaredQueue(r.cfg, &q) && !slices.Contains(prunable, q) && warnings < maxUndeclaredWarnings {
 			warnings++
 			kind, name := describeQueue(&q)
-			r.log.Warn("settings are no longer declared but still apply; remove them with SetQueue, SetTenant or WithPrune", keyKind, kind, keyName, name)
+			r.log.Warn("settings are no longer declared but still apply; clear them, or enable pruning", keyKind, kind, keyName, name)
 		}
 	}
 	return len(prunable) > 0

@@ -221,7 +221,7 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	switch {
 	case current == nil || current.Stands(&attempt.Schedule):
 	case current.App == d.Schedule.App && current.Gen > d.Schedule.Gen:
-		r.log.Warn("schedule declaration ignored because a newer release of the app owns the schedule; to override it, raise the generation number in WithApp",
+		r.log.Warn("schedule declaration ignored because a newer release of the app owns the schedule; to override it, raise the generation number",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	case current.Declared == attempt.Declared:
 		r.log.Warn("schedule was edited after it was declared; keeping the edit instead of the declared definition",

@@ -97,7 +97,7 @@ func (r *Reconciler) findRecreated() []prunedSchedule {
 func (r *Reconciler) warnOfRecreated(known []prunedSchedule) {
 	list := slices.DeleteFunc(r.findRecreated(), func(p prunedSchedule) bool { return slices.Contains(known, p) })
 	for _, p := range list[:min(len(list), maxUndeclaredWarnings)] {
-		r.log.Warn("recreated a schedule that a newer generation had pruned; to roll back, raise the generation number in WithApp", keyScheduleID, p.ID)
+		r.log.Warn("recreated a schedule that a newer generation had pruned; to roll back, raise the generation number", keyScheduleID, p.ID)
 	}
 }
 

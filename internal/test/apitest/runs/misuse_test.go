@@ -222,7 +222,7 @@ func TestMisuse_OversizedResult(t *testing.T) {
 		if !ok || ended.Attempt != 1 {
 			t.Fatalf("got %v, want a failure on attempt 1", err)
 		}
-		if want := "result of 202 bytes exceeds the limit of 100: raise WithMaxPayload, or store the data elsewhere"; ended.Err.Error() != want {
+		if want := "result of 202 bytes exceeds the limit of 100: raise --max-payload (in Go, WithMaxPayload), or store the data elsewhere"; ended.Err.Error() != want {
 			t.Errorf("got %q, want %q", ended.Err, want)
 		}
 	})

@@ -130,7 +130,7 @@ func TestExplain(t *testing.T) {
 		},
 			`scheduled [due] waiting to retry after error: first line until 1m0s`,
 			`running [] attempt 1 has been running since 2000-01-01T00:00:00Z`,
-			`ready [worker] the only slot for task "block" is in use; raise WithConcurrency`,
+			`ready [worker] the only slot for task "block" is in use; raise the workers' concurrency`,
 			`scheduled [due] run is not due yet until 1h0m1s`,
 			`ready [handler] no live worker has a handler for task "unhandled"`)
 		if e, err := s.Explain(t.Context(), running.ID()); err != nil || !e.Run.Started.Equal(apitest.Epoch) {

@@ -236,7 +236,7 @@ func TestWithConcurrency_ExcludesCriticalReserve(t *testing.T) {
 					t.Errorf("Leased = %d, want %d", got, c.want)
 				}
 				apitest.WantState(t, s, urgent.ID(), scheduler.Running)
-				want := `msg="queue concurrency limit exceeds this node's worker concurrency: raise WithConcurrency" queue=default limit=21 slots=20`
+				want := `msg="queue concurrency limit exceeds this node's worker concurrency: raise --concurrency (in Go, WithConcurrency)" queue=default limit=21 slots=20`
 				if got := strings.Contains(log.String(), want); got != c.warned {
 					t.Errorf("warned: %v, want %v:\n%s", got, c.warned, log.String())
 				}

@@ -404,7 +404,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 		}{
 			{1, "right", nil},
 			{2, "wrong", nil},
-			{1, "right", []string{"schedule declaration ignored because a newer release of the app owns the schedule; to override it, raise the generation number in WithApp"}},
+			{1, "right", []string{"schedule declaration ignored because a newer release of the app owns the schedule; to override it, raise the generation number"}},
 			{1, "wrong", nil},
 			{3, "right", nil},
 		} {

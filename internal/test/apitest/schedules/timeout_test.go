@@ -103,7 +103,7 @@ func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 		time.Sleep(40 * time.Minute)
 		apitest.WantLines(t, "starts", journal.Take(), "11m0s", "1h17m0s")
 		failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
-		if len(failed) != 1 || !strings.Contains(failed[0].Error, "timed out after 1h0m0s, the default for runs of its schedule: set scheduler.Timeout") {
+		if len(failed) != 1 || !strings.Contains(failed[0].Error, "timed out after 1h0m0s, the default for runs of its schedule: give the task or schedule a timeout") {
 			t.Errorf("failed runs = %+v, want one that hit the default timeout", failed)
 		}
 		apitest.Shutdown(t, s)
