@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -84,7 +85,7 @@ func (w *Worker) drainLogs(ctx context.Context) {
 // maxLogLine is the line length limit in bytes.
 const maxLogLine = 16 << 10
 
-var sources = []string{runlog.FromLogger, runlog.FromOutput, "stdout", "stderr", runlog.Gap}
+var sources = []string{runlog.FromLogger, runlog.FromOutput, "stdout", "stderr", runlog.Gap, taskinfo.SourceCommand, taskinfo.SourceDescription}
 
 func lineToProto(l *runlog.Line) *pb.Line {
 	return &pb.Line{Number: l.Number, Time: l.Time, Source: l.Source, Level: int32(l.Level), Text: l.Text}

@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -151,6 +152,9 @@ func (r runsServer) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb
 		for line, err := range r.node.Logs(ctx, runID(q.Run), f) {
 			if readErr = err; err != nil {
 				return
+			}
+			if taskinfo.IsHeader(line.Source) { // only the console reads it
+				continue
 			}
 			select {
 			case lines <- line:

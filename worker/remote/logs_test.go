@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -49,6 +50,27 @@ func TestWorker_LogsSurvivePartition(t *testing.T) {
 		if n != 60 {
 			t.Errorf("lines = %d, want 60", n)
 		}
+	})
+}
+
+func TestWorker_RecordsCommandForConsoleOnly(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		commands := new(taskinfo.Catalog)
+		commands.Set(map[string]taskinfo.Summary{block.Name(): {CommandLine: "sleep 1", Description: "Waits"}})
+		w.startWorker(w.config("worker"), apitest.Root.Commands(commands), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
+			scheduler.Current(ctx).Logger().Info("done")
+			return n, nil
+		}))
+		id, follow := apitest.Enqueue(t, w.s, block, 1).ID(), scheduler.LogFilter{Follow: true}
+		texts := func(lines []scheduler.LogLine) (out []string) {
+			for _, l := range lines {
+				out = append(out, l.Source+": "+l.Text)
+			}
+			return out
+		}
+
+		apitest.WantLines(t, "on the node", texts(apitest.Collect(t, w.s.Logs(t.Context(), id, follow))), "command: sleep 1", "description: Waits", "log: done")
+		apitest.WantLines(t, "in a client", texts(apitest.Collect(t, w.client().Logs(t.Context(), id, follow))), "log: done")
 	})
 }
 
