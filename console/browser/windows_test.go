@@ -54,8 +54,11 @@ func TestRunPage_WorksInFiveWindows(t *testing.T) {
 	for range 4 {
 		windows = append(windows, windows[0].another())
 	}
-	for _, p := range windows {
+	for i, p := range windows {
 		p.visit("runs/" + run.ID().String())
+		if n := eval[int](p, "localStorage.windows = Number(localStorage.windows ?? 0) + 1"); n != i+1 {
+			t.Fatalf("window %d does not share its profile, and so its connections, with the others", i+1)
+		}
 		p.waitForText("line 1")
 		p.waitForText("token 1")
 	}
