@@ -36,7 +36,7 @@ export const displayForms: readonly DisplayForm[] = [
   { id: 'DeletedWhileQueued', stored: /^the schedule was deleted before its turn came$/s, display: 'the schedule was deleted while the run was queued' },
   { id: 'TotalTimeoutWith', stored: /^the time for all its attempts and steps is over: (.*?)$/s, display: 'total timeout exceeded: {a}' },
   { id: 'TotalTimeout', stored: /^the time for all its attempts and steps is over$/s, display: 'total timeout exceeded' },
-  { id: 'WorkerLost', stored: /^(.*?): nobody knows how far it came; RetryNow runs it again, if that is safe$/s, display: '{a}: the attempt may have partly run (use RetryNow if repeating it is safe)' },
+  { id: 'WorkerLost', stored: /^(.*?): nobody knows how far it came; RetryNow runs it again, if that is safe$/s, display: '{a}: the attempt may have partly run (retry it if repeating it is safe)' },
   { id: 'CanaryRedeclared', stored: /^reverted: what is in force was declared$/s, display: 'reverted: the schedule\'s declaration was changed back to the active version' },
   { stored: /^(.*?); step (.*?): (.*?)$/s, display: '{a}; step {b}: {c}' },
   { stored: /^canceled: (.*?)$/s, display: 'canceled: {a}' },
