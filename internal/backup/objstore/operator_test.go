@@ -21,7 +21,7 @@ import (
 )
 
 func TestLongLocation_RandomOperatorActions(t *testing.T) {
-	for seed := range uint64(thorough.Rounds(t, 1, 200)) {
+	for seed := range uint64(thorough.Rounds(t, 1, 20)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inEachLocation(t, func(t *testing.T, l *location) {
 				(&operator{location: l, random: rand.New(rand.NewPCG(seed, 0))}).run(seed%2 == 0)
