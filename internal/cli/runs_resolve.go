@@ -32,7 +32,21 @@ func (a *app) resolveRun(ctx context.Context, r *apiRequest, args []string) (err
 	case string(jsonField(response, "continued")) == "true":
 		defer a.notef("The workflow continues.")
 	default:
-		defer a.notef("The workflow was not retried. See: escapement runs retry %s --dry-run", formatCell(parent))
+		defer a.notef("The workflow was not retried. See: escapement runs retry %s --dry-run", a.outermostRun(ctx, formatCell(parent)))
 	}
 	return a.print(response, func(json.RawMessage) [][]string { return table("", "id", "task", "state")(run) })
+}
+
+// outermostRun returns the workflow that encloses run id and is not itself a step, since
+// a failed step cannot be retried. It stops at a run that it cannot read.
+func (a *app) outermostRun(ctx context.Context, id string) string {
+	for {
+		var run struct {
+			Parent string `json:"parent"`
+		}
+		if err := a.client.call(ctx, newGetRequest("runs/"+id, nil), &run); err != nil || run.Parent == "" {
+			return id
+		}
+		id = run.Parent
+	}
 }
