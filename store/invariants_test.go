@@ -3,6 +3,7 @@ package store_test
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
@@ -123,6 +124,10 @@ func (ic *invariantChecker) checkEvent(e store.Event) {
 	case store.EventRunPaused, store.EventRunResumed:
 		if l := ic.lookup(e); l != nil {
 			l.run, l.paused = e.Run, e.Kind == store.EventRunPaused
+		}
+	case store.EventSteps: // any other change of the record
+		if l := ic.lookup(e); l != nil {
+			l.run = e.Run
 		}
 	case store.EventTick:
 		ic.ticked(e.Tick)
@@ -293,7 +298,7 @@ func (ic *invariantChecker) checkState(s *store.State) {
 		}
 		live++
 		if got != l.run {
-			ic.t.Errorf("run %v: record differs from its last event", id)
+			ic.t.Errorf("run %v: record differs from its last event (-event +state):\n%s", id, gocmp.Diff(l.run, got, gocmp.Exporter(func(reflect.Type) bool { return true })))
 		}
 		if l.leased && l.run.Place == store.PlaceResuming && ic.fits(l.run) {
 			ic.t.Errorf("run %v did not resume despite a free permit", id)

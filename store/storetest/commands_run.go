@@ -258,6 +258,15 @@ func (g *Generator) yield(s *store.State) store.Command {
 	return store.Command{Kind: store.KindYield, Yield: y}
 }
 
+// resolve generates a [store.Resolve] command, usually for a run that did not succeed.
+func (g *Generator) resolve() store.Command {
+	c := g.runCommand(store.KindResolve).Run
+	for tries := 20; tries > 0 && (c.Row == nil || !c.Row.Resolvable()); tries-- {
+		c = g.runCommand(store.KindResolve).Run
+	}
+	return store.Command{Kind: store.KindResolve, Resolve: &store.Resolve{Run: *c, Result: []byte("1")}}
+}
+
 // runCommand generates a command of the given kind for a random run. A command for
 // a finished run normally carries the run's stored record, but the generator
 // sometimes omits it.

@@ -210,7 +210,7 @@ func (g *Generator) command(s *store.State) store.Command {
 		return g.deleteOrPurge(s)
 	}
 	if format.Resolve.Open(s) && g.oneIn(40) {
-		return store.Command{Kind: store.KindResolve, Resolve: &store.Resolve{Run: *g.runCommand(store.KindResolve).Run, Result: []byte("1")}}
+		return g.resolve()
 	}
 	if format.Streams.Open(s) && g.oneIn(30) {
 		return g.appendItems(s)
