@@ -128,6 +128,17 @@ def test_older_node_is_told_from_invalid_run(node, client, status, code):
     assert error.value.code == code
 
 
+@pytest.mark.parametrize(
+    ("fault", "code"), [("closed", "unknown_task"), ("outcome_unknown", "outcome_unknown")]
+)
+def test_refusal_of_a_starting_node_is_definite(node, client, fault, code):
+    node.faults["Enqueue"].append((grpc.StatusCode.UNAVAILABLE, fault))
+    node.faults["Enqueue"].append((grpc.StatusCode.FAILED_PRECONDITION, "unknown_task"))
+    with pytest.raises(escapement.Error) as error:
+        client.enqueue("task")
+    assert error.value.code == code
+
+
 def test_ids_of_a_batch_ascend(client):
     ids = client.enqueue_many("task", range(100))
     assert ids == sorted(set(ids))
@@ -159,7 +170,7 @@ def refusing():
 def test_refused_connection_is_definite(refusing):
     with escapement.Client(refusing, enqueue_timeout=0.1) as client:
         for call in (client.enqueue, client.get, client.cancel):
-            with pytest.raises(escapement.Error, match="cannot connect") as error:
+            with pytest.raises(escapement.Error, match="no node is available") as error:
                 call(ID)
             assert error.value.code == "unavailable"
 

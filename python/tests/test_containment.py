@@ -85,7 +85,7 @@ def test_standard_logging_reaches_run_log(node, serve, caplog):
         other.join()
 
     handlers = list(logging.root.handlers)
-    serve(handler)
+    serve(handler, capture_logs=True)  # pytest has logging handlers of its own
     node.next("Work").assign(1)
     node.report()
     assert node.logged() == ["page 7", "once"]

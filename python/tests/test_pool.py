@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from escapement import Error, _attempt, _pool, current
+from escapement import Error, Worker, _attempt, _pool, current
 from escapement import _pb as pb
 from escapement._blocking import Supervisor
 from escapement._children import Children
@@ -23,13 +23,13 @@ PATIENCE = 10
 class Harness:
     """A pool of one slot, whose reports go to a queue."""
 
-    def __init__(self, handler, loop):
+    def __init__(self, handler, loop, **options):
         self.time = 0.0
         self.reports = queue.SimpleQueue()
         executor = Executor(Invoker({"task": handler}, loop), Children("", {}, None), self, None)
         executor.max_payload = 100
         self.pool = _pool.Pool(
-            executor, LogSender(self), Reporter(self), Supervisor(), 1, {}, PATIENCE
+            executor, LogSender(self), Reporter(self), Supervisor(), 1, {}, PATIENCE, **options
         )
         self.pool.renew(0)
 
@@ -55,8 +55,8 @@ class Harness:
 def harness(monkeypatch):
     pools = []
 
-    def harness(handler, loop=None):
-        h = Harness(handler, loop)
+    def harness(handler, loop=None, watched=("task",), reuse_threads=False):
+        h = Harness(handler, loop, watched=set(watched), prefetch=True, reuse_threads=reuse_threads)
         pools.append(h.pool)
         for module in (_pool, _attempt):
             monkeypatch.setattr(module, "now", lambda: h.time)
@@ -162,6 +162,20 @@ def test_progress_restarts_heartbeat_timeout(harness):
     assert h.outcome() == pb.Report.SUCCEEDED
 
 
+@pytest.mark.parametrize(
+    ("reports", "outcome"), [(False, pb.Report.SUCCEEDED), (True, pb.Report.FAILED)]
+)
+def test_undeclared_heartbeat_timeout_starts_with_progress(harness, caplog, reports, outcome):
+    steps = Steps()
+    h = harness(steps, watched=())
+    h.assign(heartbeat_timeout=2 * 10**9)
+    steps.do(lambda run: reports and run.progress(0))
+    h.advance(3)
+    steps.finish()
+    assert h.outcome() == outcome
+    assert "set heartbeat_timeout on the task" in caplog.text
+
+
 @pytest.mark.parametrize("exclusive", [False, True])
 def test_hung_handler_is_abandoned_unless_exclusive(harness, exclusive):
     steps = Steps()
@@ -184,20 +198,18 @@ def test_hung_handler_is_abandoned_unless_exclusive(harness, exclusive):
     assert h.reports.get(timeout=HANG).fence == 3
 
 
-@pytest.mark.parametrize(("seconds", "threads"), [(0, 1), (0.002, 3)])
-def test_only_trivial_handlers_share_a_thread(harness, seconds, threads):
-    variable, seen = contextvars.ContextVar("variable"), []
+@pytest.mark.parametrize("reuse", [False, True])
+def test_runs_share_thread_local_state_only_on_request(harness, reuse):
+    variable, local, seen = contextvars.ContextVar("variable"), threading.local(), []
 
     def handler(_):
-        seen.append((threading.current_thread(), variable.get(None)))
-        variable.set("leaked")
-        h.time += seconds
+        seen.append((hasattr(local, "user"), variable.get(None)))
+        local.user = variable.set("leaked")
 
-    h = harness(handler)
+    h = harness(handler, reuse_threads=reuse)
     h.assign([1, 2, 3])
     assert [h.outcome() for _ in range(3)] == [pb.Report.SUCCEEDED] * 3
-    assert len({thread for thread, _ in seen}) == threads
-    assert not any(value for _, value in seen)
+    assert seen == [(False, None), (reuse, None), (reuse, None)]
 
 
 def test_prefetch_ends_when_handlers_slow_down(harness):
@@ -216,6 +228,41 @@ def test_prefetch_ends_when_handlers_slow_down(harness):
     assert h.outcome() == pb.Report.RELEASED
     assert h.pool.credit().any == 1
     steps.finish()
+
+
+def test_prefetch_ends_with_an_at_most_once_run(harness):
+    h = harness(lambda _: h.advance(0.0005))
+    h.assign([1])
+    h.outcome()
+    assert h.pool.credit().any > 1
+    h.assign([2], at_most_once=True)
+    h.outcome()
+    assert h.pool.credit().any == 1
+
+
+@pytest.mark.parametrize("on_schedule", [False, True])
+@pytest.mark.parametrize(
+    ("options", "watched", "prefetch"),
+    [
+        ({"attempts": 2}, set(), True),
+        ({"attempts": 1}, set(), False),
+        ({"at_most_once": True}, set(), False),
+        ({"heartbeat_timeout": 1}, {"task"}, True),
+    ],
+)
+def test_declared_options_reach_the_pool(monkeypatch, on_schedule, options, watched, prefetch):
+    def pool(*_, **options):
+        raise LookupError(options)
+
+    monkeypatch.setattr("escapement._worker.Pool", pool)
+    worker = Worker("localhost:1", app="shop")
+    worker.task("task", **({} if on_schedule else options))(print)
+    worker.schedule("often", "task", every=1, **(options if on_schedule else {}))
+    with pytest.raises(LookupError) as created:
+        worker.run()
+    assert created.value.args == (
+        {"watched": watched, "prefetch": prefetch, "reuse_threads": False},
+    )
 
 
 def test_rejected_report_spares_its_batch():

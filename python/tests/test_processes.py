@@ -286,3 +286,61 @@ def test_long_multiprocessing_does_not_start_another_worker(node, program, isola
     assert p.result("pool", "spawn") == p.result("pool", "forkserver") == [2, 4]
     node.next("Open")
     assert node.requests["Open"].empty()
+
+
+@pytest.mark.parametrize("isolation", ["thread", "process"])
+def test_long_fork_exits_when_it_leaves_its_handler(program, isolation):
+    p = program(
+        f"""
+        worker = make(isolation={isolation!r})
+
+        @worker.task("sync")
+        def fork(how):
+            if pid := os.fork():
+                return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+            if how == "raise":
+                raise OSError
+            if how != "return":
+                sys.exit(how)
+
+        @worker.task("async")
+        async def _(how):
+            return fork(how)
+
+        worker.run()
+        """
+    )
+    for task in ("sync", "async"):
+        assert [p.result(task, how) for how in (0, 3, "return", "raise")] == [0, 3, 0, 1]
+
+
+@pytest.mark.parametrize(
+    ("options", "setup", "captured"),
+    [
+        ("", "pass", True),
+        ("", "output.setFormatter(Redactor())", False),
+        ("", "output.addFilter(lambda _: False)", False),
+        ("isolation='process'", "output.setFormatter(Redactor())", False),
+        ("isolation='process', capture_logs=True", "output.setFormatter(Redactor())", True),
+        ("capture_logs=False", "pass", False),
+    ],
+)
+def test_long_capture_does_not_bypass_redaction(node, program, options, setup, captured):
+    p = program(
+        f"""
+        worker = make({options})
+        worker.task("log")(lambda text: logging.getLogger("app").warning(text))
+
+        class Redactor(logging.Formatter):
+            def format(self, record):
+                return super().format(record).replace("secret", "***")
+
+        if __name__ == "__main__":
+            output = logging.StreamHandler()
+            {setup}
+            logging.basicConfig(handlers=[output])
+            worker.run()
+        """
+    )
+    p.result("log", "secret")
+    assert node.logged() == (["secret"] if captured else [])

@@ -83,7 +83,8 @@ def parse_arguments() -> argparse.Namespace:
     add("--tasks", type=int, default=10_000, help="tasks per round")
     add("--threads", type=int, default=8, help="handlers that run at once")
     add("--only", choices=["Escapement", "Dramatiq"], help="skip the other system")
-    add("--worker-options", type=json.loads, default={}, help="arguments of Worker, as JSON")
+    reuse = '{"reuse_threads": true}'  # as Dramatiq does
+    add("--worker-options", type=json.loads, default=reuse, help="arguments of Worker, as JSON")
     add("--prefetch", type=int, default=0, help="Dramatiq's prefetch; 0 is its default")
     arguments = parser.parse_args()
     if min(arguments.rounds, arguments.tasks, arguments.threads) < 1:

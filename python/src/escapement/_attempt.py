@@ -96,6 +96,8 @@ class Attempt:
         self.ended = False
         """The handler has returned."""
         self.progress: tuple[float, str] | None = None
+        self.watched = False
+        """The heartbeat timeout applies, because the handler is known to report progress."""
         self.last_beat = math.inf
         self.stalled_at = math.inf
         """When the heartbeat timeout was found to have passed."""
@@ -125,6 +127,7 @@ class Attempt:
         text = note[:_MAX_NOTE].encode(errors="backslashreplace")[:_MAX_NOTE]
         self.progress = float(fraction), text.decode(errors="ignore")
         self.beat()
+        self.watched = True
 
     def stop(self, reason: Reason) -> None:
         with self._lock:
@@ -154,7 +157,7 @@ class Attempt:
 
     def poll(self) -> Reason | None:
         """Enforce the timeouts, and return why the attempt must stop."""
-        time, limit = now(), self.assignment.heartbeat_timeout / 1e9
+        time, limit = now(), self.assignment.heartbeat_timeout / 1e9 if self.watched else 0
         if self.reason is None and time >= self.deadline:
             self.stop(Reason.TIMEOUT)
         if limit and self.stalled_at == math.inf and time - self.last_beat >= limit:

@@ -101,7 +101,7 @@ class _Server:
         handlers |= self._unpickle([s.task for s in self.program.sites if s.task not in handlers])
         self.importing = False
         self.program.set_log_levels()
-        _log_capture.install()
+        _log_capture.configure(self.program.capture_logs)
         logging.lastResort = _Forwarder(self, logging.lastResort)
 
         with private_loop() as loop:
@@ -156,8 +156,6 @@ class _Server:
         return handlers
 
     def _finish(self, attempt: _RemoteAttempt, outcome: Outcome) -> None:
-        if os.getpid() != self._pid:  # a handler's fork has returned or called sys.exit
-            os._exit(0 if isinstance(outcome, bytes) else 1)
         with contextlib.suppress(Exception):  # a later kill would lose the buffer
             sys.stdout.flush()
         with self._lock:

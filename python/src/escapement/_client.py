@@ -323,7 +323,7 @@ class Client:
         try:
             return call.run(check, connect_first=True, deadline=deadline)
         except TimeoutError as timeout:
-            what = "no node answered" if call.uncertain else "cannot connect to a node"
+            what = "no node answered" if call.uncertain else "no node is available"
             cause = f": {call.failure}" if call.failure else ""
             raise Error(f"{what}: {timeout}{cause}", "unavailable") from None
 

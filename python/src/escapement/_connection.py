@@ -289,6 +289,8 @@ class Call(Generic[M]):
                 if failure.code() not in _FAIL_OVER:
                     self.uncertain = was_uncertain or error.code == "unknown"
                     raise error from None
+                if error.code == "closed":  # the node is starting or stopped, and did nothing
+                    self.uncertain = was_uncertain
                 if failure.code() == grpc.StatusCode.DEADLINE_EXCEEDED:  # the link may be slow
                     self._timeout = min(2 * self._timeout, _MAX_CALL_TIMEOUT)
             self.failure = error

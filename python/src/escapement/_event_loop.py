@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import contextlib
+import os
 import threading
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any
 
+from . import _fork
 from ._attempt import Attempt
 from ._blocking import spawn
 from ._connection import logger
@@ -89,9 +91,13 @@ def await_on(
         assert task is not None
         _tasks.add(task)
         attempt.on_stop(lambda: notify(task))
+        pid = os.getpid()
         try:
-            done.set_result((await start(), None))
+            result = await start()
+            _fork.exit_if_forked(pid)
+            done.set_result((result, None))
         except BaseException as error:  # SystemExit would otherwise stop the loop
+            _fork.exit_if_forked(pid, error)
             done.set_result((None, error))
         finally:
             _tasks.discard(task)

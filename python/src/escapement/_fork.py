@@ -1,12 +1,14 @@
-"""Detects the forks that gRPC does not survive.
+"""Keeps forks away from the state that they inherit.
 
-gRPC prepares for a fork only if no thread is in a call. Otherwise the child inherits
-its state without its threads,
-and even a new channel can hang, abort the child or crash the parent.
+gRPC prepares for a fork only if no thread is in a call. Otherwise the child inherits its
+state without its threads, and even a new channel can hang, abort the child or crash the
+parent.
 """
 
 import contextlib
 import os
+import sys
+import traceback
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -49,3 +51,25 @@ def check_usable() -> None:
             'cannot work in it; start it with multiprocessing.get_context("spawn"), or fork first',
             "forked",
         )
+
+
+def exit_if_forked(parent: int, error: BaseException | None = None) -> None:
+    """End a fork that has left its handler, with the exit status that Python would give it.
+
+    It would otherwise continue as a copy of the worker, and execute other runs' handlers.
+    """
+    if os.getpid() == parent:
+        return
+    status = 1
+    try:
+        code = error.code if isinstance(error, SystemExit) else error
+        if code is None or isinstance(code, int):
+            status = (code or 0) & 0xFF
+        elif isinstance(code, BaseException):
+            traceback.print_exception(code)
+        else:
+            print(code, file=sys.stderr)
+        sys.stdout.flush()
+        sys.stderr.flush()
+    finally:
+        os._exit(status)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import inspect
+import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from . import _payload, _types
+from . import _fork, _payload, _types
 from ._attempt import Attempt, Failure, Outcome, Unreadable, Unstarted
 from ._blocking import Check
 from ._errors import PermanentError
@@ -36,14 +37,15 @@ class Invoker:
         except Exception as error:
             return Unreadable(f"read input or checkpoint: {error}")
 
-        execution = Execution(attempt, log, checkpoints)
+        execution, pid = Execution(attempt, log, checkpoints), os.getpid()
         try:
-            return encode_result(
-                contextvars.Context().run(self._call, attempt, execution, value, begin)
-            )
+            result = contextvars.Context().run(self._call, attempt, execution, value, begin)
+            _fork.exit_if_forked(pid)
+            return encode_result(result)
         except Unstarted as unstarted:
             return unstarted
         except BaseException as error:
+            _fork.exit_if_forked(pid, error)
             return Failure.of(error)
         finally:
             attempt.ended = True

@@ -7,7 +7,7 @@ import functools
 import heapq
 import math
 import threading
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Set
 
 from . import _pb as pb
 from ._attempt import Attempt, Failure, Reason, Unstarted
@@ -28,7 +28,6 @@ _MOVING_WAIT = 0.5  # replaces it while other runs keep starting
 _CONTACT_WAIT = 3.0  # on a slow link, pongs arrive just after a large input
 _CROWDED_DELAY = 1.0
 _STUCK_AFTER = 10.0
-_REUSE_BELOW = 0.001
 
 _REASONS = {
     pb.Ended.CANCELED: Reason.CANCELED,
@@ -57,9 +56,16 @@ class Pool:
         slots: int,
         resources: Mapping[str, int],
         patience: float,
+        *,
+        watched: Set[str],
+        prefetch: bool,
+        reuse_threads: bool,
     ) -> None:
+        """The heartbeat timeout of the watched tasks applies from the start of an attempt."""
         self._executor, self._logs, self._reporter = executor, logs, reporter
         self._supervisor, self._slots, self._patience = supervisor, slots, patience
+        self._watched, self._reuse_threads = watched, reuse_threads
+        self._warned: set[str] = set()  # only assign uses it
 
         self._lock = threading.RLock()
         self._changed = threading.Condition(self._lock)
@@ -72,7 +78,7 @@ class Pool:
         self._stuck: set[Attempt] = set()
         self._free = dict(resources)
         self._free_units = {r: list(range(n)) for r, n in resources.items() if n <= _NUMBERED}
-        self._prefetch = Prefetch(slots)
+        self._prefetch = Prefetch(slots, prefetch)
         self._contact = -math.inf  # when the last answered Attach or Ping was sent
         self._last_start = -math.inf
         self._draining = False
@@ -85,11 +91,16 @@ class Pool:
     def assign(self, session: int, assign: pb.Assign) -> None:
         arrived, at = now(), assign.at
         attempts = [Attempt(a, session, arrived + max(0, a.due - at) / 1e9) for a in assign.runs]
+        for attempt in attempts:
+            if attempt.assignment.heartbeat_timeout:
+                self._watch(attempt)
         with self._lock:
             for attempt in attempts:
                 if attempt.key in self._held or attempt.key in self._recent:
                     continue
                 self._held[attempt.key] = attempt
+                if attempt.assignment.at_most_once:
+                    self._prefetch.enabled = False
                 if attempt.due > arrived:
                     heapq.heappush(self._delayed, (attempt.due, attempt.key, attempt))
                 else:
@@ -178,6 +189,18 @@ class Pool:
                 for a in self._held.values()
             ]
 
+    def _watch(self, attempt: Attempt) -> None:
+        """Spare a handler that may predate progress: the timeout would fail all its long runs."""
+        task = attempt.assignment.task
+        attempt.watched = task in self._watched
+        if not attempt.watched and task not in self._warned:
+            self._warned.add(task)
+            logger.warning(
+                "a run of task %r has a heartbeat timeout, which applies only once its handler "
+                "calls progress; to enforce it from the start, set heartbeat_timeout on the task",
+                task,
+            )
+
     def _dispatch(self) -> None:
         """Start a thread for each attempt that can run, and release those that cannot."""
         while True:
@@ -186,34 +209,39 @@ class Pool:
                     if self._closed:
                         return
                     self._changed.wait(self._release_overdue_locked())
-            try:
-                self._supervisor.spawn("attempt", functools.partial(self._work, attempt))
-            except RuntimeError as error:
-                logger.warning("cannot start %s: %s", attempt, error)
-                with self._lock:
-                    self._vacate_locked(attempt)
-                    self._release_locked(attempt, _CROWDED_DELAY)
+            self._spawn(attempt)
+
+    def _spawn(self, attempt: Attempt) -> None:
+        try:
+            self._supervisor.spawn("attempt", functools.partial(self._work, attempt))
+        except RuntimeError as error:
+            logger.warning("cannot start %s: %s", attempt, error)
+            with self._lock:
+                self._vacate_locked(attempt)
+                self._release_locked(attempt, _CROWDED_DELAY)
+                self._changed.notify_all()
 
     def _work(self, attempt: Attempt | None) -> None:
-        """Execute an attempt.
+        """Execute an attempt, and pass its slot to a waiting run without waking _dispatch.
 
-        A new thread gives a handler new thread-local state, such as database connections. But
-        it costs more than a trivial handler, so the thread of one continues with a waiting run.
+        By default a thread ends once a handler has run on it, so that thread-local state, such
+        as a database transaction or the current user, never reaches another run.
         """
         while current := attempt:
             start, log = now(), RunLog(self._logs, current.assignment)
             report = self._executor.execute(current, log, functools.partial(self._begin, current))
-            took = now() - start
-            reuse = log.empty and (took < _REUSE_BELOW or not self._executor.uses_thread(current))
             with self._lock:
                 abandoned = current in self._abandoned
                 self._vacate_locked(current)
-                self._prefetch.measure(took)
-                if not (attempt := self._take_locked() if reuse else None):
+                self._prefetch.measure(now() - start)
+                if not (attempt := self._take_locked() if log.empty else None):
                     self._changed.notify_all()
             log.close()
             if not abandoned:
                 self._report(current, report)
+            if attempt and not self._reuse_threads and self._executor.uses_thread(current):
+                self._spawn(attempt)
+                return
 
     def _begin(self, attempt: Attempt) -> None:
         if self._draining or attempt.reason is not None or not self._in_contact():

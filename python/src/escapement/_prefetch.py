@@ -12,7 +12,9 @@ _MAX_AHEAD = 0.05
 class Prefetch:
     """Keeps slots busy with short runs while results are committed, as the Go worker does."""
 
-    def __init__(self, slots: int) -> None:
+    def __init__(self, slots: int, enabled: bool) -> None:
+        self.enabled = enabled
+        """False if runs have a single attempt: a crash would fail those that never started."""
         self._slots = slots
         self._typical = 0.0  # seconds for which an attempt holds its slot
         self._commit = 0.0
@@ -28,7 +30,7 @@ class Prefetch:
         self._typical = max(self._typical, 2 * self._slots * _MAX_AHEAD)
 
     def runs(self) -> int:
-        if not self._typical:
+        if not self.enabled or not self._typical:
             return 0
         ahead = min(_MARGIN + 2 * self._commit, _MAX_AHEAD)
         return min(int(self._slots * ahead / self._typical), _MAX_RUNS)

@@ -19,6 +19,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from . import _log_capture
 from ._invoker import Handler
 
 GUARD = '`if __name__ == "__main__":`'
@@ -91,6 +92,7 @@ class Program:
     main_module: str | None
     main_path: str | None
     log_levels: dict[str, int]
+    capture_logs: bool | None
 
     @classmethod
     def describe(cls, worker: str, registrations: Mapping[str, Registration]) -> Program:
@@ -105,7 +107,7 @@ class Program:
         loggers = [logging.root, *logging.root.manager.loggerDict.copy().values()]
         levels = {x.name: x.level for x in loggers if isinstance(x, logging.Logger)}
         sites = [r.site for r in registrations.values()]
-        return cls(worker, sites, sys.argv, name, path, levels)
+        return cls(worker, sites, sys.argv, name, path, levels, _log_capture.child_setting())
 
     def import_main(self) -> None:
         """In a child, execute the main module. Its guarded part is skipped."""

@@ -58,6 +58,11 @@ class Worker:
         concurrency: How many handlers run at once.
         isolation: Where handlers run: on a "thread" of this process, or each in a child
             "process", which can crash or be killed without affecting other runs.
+        reuse_threads: Let a thread continue with a waiting run. That is several times faster
+            for trivial handlers, but they can then see earlier runs' thread-local state.
+        capture_logs: Copy what handlers log with the logging module to their runs' logs.
+            Default: unless a custom logging handler, filter or formatter may redact it.
+            It applies to the whole process.
         labels: Labels that runs can require.
         resources: The amounts of resources, such as GPUs, that runs can use.
         patience: How long a disconnected worker keeps its runs, from 10 s to 24 h.
@@ -77,6 +82,8 @@ class Worker:
         name: str | None = None,
         concurrency: int = 8,
         isolation: Isolation = "thread",
+        reuse_threads: bool = False,
+        capture_logs: bool | None = None,
         labels: Mapping[str, str] | None = None,
         resources: Mapping[str, int] | None = None,
         patience: Duration = 10,
@@ -92,6 +99,7 @@ class Worker:
         )
         self._concurrency = _positive("concurrency", concurrency)
         self._isolation = _check_isolation(isolation)
+        self._reuse_threads, self._capture_logs = reuse_threads, capture_logs
         self._labels = dict(labels or {})
         if not all(isinstance(value, str) for value in self._labels.values()):
             raise TypeError(f"label values must be strings, got {labels!r}")
@@ -106,6 +114,8 @@ class Worker:
         self._handlers: dict[str, Handler] = {}
         self._isolated: dict[str, _program.Registration] = {}
         self._defaults: dict[str, str] = {}
+        self._watched: set[str] = set()
+        self._prefetch = True
         self._started = False
         self._stopping = False  # not an Event, whose lock a signal handler must not take
 
@@ -145,6 +155,8 @@ class Worker:
             self._handlers[name], self._defaults[name] = _types.bind(name, handler, typed), encoded
             if isolated:
                 self._isolated[name] = _program.register(name, handler, self._handlers[name])
+                self._watched.add(name)
+            self._note_options(name, defaults)
             return handler
 
         return register
@@ -160,6 +172,7 @@ class Worker:
         if self._started:
             raise RuntimeError(f"schedule {name!r} was declared after the worker started")
         self._schedules.add(name, task, value, options)
+        self._note_options(task, options)
 
     def run(self) -> None:
         """Execute runs until stop is called, then shut down gracefully.
@@ -199,6 +212,13 @@ class Worker:
         self._stopping = True
         _child.stop_worker(self._name)
 
+    def _note_options(self, task: str, options: Mapping[str, Any]) -> None:
+        """Record the options of a task or its schedule that change how the pool works."""
+        if options.get("heartbeat_timeout"):
+            self._watched.add(task)
+        if options.get("at_most_once") or options.get("attempts") == 1:
+            self._prefetch = False
+
     def _start(self, blocking: bool) -> bool:
         """Return whether to run. A child process that imports the program must not."""
         if _program.importing_for_multiprocessing():
@@ -213,7 +233,7 @@ class Worker:
         if not self._handlers:
             raise RuntimeError("the worker has no handlers; register one with @worker.task")
         self._started = True
-        _log_capture.install()
+        _log_capture.configure(self._capture_logs)
         _signals.guard_forks()
         return True
 
@@ -223,7 +243,16 @@ class Worker:
         children = Children(self._name, self._isolated, self.stop)
         executor = Executor(Invoker(self._handlers, loop), children, connection, self._codec)
         pool = Pool(
-            executor, logs, reporter, supervisor, self._concurrency, self._resources, self._patience
+            executor,
+            logs,
+            reporter,
+            supervisor,
+            self._concurrency,
+            self._resources,
+            self._patience,
+            watched=self._watched,
+            prefetch=self._prefetch,
+            reuse_threads=self._reuse_threads,
         )
         session = Session(connection, self._open_request(), self._schedules, pool, executor)
 

@@ -48,6 +48,7 @@ def announce(event, script):
 
 
 def start(script):
+    escapement.current().progress(0)  # starts the heartbeat timeout, which the tasks do not declare
     for line in script["Log"] or ():
         escapement.current().log.warning("%s", line)
     announce("started", script)
