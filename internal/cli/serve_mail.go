@@ -35,27 +35,32 @@ func (a *app) reportingOptions(cfg *service.Config, getenv func(string) string, 
 func (a *app) mailOptions(cfg *service.Config, getenv func(string) string, commands *taskinfo.Catalog, log *slog.Logger) ([]scheduler.Option, error) {
 	get := func(name string) string { return strings.TrimSpace(getenv(name)) }
 	rawURL := get("SMTP_URL")
+	hasRecipients := get("MAIL_TO") != ""
+	for _, c := range commands.All() {
+		hasRecipients = hasRecipients || len(c.MailTo) > 0
+	}
 	if cfg.Worker || rawURL == "" {
-		expected := get("MAIL_TO") != "" || rawURL != ""
-		for _, c := range commands.All() {
-			expected = expected || len(c.MailTo) > 0
-		}
 		switch {
-		case expected && cfg.Worker:
+		case cfg.Worker && (hasRecipients || rawURL != ""):
 			log.Warn("a worker sends no mail; give its mail settings and commands file to the nodes")
-		case expected:
+		case hasRecipients:
 			log.Warn("mail has recipients but no server, so none is sent; pass --smtp-url")
 		}
 		return nil, nil
 	}
 
-	if u, err := url.Parse(rawURL); err == nil && getenv("SMTP_URL") != a.Getenv("SMTP_URL") {
+	isFlag := getenv("SMTP_URL") != a.Getenv("SMTP_URL")
+	if u, err := url.Parse(rawURL); err == nil && isFlag {
 		if _, set := u.User.Password(); set {
 			return nil, exitErrorf(exitUsage, "--smtp-url must not contain a password, since any user can read the arguments of a process; set SMTP_PASSWORD")
 		}
 	}
 	server, err := mail.ParseServer(rawURL, get("SMTP_PASSWORD"))
-	if err != nil {
+	switch {
+	case err != nil && !isFlag && !hasRecipients: // the variable may be meant for the jobs
+		log.Warn("SMTP_URL is invalid, so no mail is sent", "error", err)
+		return nil, nil
+	case err != nil:
 		return nil, exitErrorf(exitUsage, "SMTP_URL %w", err)
 	}
 	to, invalid := commandfile.ParseRecipients(get("MAIL_TO"))

@@ -47,7 +47,9 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 	go func() {
 		code := cli.Run(serving, args, cli.Env{
 			Stdout: stdout, Stderr: t.Output(), IsTerminal: func(any) bool { return false },
-			Getenv: func(name string) string { return map[string]string{"HTTP_ADDR": "invalid", "LOG_LEVEL": "error"}[name] },
+			Getenv: func(name string) string {
+				return map[string]string{"HTTP_ADDR": "invalid", "LOG_LEVEL": "error", "SMTP_URL": "meant for the jobs"}[name]
+			},
 		})
 		_ = stdout.Close()
 		exited <- code
