@@ -671,6 +671,7 @@ export const zh = {
   'It was resolved manually, and that result is used.': '已手动完成，将使用该结果。',
   'The run will count as succeeded with this result, without executing. Confirm first that its work was done. This cannot be undone.': '此运行不会执行，而是以该结果记为成功。请先确认其工作已完成。此操作无法撤销。',
   'Its workflow then continues, unless the retry would be rejected or needs confirmation.': '随后其工作流将继续，除非重试会被拒绝或需要确认。',
+  'If the workflow was compensated, that did not cover this step: revert its work yourself.': '如果工作流已执行补偿，该补偿不包含此步骤：请自行撤销其效果。',
   'JSON; leave it empty if the task has no result': 'JSON；任务没有结果时留空',
   'Run rescheduled': '已重新安排运行',
   unchanged: '不变',

@@ -63,6 +63,7 @@ function ResolveForm({ run, reload, close }: { run: Run; reload: () => unknown; 
       facts(['Task', h('span.id.break', run.task)], ['Run', h('span.id', short(run.id))]),
       h('p', t('The run will count as succeeded with this result, without executing. Confirm first that its work was done. This cannot be undone.')),
       run.parent && h('p', t('Its workflow then continues, unless the retry would be rejected or needs confirmation.')),
+      run.parent && h('p', t('If the workflow was compensated, that did not cover this step: revert its work yourself.')),
       h('label.block', t('Result'), h('small', t('JSON; leave it empty if the task has no result')), h('span.field', editor), result.error && h('small.c-ruby', result.error)),
       error.value && h('div', { role: 'alert' }, note('ruby', 'failed', error.value)),
     ),
