@@ -44,10 +44,10 @@ var rejectionForms = []struct{ stored, display string }{
 	{"its run was retried and will clean up again", "the step's workflow was retried and will run its cleanup steps again"},
 	{"run has moved on", "run was modified concurrently"},
 	{"it is a step: retry its run, or ask for a new one if that has succeeded", "run is a step: retry its workflow, or enqueue a new one if it succeeded"},
-	{"steps of it were undone, so it cannot go on: RunAgain begins a new run like it", "the run's steps were compensated: use RunAgain to start a new run"},
+	{"steps of it were undone, so it cannot go on: RunAgain begins a new run like it", "the run's steps were compensated: start a new run with \"escapement runs again\" (in Go, RunAgain)"},
 	{
 		"the history of its steps is gone, so they would all run again: RunAgain begins a new run like it",
-		"the run's step history is no longer retained, so every step would repeat: use RunAgain to start a new run",
+		"the run's step history is no longer retained, so every step would repeat: start a new run with \"escapement runs again\" (in Go, RunAgain)",
 	},
 	{"it has ended already, and its steps clean up", "run already finished and is running its cleanup steps"},
 	{"it was answered before", "the waiting step already received a signal"},

@@ -102,7 +102,7 @@ func checkResolvable(run *store.Run) error {
 	case run.State == store.Skipped:
 		return fmt.Errorf("step %q was skipped; resolve the step that failed: %w", run.Step.Name, store.ErrConflict)
 	}
-	return fmt.Errorf("the workflow was compensated; start over with RunAgain: %w", store.ErrConflict)
+	return fmt.Errorf("the workflow was compensated; %s: %w", startOverHint, store.ErrConflict)
 }
 
 // checkResolvableStep rejects a step that a replay of parent would not read, or whose

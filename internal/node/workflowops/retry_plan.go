@@ -174,9 +174,15 @@ func (r *Service) planSource(ctx context.Context) retryplan.Source {
 	}}
 }
 
+// Remedies for a rejected retry, for users with and without Go.
+const (
+	retryStepsHint = `"escapement runs retry-steps" (in Go, RetrySteps)`
+	startOverHint  = `start over with "escapement runs again" (in Go, RunAgain)`
+)
+
 // refusal returns the error for the most important objection in a plan of run, or nil.
 func refusal(run *store.Run, plan []retryplan.Step) error {
-	const nameIt = `pass its ID to RetrySteps or "escapement runs retry-steps"`
+	const nameIt = "pass its ID to " + retryStepsHint
 	objecting := func(o retryplan.Objection) (steps []*store.Run) {
 		for _, step := range plan {
 			if step.Objection == o {
@@ -187,17 +193,17 @@ func refusal(run *store.Run, plan []retryplan.Step) error {
 	}
 
 	if steps := objecting(retryplan.RanAfterFailure); len(steps) > 0 {
-		remedy := "to continue anyway, pass the failed steps to RetrySteps, or start over with RunAgain"
+		remedy := "to continue anyway, pass the failed steps to " + retryStepsHint + ", or " + startOverHint
 		if run.Steps().Undone || slices.ContainsFunc(steps, func(s *store.Run) bool { return s.Step.When == store.StepUndo }) {
-			remedy = "start over with RunAgain"
+			remedy = startOverHint
 		}
 		return fmt.Errorf("the workflow has StrictRetry, and %s ran because of the failure; %s: %w", nameSteps(steps), remedy, nodeerr.ErrNotResumable)
 	}
 	if steps := objecting(retryplan.RepeatsStrictStep); len(steps) > 0 {
-		return fmt.Errorf("%s would start over, which StrictRetry does not allow; start over with RunAgain: %w", nameSteps(steps), nodeerr.ErrNotResumable)
+		return fmt.Errorf("%s would start over, which StrictRetry does not allow; %s: %w", nameSteps(steps), startOverHint, nodeerr.ErrNotResumable)
 	}
 	if steps := objecting(retryplan.UnknownOutcome); len(steps) > 0 {
-		return unknownOutcomeError(steps[0], "record its result with Resolve or, to repeat it, "+nameIt)
+		return unknownOutcomeError(steps[0], `record its result with "escapement runs resolve" (in Go, Resolve) or, to repeat it, `+nameIt)
 	}
 	if steps := objecting(retryplan.RepeatsAtMostOnce); len(steps) > 0 {
 		return fmt.Errorf("at-most-once step %q (%v) has succeeded and would run again; to allow that, %s: %w", steps[0].Step.Name, steps[0].ID, nameIt, nodeerr.ErrNotResumable)

@@ -102,8 +102,8 @@ func TestHealth_NamesStepThatBlocksSchedule(t *testing.T) {
 			f.t.Fatal(err)
 		}
 		for _, got := range []string{fmt.Sprint(f.Health(f.t.Context()).Reasons), fmt.Sprint(findings)} {
-			if !strings.Contains(got, `"download"`) || !strings.Contains(got, "TotalTimeout") {
-				f.t.Errorf("got %s, want the step and TotalTimeout", got)
+			if !strings.Contains(got, `"download"`) || !strings.Contains(got, "total timeout") {
+				f.t.Errorf("got %s, want the step and the remedy", got)
 			}
 		}
 	})
