@@ -93,20 +93,30 @@ func (d partDir) put(_ context.Context, name string, data []byte) error {
 	return os.Rename(f.Name(), d.Path(name))
 }
 
-// usedParts returns the names of a node's parts that the backups in dir list, each with the
-// modification time of the newest such backup.
-func usedParts(dir, node string) (map[string]time.Time, error) {
+// A partUse describes a part as the backups list it.
+type partUse struct {
+	written time.Time // modification time of the newest such backup
+	size    int64     // the smallest, since a part that was written again may be compressed differently
+}
+
+// usedParts returns a node's parts that the backups in dir list, by name.
+func usedParts(dir, node string) (map[string]partUse, error) {
 	indexes, err := readIndexes(dir, node)
-	used := make(map[string]time.Time)
+	used := make(map[string]partUse)
 	for path, index := range indexes {
 		var written time.Time
 		if info, err := os.Lstat(path); err == nil {
 			written = info.ModTime()
 		}
 		for _, p := range index.Parts {
-			if !used[p.Name].After(written) {
-				used[p.Name] = written
+			use, found := used[p.Name]
+			if !found || p.Size < use.size {
+				use.size = p.Size
 			}
+			if written.After(use.written) {
+				use.written = written
+			}
+			used[p.Name] = use
 		}
 	}
 	return used, err

@@ -3,8 +3,11 @@ package backup
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
@@ -15,10 +18,11 @@ const inspectInterval = time.Minute
 
 // An inventory is what a node's retained backups needed when it was last taken.
 type inventory struct {
-	files    []string             // paths of its backups and log segments
-	parts    map[string]time.Time // by name, the time of the newest backup that lists the part
-	complete bool                 // the newest backup has its parts and an unbroken log
-	damage   string               // what is missing, if anything
+	files    []string           // paths of its backups and log segments
+	sizes    map[string]int64   // of its backups, by path
+	parts    map[string]partUse // by name
+	complete bool               // the newest backup has its parts and an unbroken log
+	damage   string             // what is missing, if anything
 }
 
 // takeInventory lists the node's files in dir. It also gives each part the modification time of
@@ -31,6 +35,7 @@ func (s *Service) takeInventory(dir string) (*inventory, error) {
 	}
 	own, store := all.OfNode(node), partDirOf(dir, node)
 	inv := &inventory{files: ownFiles(dir, node)}
+	inv.sizes = backupSizes(inv.files)
 	if inv.parts, err = usedParts(dir, node); err != nil {
 		return nil, err
 	}
@@ -39,25 +44,54 @@ func (s *Service) takeInventory(dir string) (*inventory, error) {
 		return nil, err
 	}
 
-	present := 0
-	for _, f := range files {
-		used, found := inv.parts[f.Name()]
-		if !found {
-			continue
-		}
-		if present++; f.ModTime().Before(used) {
+	present := make(map[string]int64)
+	for _, f := range inv.intactParts(files) {
+		present[f.Name()] = f.Size()
+		if used := inv.parts[f.Name()].written; f.ModTime().Before(used) {
 			_ = os.Chtimes(store.Path(f.Name()), used, used) // a deleted part is noticed anyway
 		}
 	}
-	if missing := len(inv.parts) - present; missing > 0 {
-		inv.damage = fmt.Sprintf("%d parts are missing from %s", missing, store)
+	if missing := len(inv.parts) - len(present); missing > 0 {
+		inv.damage = fmt.Sprintf("%d parts are missing from %s, or truncated", missing, store)
 	}
 
 	if ranges := own.Restorable(); len(ranges) > 0 && ranges[len(ranges)-1].To.IsZero() {
-		newest := Snapshot{Name: own.Backups[len(own.Backups)-1].Path}
-		inv.complete = inv.damage == "" || newest.measureFile() == nil && newest.MissingParts == 0
+		var newest Snapshot
+		index, err := readIndex(own.Backups[len(own.Backups)-1].Path)
+		if index != nil {
+			newest.AddParts(index, present)
+		}
+		inv.complete = err == nil && newest.MissingParts == 0
 	}
 	return inv, nil
+}
+
+// intactParts returns the files that a backup lists, unless they are truncated.
+func (inv *inventory) intactParts(files []fs.FileInfo) []fs.FileInfo {
+	return slices.DeleteFunc(files, func(f fs.FileInfo) bool {
+		use, found := inv.parts[f.Name()]
+		return !found || f.Size() < use.size
+	})
+}
+
+// backupSizes omits log segments, which grow.
+func backupSizes(paths []string) map[string]int64 {
+	sizes := make(map[string]int64)
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil && strings.HasSuffix(path, archive.BackupSuffix) {
+			sizes[path] = info.Size()
+		}
+	}
+	return sizes
+}
+
+// noteTruncated records as damage the backups that are smaller than they were before.
+func (inv *inventory) noteTruncated(before *inventory) {
+	for _, path := range inv.files {
+		if size, found := inv.sizes[path]; found && size < before.sizes[path] {
+			inv.damage, inv.complete = path+" is truncated", false
+		}
+	}
 }
 
 func ownFiles(dir, node string) (paths []string) {
@@ -72,18 +106,13 @@ func ownFiles(dir, node string) (paths []string) {
 
 // isUnchanged reports whether dir has the same files as before, without reading any.
 func (inv *inventory) isUnchanged(dir, node string) bool {
-	entries, _ := os.ReadDir(string(partDirOf(dir, node))) // likewise
-	present := 0
-	for _, e := range entries {
-		if _, found := inv.parts[e.Name()]; found {
-			present++
-		}
-	}
-	return present == len(inv.parts) && slices.Equal(inv.files, ownFiles(dir, node))
+	files, _ := partDirOf(dir, node).files() // likewise
+	return len(inv.intactParts(files)) == len(inv.parts) &&
+		slices.Equal(inv.files, ownFiles(dir, node)) && maps.Equal(inv.sizes, backupSizes(inv.files))
 }
 
-// inspect looks for files that something else has removed, and reports whether it takes a
-// new backup to make the latest state restorable.
+// inspect looks for files that something else has removed or truncated, and reports whether
+// it takes a new backup to make the latest state restorable.
 func (s *Service) inspect() (backupNeeded bool) {
 	c, node, before := s.archiver.claim.Load(), s.replica.ID(), s.inventory
 	if c == nil {
@@ -104,6 +133,9 @@ func (s *Service) inspect() (backupNeeded bool) {
 	inv, err := s.takeInventory(c.dir)
 	if err != nil {
 		return before == nil || before.complete // the backup reports the error
+	}
+	if before != nil {
+		inv.noteTruncated(before)
 	}
 	s.inventory = inv
 	s.archiver.rescan()

@@ -30,6 +30,7 @@ type location struct {
 	opts   []scheduler.Option
 	files  func() []string
 	read   func(file string) []byte
+	write  func(file string, data []byte)
 	remove func(file string)
 
 	// age makes the present files old, and returns a test of whether one has stayed so.
@@ -49,7 +50,8 @@ func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
 				}
 				return func(key string) bool { return old[key] != nil && bytes.Equal(old[key], b.get(key)) }
 			}
-			test(t, &location{t, b.source(), b.options(), func() []string { return b.keys("") }, b.get, func(key string) { b.swap(key, nil) }, age})
+			write := func(key string, data []byte) { b.swap(key, data) }
+			test(t, &location{t, b.source(), b.options(), func() []string { return b.keys("") }, b.get, write, func(key string) { b.swap(key, nil) }, age})
 		})
 	})
 	t.Run("directory", func(t *testing.T) {
@@ -80,8 +82,9 @@ func inEachLocation(t *testing.T, test func(t *testing.T, l *location)) {
 				noError(t, err)
 				return data
 			}
+			write := func(path string, data []byte) { noError(t, os.WriteFile(path, data, 0o600)) }
 			opts := []scheduler.Option{apitest.Quiet, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(dir, policy.SnapshotInterval, 2)}
-			test(t, &location{t, backup.DirSource{Dir: dir}, opts, files, read, func(path string) { noError(t, os.Remove(path)) }, age})
+			test(t, &location{t, backup.DirSource{Dir: dir}, opts, files, read, write, func(path string) { noError(t, os.Remove(path)) }, age})
 		})
 	})
 }
@@ -360,6 +363,56 @@ func TestLongLocation_ReportsAndRewritesLostFiles(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLongLocation_ReportsAndRewritesTruncatedFiles(t *testing.T) {
+	for name, tc := range map[string]struct {
+		damaged       string
+		selfContained bool
+	}{"parts": {".parts/", false}, "index": {".backup", false}, "self-contained": {".backup", true}} {
+		t.Run(name, func(t *testing.T) {
+			inEachLocation(t, func(t *testing.T, l *location) {
+				if _, isDir := l.source.(backup.DirSource); !isDir {
+					t.Skip("objects are written atomically")
+				}
+				if tc.selfContained {
+					l.opts = append(l.opts, scheduler.WithSelfContainedBackups())
+				}
+				s := l.start(t.TempDir(), 1)
+				finish(t, s, 5)
+				time.Sleep(policy.SnapshotInterval)
+				for _, file := range l.files() {
+					if strings.Contains(file, tc.damaged) {
+						noError(t, os.Truncate(file, 40))
+					}
+				}
+
+				time.Sleep(2 * time.Minute) // the next periodic backup is not due yet
+				wantReason(t, s, "truncated")
+				apitest.WantEqual(t, "finished runs", l.wantRuns(1).finished, 5)
+			})
+		})
+	}
+}
+
+func TestLongLocation_ShutdownSoonAfterCrashKeepsLatestWrites(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		dir := t.TempDir()
+		s := l.start(dir, 1)
+		heartbeats := make(map[string][]byte)
+		for _, file := range l.files() {
+			if strings.Contains(file, "heartbeat") {
+				heartbeats[file] = l.read(file)
+			}
+		}
+		apitest.Shutdown(t, s)
+		for file, data := range heartbeats { // a crash leaves them saying that the node is running
+			l.write(file, data)
+		}
+
+		l.stop(l.start(dir, 2))
+		l.wantRuns(3)
+	})
 }
 
 func TestLongAutoRestore_WarnsOfPurgedRunsOnly(t *testing.T) {

@@ -11,8 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 )
+
+// admissionRetry is how often a node that is shutting down asks again whether it may upload.
+const admissionRetry = 500 * time.Millisecond
 
 // An UploadPolicy specifies how often an [Uploader] writes and what it retains. All
 // fields must be positive.
@@ -107,6 +111,9 @@ func (u *Uploader) run(ctx context.Context) {
 		}
 
 		err := u.sync(ctx)
+		for errors.Is(err, backup.ErrUndecided) && clock.Sleep(ctx, admissionRetry) { // it restarted after a crash
+			err = u.sync(ctx)
+		}
 		if err == nil && u.writer != nil {
 			err = u.writer.finishFirstSnapshot(ctx)
 		}
