@@ -91,6 +91,19 @@ func (s *DeclaredSchedules) ids() map[string]bool {
 	return ids
 }
 
+// prunedWhilePaused returns the record of a missing schedule that was paused when the files
+// dropped it. It must return paused, or a half-written or misplaced file would resume it.
+func (r *Reconciler) prunedWhilePaused(id string) (_ prunedSchedule, ok bool) {
+	if !r.cfg.Authoritative || r.stored(id) != nil {
+		return prunedSchedule{}, false
+	}
+	list, _ := r.loadPruned()
+	if i := slices.IndexFunc(list, func(p prunedSchedule) bool { return p.ID == id && p.Paused }); i >= 0 {
+		return list[i], true
+	}
+	return prunedSchedule{}, false
+}
+
 // cancelStranded cancels the waiting runs of deleted schedules once their task is deleted
 // too. They would stay pending, and execute whenever a task of that name is added.
 func (r *Reconciler) cancelStranded(ctx context.Context) {

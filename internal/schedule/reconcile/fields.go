@@ -27,7 +27,7 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Schedul
 	}
 	parsed.ID = id
 	if old != nil && parsed.Has("paused") && parsed.Paused != old.Paused {
-		return nil, fmt.Errorf("field \"paused\" cannot be changed on an existing schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
+		return nil, fmt.Errorf("field \"paused\" cannot be changed on an existing schedule: pause or resume the schedule instead: %w", store.ErrInvalid)
 	}
 
 	d, err := c.buildDefinition(&schedulePatch{Schedule: parsed, old: old, ics: inlineICSWithSource(old)})

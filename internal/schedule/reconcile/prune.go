@@ -116,7 +116,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: remove})
 		switch {
 		case err == nil:
-			pruned = append(pruned, prunedSchedule{remove.ID, remove.App, remove.Gen})
+			pruned = append(pruned, prunedSchedule{remove.ID, remove.App, remove.Gen, orphan.sc.Paused})
 			r.log.Info("schedule deleted because it is no longer declared", keyScheduleID, orphan.sc.ID)
 			if r.cfg.Authoritative {
 				r.deleted.Store(orphan.sc.ID, orphan.sc)

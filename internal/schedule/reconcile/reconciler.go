@@ -206,6 +206,8 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	stored := r.stored(d.Schedule.ID)
 	attempt.Schedule, attempt.ICSFiles = d.scheduleToStore(stored), nil
 	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
+	pruned, wasPaused := r.prunedWhilePaused(d.Schedule.ID)
+	attempt.Schedule.Paused = attempt.Schedule.Paused || wasPaused
 	err = r.Put(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		attempt.Canary = nil
@@ -215,6 +217,11 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 		return err
 	}
 
+	if wasPaused {
+		r.log.Warn("schedule stays paused, as it was when it was deleted", keyScheduleID, d.Schedule.ID)
+		pruned.Paused = false // the schedule holds the pause again
+		r.recordPruned(ctx, []prunedSchedule{pruned})
+	}
 	r.follow(d, attempt.Declared)
 
 	current := r.stored(d.Schedule.ID)
@@ -228,7 +235,7 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
 	if current != nil && d.Schedule.Paused && !current.Paused {
-		r.log.Warn("schedule is declared as paused but is active; use PauseSchedule to pause an existing schedule", keyScheduleID, d.Schedule.ID)
+		r.log.Warn("schedule is declared as paused but is active; pause it in the console or with escapement schedules pause (in Go, PauseSchedule)", keyScheduleID, d.Schedule.ID)
 	}
 	return nil
 }

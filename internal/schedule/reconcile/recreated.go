@@ -26,6 +26,7 @@ type prunedSchedule struct {
 	ID         string `json:"id"`
 	App        string `json:"app"`
 	Generation uint64 `json:"generation"`
+	Paused     bool   `json:"paused,omitempty"` // see [Reconciler.prunedWhilePaused]
 }
 
 // A prunedRecord is a decoded version of the record.
@@ -52,7 +53,7 @@ func (r *Reconciler) loadPruned() (list []prunedSchedule, version uint64) {
 
 // recordPruned adds schedules to the record. It only logs a failure, since they are already deleted.
 func (r *Reconciler) recordPruned(ctx context.Context, pruned []prunedSchedule) {
-	pruned = slices.DeleteFunc(pruned, func(p prunedSchedule) bool { return p.Generation == 0 }) // none is older
+	pruned = slices.DeleteFunc(pruned, func(p prunedSchedule) bool { return p.Generation == 0 && !r.cfg.Authoritative }) // none is older
 	if pruned = pruned[max(len(pruned)-maxPruned, 0):]; len(pruned) == 0 {
 		return
 	}

@@ -212,6 +212,34 @@ func TestLongAuthoritativeFiles_DeleteRemovedSchedules(t *testing.T) {
 	}
 }
 
+func TestAuthoritativeFiles_RestoredScheduleKeepsItsPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		writeFile(t, path, dailyFile("a", "b", "c"))
+		_, option := feedOf(t, returning("job", ""))
+		s := apitest.Start(t, option, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path))
+		dropAndRestore := func() (paused []string) {
+			editFile(t, path, dailyFile("a"))
+			wantSchedules(t, s, "a")
+			editFile(t, path, dailyFile("a", "b", "c"))
+			wantSchedules(t, s, "a", "b", "c")
+			for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+				if sc.Paused {
+					paused = append(paused, sc.ID)
+				}
+			}
+			return paused
+		}
+
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "b"))
+		apitest.WantLines(t, "paused schedules", dropAndRestore(), "b")
+
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "b"))
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "b"))
+		apitest.WantLines(t, "paused schedules after resuming", dropAndRestore())
+	})
+}
+
 func TestAuthoritativeFiles_CancelRetriesOfDeletedJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
