@@ -19,7 +19,10 @@ func (im *Importer) CommandsFile() ([]byte, error) {
 				Env: make(map[commandfile.Text]commandfile.Text), Grace: commandfile.Text(formatSeconds(p.graceSeconds)), Memory: commandfile.Count(p.memory), CPU: p.cpu,
 			},
 		}
-		if job.AtMostOnce {
+		if job.taskOptions {
+			c.AtMostOnce, c.Timeout = true, "none"
+		}
+		if c.AtMostOnce {
 			c.Attempts = 1
 		}
 		if p.image == "" {

@@ -191,6 +191,9 @@ func (r *crontabReader) addEntry(source, line string) error {
 	name := commandName(command)
 	if r.Readable {
 		name = readableName(command, job.description)
+
+		// A schedule's options would override later edits of the commands file.
+		job.taskOptions, job.AtMostOnce, job.Attempts, job.Timeout = true, false, 0, ""
 	} else {
 		job.vagueName = isGenericProgram(name) || r.ids[name] > 0
 	}

@@ -47,6 +47,21 @@ func TestImport_ChangesNamesOnlyIfReadable(t *testing.T) {
 	}
 }
 
+func TestImport_ReadableLeavesRunOptionsToCommand(t *testing.T) {
+	im := &importer.Importer{Readable: true}
+	if c := importCommands(t, im, "@daily ./job")[0]; !c.AtMostOnce || c.Attempts != 1 || c.Timeout != "none" {
+		t.Errorf("got %+v, want at most one attempt without a timeout", c)
+	}
+
+	schedules, _ := im.ScheduleFile()
+	code, _ := im.GoFile("main")
+	for field, option := range map[string]string{"timeout": "NoTimeout", "attempts": "Attempts: 1", "at_most_once": "AtMostOnce"} {
+		if strings.Contains(string(schedules), field) || !strings.Contains(string(code), option) {
+			t.Errorf("want %s in the task only, got\n%s\n%s", field, schedules, code)
+		}
+	}
+}
+
 func TestImport_KeepsCommentAboveJob(t *testing.T) {
 	for above, want := range map[string]commandfile.Text{
 		"####\n# Backup\n#\n# 3 times a day is too often\n# ----": "Backup\n3 times a day is too often",

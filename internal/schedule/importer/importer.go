@@ -76,10 +76,10 @@ type ImportedJob struct {
 	CatchUp      string                      `yaml:"catch_up,omitempty" json:"-"`
 	CatchUpAge   string                      `yaml:"catch_up_age,omitempty" json:"-"`
 	AtMostOnce   bool                        `yaml:"at_most_once,omitempty" json:"-"`
-	Attempts     int64                       `yaml:"attempts" json:"-"`
+	Attempts     int64                       `yaml:"attempts,omitempty" json:"-"`
 	Backoff      string                      `yaml:"backoff,omitempty" json:"-"`
 	MaxBackoff   string                      `yaml:"max_backoff,omitempty" json:"-"`
-	Timeout      string                      `yaml:"timeout" json:"-"`
+	Timeout      string                      `yaml:"timeout,omitempty" json:"-"`
 	TotalTimeout string                      `yaml:"total_timeout,omitempty" json:"-"`
 	Source       string                      `yaml:"-" json:"source"` // file:line
 	User         string                      `yaml:"-" json:"user,omitempty"`
@@ -89,6 +89,7 @@ type ImportedJob struct {
 	mailTo      commandfile.Recipients
 	maxRunning  int // 0 for no limit
 	atBoot      bool
+	taskOptions bool // its task, not its schedule, has cron's single attempt and no timeout
 	vagueName   bool // [Importer.Readable] would choose a better one
 }
 

@@ -59,7 +59,11 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 			fmt.Fprintf(&limits, "%q: make(chan struct{}, %d),\n", job.Task, job.maxRunning)
 		}
 		if p.image == "" {
-			fmt.Fprintf(&options, "exec.WithCommand(exec.Command(%q), withLogin(%s)),\n", job.Task, programLiteral(job, secrets))
+			task := strconv.Quote(job.Task)
+			if job.taskOptions {
+				task += ", scheduler.AtMostOnce(), scheduler.Retry(scheduler.Backoff{Attempts: 1}), scheduler.Timeout(scheduler.NoTimeout)"
+			}
+			fmt.Fprintf(&options, "exec.WithCommand(exec.Command(%s), withLogin(%s)),\n", task, programLiteral(job, secrets))
 			helpers[withLoginSource], imports["cmp"], imports["os"], imports["os/user"] = true, true, true, true
 			continue
 		}
