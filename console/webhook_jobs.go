@@ -167,7 +167,7 @@ func (n *Notification) addRunDetails(ctx context.Context, s *scheduler.Scheduler
 	if output == "" {
 		_, output, _ = strings.Cut(r.Error, "\n\n") // the replicated end of stderr
 	}
-	output = maskText(printable(output))
+	output = maskText(internals.Node(s).Commands().MaskOutput(r.Task, printable(output)))
 	if cut := len(output) - maxOutputBytes; cut > 0 {
 		output = "…" + strings.ToValidUTF8(output[cut:], "")
 	}

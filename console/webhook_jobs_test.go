@@ -84,6 +84,22 @@ func TestLongJobs_FailureIsSentWithCommandAndOutput(t *testing.T) {
 	})
 }
 
+func TestLongJobs_SecretsOfCommandAreNotSent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mail mailbox
+		catalog, commands := backupCommand()
+		catalog.Set(map[string]taskinfo.Summary{"backup": {CommandLine: "pg_dump", MaskLine: strings.NewReplacer("hunter2", "***").Replace}})
+		apitest.Start(t, commands, mail.option(), scheduler.WithCron("backup", "1 0 * * *", func(ctx context.Context) error {
+			worker.Current(ctx).Say("stdout", "trying hunter2")
+			return scheduler.Permanent(errors.New("exit code 1: hunter2 was refused"))
+		}))
+		time.Sleep(110 * time.Second)
+
+		apitest.WantLines(t, "mail", mail.Take(), "backup failed")
+		wantContains(t, "mail", mail.last.Load().Body, "exit code 1: *** was refused", "trying ***")
+	})
+}
+
 func TestLongJobs_RepeatsAtMostHourly(t *testing.T) {
 	for name, tc := range map[string]struct {
 		cron     string

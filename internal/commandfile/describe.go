@@ -20,9 +20,11 @@ func (f *File) Describe(getenv func(string) string) map[string]Summary {
 	for i := range f.Commands {
 		c := &f.Commands[i]
 		values := c.secretValues(getenv)
+		mask := func(text string) string { return Mask(values.Replace(text)) }
 		summaries[string(c.Task)] = Summary{
 			CommandLine: Mask(c.commandLine(values)),
-			Description: Mask(values.Replace(string(c.Description))),
+			Description: mask(string(c.Description)),
+			MaskLine:    mask,
 			MailTo:      slices.Clone(c.MailTo),
 			NoMail:      c.MailTo != nil && len(c.MailTo) == 0,
 		}

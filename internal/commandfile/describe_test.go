@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -28,7 +29,7 @@ commands:
 		"request":   {CommandLine: "POST https://example.com/?token=***&a=b", MailTo: []string{"c@example.com"}},
 		"plain":     {CommandLine: "ls"},
 	}
-	if diff := cmp.Diff(want, f.Describe(func(string) string { return "from-env" })); diff != "" {
+	if diff := cmp.Diff(want, f.Describe(func(string) string { return "from-env" }), cmpopts.IgnoreFields(commandfile.Summary{}, "MaskLine")); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -89,6 +90,22 @@ commands:
 	} {
 		if diff := cmp.Diff(want, commandfile.VariableSet{Env: f.Commands[i].Env, Secrets: f.Commands[i].Secrets}); diff != "" {
 			t.Errorf("command %d: %s", i, diff)
+		}
+	}
+}
+
+func TestDescribe_MasksOutputLikeCommandLine(t *testing.T) {
+	f, err := commandfile.Parse([]byte("commands: [{task: dump, shell: ./dump, env: {PGPASSWORD: hunter2, DB: shop}}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line, want := range map[string]string{
+		"login to shop with hunter2 failed": "login to shop with *** failed",
+		"+ mysqldump -uroot -pinline shop":  "+ mysqldump -uroot -p*** shop",
+		`can't open "shop": (2)`:            `can't open "shop": (2)`,
+	} {
+		if got := f.Describe(nil)["dump"].MaskLine(line); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -2,7 +2,10 @@
 // console and to notifications.
 package taskinfo
 
-import "sync/atomic"
+import (
+	"strings"
+	"sync/atomic"
+)
 
 // A Summary is what the console and notifications may show of a command. Its text is
 // the user's, and may have several lines.
@@ -12,6 +15,10 @@ type Summary struct {
 	CommandLine string
 
 	Description string // also masked; may be empty
+
+	// MaskLine hides in a line of the command's output what is hidden in CommandLine. It
+	// may be nil.
+	MaskLine func(string) string
 
 	// MailTo holds valid addresses. If it is empty, mail goes to the default
 	// recipients, unless NoMail is set.
@@ -46,4 +53,18 @@ func (c *Catalog) All() map[string]Summary {
 		}
 	}
 	return nil
+}
+
+// MaskOutput applies the [Summary].MaskLine of task, if it has one, to each line of text.
+// c may be nil.
+func (c *Catalog) MaskOutput(task, text string) string {
+	mask := c.All()[task].MaskLine
+	if mask == nil {
+		return text
+	}
+	lines := strings.Split(text, "\n")
+	for i := range lines {
+		lines[i] = mask(lines[i])
+	}
+	return strings.Join(lines, "\n")
 }
