@@ -67,6 +67,27 @@ func TestLimiter_HungJobsLeaveSlotsForOthers(t *testing.T) {
 	}
 }
 
+func TestLimiter_LeavesSlotForCommandWithoutLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slots = 4
+		limiter := commandfile.NewLimiter(slots)
+		limiter.Set(parse(t, "commands: [{task: hung, max_running: 10}, {task: plain}]"))
+		release := make(chan struct{})
+		s := apitest.Start(t, limiter.Option(), scheduler.WithConcurrency(slots),
+			withFake("hung", func(context.Context) { <-release }), withFake("plain", func(context.Context) {}))
+		defer close(release)
+
+		for range slots {
+			apitest.Enqueue(t, s, exec.Command("hung"), exec.Args{}, scheduler.AtMostOnce())
+			time.Sleep(time.Second)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := apitest.Enqueue(t, s, exec.Command("plain"), exec.Args{}).Wait(ctx)
+		apitest.NoError(t, err)
+	})
+}
+
 func TestBoot_RunsOncePerBootOnItsMachine(t *testing.T) {
 	f := parse(t, `commands:
   - {task: warm, at_boot: true, requires: {role: [web, db]}}

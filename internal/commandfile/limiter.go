@@ -21,17 +21,23 @@ func (f *File) Slots() int {
 // A Limiter enforces max_running in one process. An attempt beyond the limit fails
 // instead of waiting, so that a hung job is reported and builds up no backlog.
 //
-// It also keeps one slot for each limited task: overlapping attempts may use only the
-// remaining slots. Hung jobs therefore cannot starve the others, even if the limits add up
-// to more than the process has. It is safe for concurrent use.
+// It also reserves one slot for each limited task, and a few for the other tasks:
+// overlapping attempts may use only the remaining slots. Hung jobs therefore cannot starve
+// the others, even if the limits add up to more than the process has. It is safe for
+// concurrent use.
 type Limiter struct {
 	slots int
 
 	mu          sync.Mutex
 	limits      map[string]int // by task
+	reserved    int            // slots
 	running     map[string]int // by task
 	overlapping int            // attempts besides the first of each task
 }
+
+// maxSharedReserve caps the slots that are reserved for tasks without a limit, so that a
+// file with many of them still allows overlapping attempts.
+const maxSharedReserve = 8
 
 // NewLimiter returns a limiter without limits for a process with the given concurrency.
 func NewLimiter(slots int) *Limiter {
@@ -50,7 +56,7 @@ func (l *Limiter) Set(f *File) {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.limits = limits
+	l.limits, l.reserved = limits, len(limits)+min(len(f.Commands)-len(limits), maxSharedReserve)
 }
 
 // Option returns the middleware that applies the limits.
@@ -77,7 +83,7 @@ func (l *Limiter) acquire(task string) (counted bool, _ error) {
 		return false, nil
 	case n >= limit:
 		return false, fmt.Errorf("not started: max_running is %d, and earlier runs have not finished; cancel them if they hang", limit)
-	case n > 0 && l.overlapping+len(l.limits) >= l.slots:
+	case n > 0 && l.overlapping+l.reserved >= l.slots:
 		return false, fmt.Errorf("not started: earlier runs have not finished, and the rest of the %d slots are kept for other jobs; cancel the runs or raise --concurrency", l.slots)
 	case n > 0:
 		l.overlapping++
