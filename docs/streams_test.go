@@ -69,11 +69,11 @@ func TestStreams_ReaderDiscardsFailedAttempt(t *testing.T) {
 			}
 			kept[item.Step] = append(items, item)
 		}
-		var text string
+		var text []byte
 		for _, item := range kept[""] {
-			text += item.Value
+			text = append(text, item.Value...)
 		}
-		if err := printTokens(ctx, s, run); err != nil || text != "it depends\n" {
+		if err := printTokens(ctx, s, run); err != nil || string(text) != "it depends\n" {
 			t.Errorf("read %q, %v; want the second attempt's answer", text, err)
 		}
 	}, scheduler.WithHandler(AnswerQuestion, flaky))

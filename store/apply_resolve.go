@@ -1,5 +1,7 @@
 package store
 
+import "slices"
+
 // Resolution returns the record of how an operator made r succeed, or nil.
 func (r *Run) Resolution() *Resolution {
 	if r.More == nil {
@@ -56,10 +58,8 @@ func (f *runFinalizer) checkResolve(c *Resolve) Result {
 	if seg := f.history.segments[c.Run.Segment]; seg == nil || seg.Opened > c.Run.AsOf || c.Run.AsOf < f.meta.Forgotten || changed(id) {
 		return outdated
 	}
-	for _, ancestor := range c.Finished {
-		if changed(ancestor) {
-			return outdated
-		}
+	if slices.ContainsFunc(c.Finished, changed) {
+		return outdated
 	}
 	if !c.Paused.IsZero() {
 		if r := f.runs.LiveRun(c.Paused); r == nil || r.FailurePause() == nil || r.Fence != c.PausedFence {

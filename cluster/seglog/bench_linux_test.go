@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sys/unix"
 
 	"github.com/escapement-go/scheduler/cluster/seglog"
-	"golang.org/x/sys/unix"
 )
 
 // latencyRecorder records per-call latency and process CPU time.

@@ -53,7 +53,7 @@ func superviseSelf() (code int, err error) {
 		var status syscall.WaitStatus
 		switch reaped, err := syscall.Wait4(-1, &status, 0, nil); {
 		case err != nil && !errors.Is(err, syscall.EINTR):
-			return 1, nil //nolint:nilerr // no child is left
+			return 1, nil // no child is left
 		case reaped != pid:
 		case status.Signaled():
 			return 128 + int(status.Signal()), nil

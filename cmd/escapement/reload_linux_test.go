@@ -82,7 +82,7 @@ func TestLongServe_ReplacesCron(t *testing.T) {
 	o, me := newOperator(t)
 	mail := smtptest.Start(t, smtptest.Options{})
 
-	crontab := "MAILTO=ops@example.com\n"
+	crontab := []string{"MAILTO=ops@example.com\n"}
 	for _, job := range []struct{ name, when, script string }{
 		{"archive", "@yearly", `echo "started $1" >> archive.log; until [ -e release ]; do sleep 0.1; done; echo "finished $1" >> archive.log`},
 		{"beat", "* * * * *", `echo "$1" >> beat.log`},
@@ -92,9 +92,9 @@ func TestLongServe_ReplacesCron(t *testing.T) {
 	} {
 		path := filepath.Join(o.dir, job.name+".sh")
 		apitest.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\ncd \"$(dirname \"$0\")\"\n"+job.script+"\n"), 0o700))
-		crontab += job.when + " " + path + " version-1\n"
+		crontab = append(crontab, job.when+" "+path+" version-1\n")
 	}
-	o.write("crontab", crontab)
+	o.write("crontab", strings.Join(crontab, ""))
 	if out, err := o.command("import", "crontab", "--zone", "UTC", "--user", me).CombinedOutput(); err != nil {
 		t.Fatalf("import: %v\n%s", err, out)
 	}

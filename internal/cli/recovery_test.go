@@ -112,7 +112,7 @@ func (sh *shell) sealRuns() {
 }
 
 func TestLongDamagedNode_KeepsCommandsWorking(t *testing.T) {
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 	for name, damage := range map[string]func(path string) error{
 		"missing": os.Remove,
 		"corrupt": func(path string) error {
@@ -152,7 +152,7 @@ func TestLongDamagedNode_KeepsCommandsWorking(t *testing.T) {
 }
 
 func TestLongBackupsList_FailsOnlyWithoutAnyCompleteBackup(t *testing.T) {
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"one", "other"} {
 		withServer(t, (*shell).sealRuns, scheduler.WithDataDir(dir), scheduler.WithBackups("backups", 50*time.Second, 1))

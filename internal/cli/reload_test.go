@@ -22,11 +22,11 @@ func writeText(t *testing.T, path, text string) {
 
 // requestsFile returns a commands file with an HTTP task of each name.
 func requestsFile(tasks ...string) string {
-	text := "commands:\n"
+	text := []byte("commands:\n")
 	for _, task := range tasks {
-		text += "  - {task: " + task + ", http: {url: 'http://127.0.0.1:1/'}}\n"
+		text = append(text, "  - {task: "+task+", http: {url: 'http://127.0.0.1:1/'}}\n"...)
 	}
-	return text
+	return string(text)
 }
 
 func TestCommands_KeepLastValidVersion(t *testing.T) {

@@ -123,13 +123,13 @@ func TestPublish_KeepsLastValueOfRetry(t *testing.T) {
 					return "", err
 				})
 
-				var seen string
+				var seen []byte
 				id := apitest.Enqueue(t, f.s, parent, "", scheduler.Retry(scheduler.Backoff{Attempts: 3})).ID()
 				for v, err := range scheduler.Watch[string](t.Context(), f.s, id) {
 					f.must(err)
-					seen += v
+					seen = append(seen, v...)
 				}
-				apitest.WantEqual(t, "watched values", seen, tc.want)
+				apitest.WantEqual(t, "watched values", string(seen), tc.want)
 			})
 		})
 	}

@@ -58,7 +58,7 @@ func TestLongStrictRetry_RenewsOnlyDeadlineOfFailedChild(t *testing.T) {
 				return "", err
 			}
 			if _, err := offer.Wait(ctx); err != nil {
-				return "lapsed", nil
+				return "lapsed", nil //nolint:nilerr // an expired offer is a result
 			}
 			return "accepted", nil
 		}, scheduler.WithHandler(child, func(ctx context.Context, in string) (string, error) {

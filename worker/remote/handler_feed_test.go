@@ -55,8 +55,8 @@ func TestLongWorker_FollowsHandlerFeed(t *testing.T) {
 		if strings.Contains(reasons(), "line 3") {
 			t.Errorf("got health %q after the worker's problem ended", reasons())
 		}
-		apitest.WantEqual(t, "attempts of the running run", int(apitest.Get(t, s, running.ID()).Attempt), 1)
+		apitest.WantEqual(t, "attempts of the running run", apitest.Get(t, s, running.ID()).Attempt, 1)
 		apitest.WantEqual(t, "its log lines", len(apitest.Collect(t, s.Logs(t.Context(), running.ID(), scheduler.LogFilter{}))), 1)
-		apitest.WantEqual(t, "attempts of the deleted task", int(apitest.Get(t, s, stranded.ID()).Attempt), 0)
+		apitest.WantEqual(t, "attempts of the deleted task", apitest.Get(t, s, stranded.ID()).Attempt, 0)
 	})
 }

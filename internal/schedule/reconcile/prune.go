@@ -92,7 +92,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 	list := findUndeclared(slices.Values(stored), r.cfg.InCode(), files)
 	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, files.deletes) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {
-			return true, nil //nolint:nilerr // delete nothing on incomplete input; watchFiles reports the error
+			return true, nil // delete nothing on incomplete input; watchFiles reports the error
 		}
 	}
 

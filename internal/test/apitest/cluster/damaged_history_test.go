@@ -29,7 +29,7 @@ func corruptHistory(t *testing.T, dir string) {
 func TestLongReplaceNode_CompletesDamagedSnapshotBeforeItIsReady(t *testing.T) {
 	for _, damage := range []string{"missing", "corrupt", "corrupt everywhere"} {
 		t.Run(damage, func(t *testing.T) {
-			defer threshold.Shrink(func(n int) int { return n - 1 })()
+			t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 			synctest.Test(t, func(t *testing.T) {
 				c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{echoHandler} })
 				leader := c.Leader()
@@ -68,7 +68,7 @@ func TestLongReplaceNode_CompletesDamagedSnapshotBeforeItIsReady(t *testing.T) {
 }
 
 func TestLongReplaceNode_StaysUnreadyAcrossRestartDuringRepair(t *testing.T) {
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{echoHandler} })
 		leader := c.Leader()

@@ -57,7 +57,7 @@ func wantFirstResult(t *testing.T, s *scheduler.Scheduler, f scheduler.Future[st
 	got, err := f.Wait(ctx)
 	apitest.NoError(t, err)
 	apitest.WantEqual(t, "result", got, want)
-	apitest.WantEqual(t, "attempts", int(apitest.Get(t, s, f.ID()).Attempt), 1)
+	apitest.WantEqual(t, "attempts", apitest.Get(t, s, f.ID()).Attempt, 1)
 }
 
 func wantProblems(t *testing.T, s *scheduler.Scheduler, want ...string) {
@@ -80,15 +80,15 @@ func wantSchedules(t *testing.T, s *scheduler.Scheduler, want ...string) {
 
 // dailyFile returns a schedule file with a schedule for each "id" or "id=task".
 func dailyFile(entries ...string) string {
-	text := "schedules:\n"
+	text := []byte("schedules:\n")
 	for _, e := range entries {
 		id, task, named := strings.Cut(e, "=")
 		if !named {
 			task = "job"
 		}
-		text += "  - {id: " + id + ", task: " + task + ", cron: '@daily', input: 0}\n"
+		text = append(text, "  - {id: "+id+", task: "+task+", cron: '@daily', input: 0}\n"...)
 	}
-	return text
+	return string(text)
 }
 
 func editFile(t *testing.T, path, text string) {
@@ -111,7 +111,7 @@ func checkReplacement(t *testing.T, s *scheduler.Scheduler, feed *node.HandlerFe
 	wantFirstResult(t, s, apitest.Enqueue(t, s, scheduler.NewTask[int, string]("added", scheduler.InQueue("extra")), 0), "added")
 	wantFirstResult(t, s, edited, "old")
 	wantFirstResult(t, s, deleted, "old")
-	apitest.WantEqual(t, "attempts of a deleted task", int(apitest.Get(t, s, stranded.ID()).Attempt), 0)
+	apitest.WantEqual(t, "attempts of a deleted task", apitest.Get(t, s, stranded.ID()).Attempt, 0)
 }
 
 func TestHandlerFeed_ReplacesHandlersOfNode(t *testing.T) {

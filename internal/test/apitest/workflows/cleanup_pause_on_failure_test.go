@@ -302,7 +302,7 @@ func TestPauseOnFailure_FirstStepIsInline(t *testing.T) {
 		f.want(31 * time.Minute)
 		f.wantState(abandoned, scheduler.Failed)
 		f.wantPaused(id)
-		apitest.WantEqual(f.t, "gate", string(f.explain(id).Gate), "paused_on_failure")
+		apitest.WantEqual(f.t, "paused", f.get(id).PausedUntil.IsZero(), false)
 
 		f.repaired.Store(true)
 		f.do(f.RetryNow, id)
