@@ -26,6 +26,10 @@ type Heartbeat struct {
 	Final   bool `json:"final,omitzero"`   // the whole cluster stopped, and the backups are complete
 
 	HandedOver bool `json:"handed_over,omitzero"` // the node left, and its cluster continued on another
+
+	// Directory is the disk.Identity of the node's data directory, off-site. It tells a
+	// restart from a copy, since only one process can have that directory open.
+	Directory string `json:"directory,omitzero"`
 }
 
 // HeartbeatInterval is the time between heartbeats.

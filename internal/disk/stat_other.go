@@ -8,3 +8,5 @@ import "os"
 func Owner(string) (uid int, ok bool) { return 0, false }
 
 func isUnlinked(os.FileInfo) bool { return false }
+
+func deviceAndInode(os.FileInfo) string { return "" }

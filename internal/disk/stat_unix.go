@@ -3,6 +3,7 @@
 package disk
 
 import (
+	"fmt"
 	"os"
 	"syscall"
 )
@@ -23,4 +24,12 @@ func Owner(path string) (uid int, ok bool) {
 func isUnlinked(info os.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && stat.Nlink == 0
+}
+
+func deviceAndInode(info os.FileInfo) string {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return ""
+	}
+	return fmt.Sprint(stat.Dev, stat.Ino)
 }

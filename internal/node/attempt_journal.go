@@ -9,6 +9,8 @@ import (
 	"os"
 	"strings"
 	"sync"
+
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // The file is a header followed by a ring of fencing tokens:
@@ -61,10 +63,9 @@ func (p *PreviousProcessAttempts) Started(fence uint64) bool {
 // OpenAttemptJournal opens or creates the journal, and returns the attempts that the
 // previous process started. Without a boot ID to detect reboots, the journal is nil.
 func OpenAttemptJournal(path string) (*StartedAttemptJournal, *PreviousProcessAttempts, error) {
-	name, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	bootID := strings.TrimSpace(string(name))
-	if err != nil || bootID == "" || len(bootID) > journalHeaderSize-16 {
-		return nil, new(PreviousProcessAttempts), nil //nolint:nilerr // as on most systems other than Linux
+	bootID := disk.BootID()
+	if bootID == "" || len(bootID) > journalHeaderSize-16 {
+		return nil, new(PreviousProcessAttempts), nil // as on most systems other than Linux
 	}
 	return openJournalForBoot(path, bootID)
 }

@@ -38,6 +38,7 @@ func (w *leaderTermBackupWriter) putLastHeartbeat(ctx context.Context, complete 
 
 func (w *leaderTermBackupWriter) newHeartbeat() backup.Heartbeat {
 	h := backup.NewHeartbeat(w.node.Raft, w.node.Clock.Now())
+	h.Directory = w.directory
 	w.updateStatus(func(s *uploadStatus) { h.Synced = s.synced })
 	return h
 }

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -395,22 +396,45 @@ func TestLongLocation_ReportsAndRewritesTruncatedFiles(t *testing.T) {
 	}
 }
 
-func TestLongLocation_ShutdownSoonAfterCrashKeepsLatestWrites(t *testing.T) {
+// stopAsIfCrashed stops s, and leaves its heartbeats saying that it is running.
+func (l *location) stopAsIfCrashed(t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	heartbeats := make(map[string][]byte)
+	for _, file := range l.files() {
+		if strings.Contains(file, "heartbeat") {
+			heartbeats[file] = l.read(file)
+		}
+	}
+	apitest.Shutdown(t, s)
+	for file, data := range heartbeats {
+		l.write(file, data)
+	}
+}
+
+func TestLongLocation_BacksUpAtOnceAfterCrash(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has a boot ID")
+	}
 	inEachLocation(t, func(t *testing.T, l *location) {
 		dir := t.TempDir()
-		s := l.start(dir, 1)
-		heartbeats := make(map[string][]byte)
-		for _, file := range l.files() {
-			if strings.Contains(file, "heartbeat") {
-				heartbeats[file] = l.read(file)
-			}
-		}
-		apitest.Shutdown(t, s)
-		for file, data := range heartbeats { // a crash leaves them saying that the node is running
-			l.write(file, data)
-		}
+		l.stopAsIfCrashed(t, l.start(dir, 1))
 
-		l.stop(l.start(dir, 2))
+		began := time.Now()
+		l.start(dir, 2)
+		if took := time.Since(began); took > 6*time.Second {
+			t.Fatalf("the start took %v, so the old heartbeat may have expired", took)
+		}
+		l.wantRuns(3)
+	})
+}
+
+func TestLongLocation_ShutdownSoonAfterMoveKeepsLatestWrites(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		dir, moved := t.TempDir(), t.TempDir()
+		l.stopAsIfCrashed(t, l.start(dir, 1))
+		noError(t, os.CopyFS(moved, os.DirFS(dir)))
+
+		l.stop(l.start(moved, 2))
 		l.wantRuns(3)
 	})
 }

@@ -71,7 +71,8 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	// Without locks, only its heartbeat shows that a copy of this node is running.
 	for _, s := range c {
 		h := s.heartbeat
-		s.branch.Busy = h != nil && h.Node == u.node.Raft.Status().ID && h.Recent(u.node.Clock.Now()) && s.id != u.lastStream
+		isOwn := s.id == u.lastStream || h != nil && h.Directory != "" && h.Directory == u.directory
+		s.branch.Busy = h != nil && h.Node == u.node.Raft.Status().ID && h.Recent(u.node.Clock.Now()) && !isOwn
 	}
 	survey := c.survey()
 	admission, err := u.custodian.Admit(ctx, u.node.Raft, survey)

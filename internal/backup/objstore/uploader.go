@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/health"
 )
 
@@ -32,6 +33,7 @@ type Uploader struct {
 	RestoreSource
 	policy    UploadPolicy
 	node      backup.NodeToBackUp
+	directory string            // see [backup.Heartbeat]
 	custodian *backup.Custodian // nil before Start; set under mu
 
 	abort      context.CancelFunc // nil before Start
@@ -73,7 +75,7 @@ func (u *Uploader) UseKeys(keys crypt.Keys) { u.Keys = keys }
 
 // Start implements [backup.OffsiteUploader].
 func (u *Uploader) Start(ctx context.Context, n backup.NodeToBackUp) {
-	u.node, u.closing = n, make(chan struct{})
+	u.node, u.directory, u.closing = n, disk.Identity(n.DataDir), make(chan struct{})
 	u.updateStatus(func(*uploadStatus) { u.custodian = backup.NewCustodian(u.RestoreSource, u.Keys, n.Clock, n.Logger) })
 	ctx, u.abort = context.WithCancel(context.WithoutCancel(ctx))
 	u.running.Go(func() { u.run(ctx) })
