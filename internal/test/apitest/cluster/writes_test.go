@@ -197,6 +197,8 @@ func allWrites() map[string]write {
 		"POST schedules/{id}/rollback":  {(*fx).changedSchedule, `{"version": 1}`},
 		"POST schedules/{id}/promote":   {(*fx).scheduleCanary, ""},
 		"POST schedules/{id}/revert":    {(*fx).scheduleCanary, ""},
+		"PUT tasks/{name}/canary":       {(*fx).task, `{"version": "v2", "share": 0.5}`},
+		"DELETE tasks/{name}/canary":    {(*fx).task, ""},
 		"PATCH queues/{name}":           {(*fx).pendingRun, `{"limit": 1}`},
 		"DELETE queues/{name}":          {(*fx).pendingRun, ""},
 		"POST queues/{name}/pause":      {(*fx).pendingRun, ""},
