@@ -129,8 +129,27 @@ func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 	g := storetest.NewGenerator(3)
 	g.Prune = false
 	last, ticks := make(map[store.RunID]*store.Run), make(map[uint64][]store.Tick)
+	flush := func() {
+		f := s.TakeFlush()
+		if f == nil {
+			return
+		}
+		if err := kept.Commit(f, nil); err != nil {
+			t.Fatal(err)
+		}
+		f.Rest()
+		s.Flushed(f)
+	}
 	for index := uint64(1); index <= 1500; index++ {
-		_, events := s.Apply(index, 1, g.Next(s))
+		// The generator guesses the segment of a row. A node flushes, and reads it from storage.
+		b := g.Next(s)
+		for _, c := range b.Commands {
+			if c.Resolve != nil {
+				flush()
+				_, c.Resolve.Run.Segment, _ = kept.FinalRun(c.Resolve.Run.ID)
+			}
+		}
+		_, events := s.Apply(index, 1, b)
 		g.Observe(index, events)
 		for _, e := range events {
 			switch {
@@ -140,15 +159,9 @@ func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 				last[e.Run.ID] = e.Run
 			}
 		}
-		if index%13 != 0 && index != 1500 {
-			continue
+		if index%13 == 0 || index == 1500 {
+			flush()
 		}
-		f := s.TakeFlush()
-		if err := kept.Commit(f, nil); err != nil {
-			t.Fatal(err)
-		}
-		f.Rest()
-		s.Flushed(f)
 	}
 	for id, want := range last {
 		got := s.LiveRun(id)
