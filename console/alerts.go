@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -25,8 +26,8 @@ type alertRuleInput struct {
 	proposals     []unreviewedAIProposal
 }
 
-// alertRules generate the overview's alerts. They are few, to avoid alert fatigue.
-var alertRules = []func(*alertRuleInput) []Need{healthAlerts, causeAlerts, lostRunAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
+// workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
+var workloadRules = []func(*alertRuleInput) []Need{causeAlerts, lostRunAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
 // alertLevels is ordered by decreasing severity. "person" marks alerts that await
 // a human decision.
@@ -34,8 +35,8 @@ var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
 // evaluateAlerts returns deduplicated alerts, most severe first.
 func evaluateAlerts(in *alertRuleInput) []Need {
-	alerts := []Need{}
-	for _, rule := range alertRules {
+	alerts := append([]Need{}, healthAlerts(in)...)
+	for _, rule := range workloadRules {
 		alerts = append(alerts, rule(in)...)
 	}
 	alerts = slices.DeleteFunc(slices.Clone(alerts), func(n Need) bool {
@@ -191,11 +192,27 @@ func workerAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, r := range in.unschedulable {
 		alerts = append(alerts, Need{
 			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
-			Text:   "No worker has a handler for this task. Check whether it was renamed or removed in a release.",
+			Text:   unschedulableText(in, r.Task),
 			Values: NeedAbout{Task: r.Task, Queue: r.Queue, Run: r.ID},
 		})
 	}
 	return alerts
+}
+
+// unschedulableText explains why no worker can run a task. Only the leader's health has the cause.
+func unschedulableText(in *alertRuleInput, task string) string {
+	var reasons []string
+	for _, member := range in.health {
+		for _, p := range member.Problems {
+			if p.Is(health.TaskUnschedulable) && p.Subject == task {
+				reasons = append(reasons, p.Reason)
+			}
+		}
+	}
+	if len(reasons) == 0 {
+		return "No worker has a handler for this task together with the labels and resources that it requires."
+	}
+	return "The " + strings.Join(reasons, "; ") + "."
 }
 
 // backlogAlertAge is how long a run may be ready before its queue raises an alert.

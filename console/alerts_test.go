@@ -61,6 +61,7 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		{"a queue that is paused", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Paused: true, Waiting: 1}, time.Hour)}}},
 		{"a short wait", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Waiting: 5}, 59*time.Second)}}},
 		{"a task without a handler", alertRuleInput{unschedulable: []Run{{Run: scheduler.Run{Task: "old.name"}}}}},
+		{"a task whose label no worker has", alertRuleInput{unschedulable: renamed, health: reports(true, health.TaskUnschedulable.New("mail", 1, "mail", "no worker has the label gpu"))}},
 		{"a warning about a task that already has an alert", alertRuleInput{unschedulable: renamed, health: reports(true, health.TaskUnschedulable.New("mail", 1, "mail", "no worker"))}},
 		{"the same from an earlier release", alertRuleInput{unschedulable: renamed, health: reports(true, health.FromReason(`task "mail" cannot run (1 pending): no worker`))}},
 		{"warnings that only quote that task's name", alertRuleInput{unschedulable: renamed, health: reports(true,

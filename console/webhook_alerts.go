@@ -66,7 +66,7 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
-	in := &alertRuleInput{now: time.Now()}
+	in := &alertRuleInput{now: time.Now(), health: internals.Node(e.sched).MemberHealth(ctx)}
 	alerts, err := e.workloadAlerts(ctx, in)
 	if err != nil {
 		return active, err
@@ -76,7 +76,7 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		return active, err
 	}
 	unavailable := make(map[string]bool)
-	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
+	for _, h := range in.health {
 		if unavailable[h.Node] = !h.OK; h.OK {
 			alerts = append(alerts, healthAlerts(&alertRuleInput{health: []node.MemberHealth{h}})...)
 		}
@@ -129,7 +129,7 @@ func (e *alertEvaluator) workloadAlerts(ctx context.Context, in *alertRuleInput)
 	if err := e.overview.loadAlertInput(q, in); err != nil {
 		return nil, err
 	}
-	for _, rule := range alertRules {
+	for _, rule := range workloadRules {
 		alerts = append(alerts, rule(in)...)
 	}
 	return alerts, nil

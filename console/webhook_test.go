@@ -84,6 +84,16 @@ func TestLongWebhook_SendsOnceAcrossLeaderChanges(t *testing.T) {
 	})
 }
 
+func TestWebhook_NamesLabelThatNoWorkerHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		task := scheduler.NewTask[int, scheduler.None]("render")
+		s := apitest.Start(t, hook.option(console.Webhook{}), scheduler.WithFunc(task, func(context.Context, int) error { return nil }))
+		apitest.Enqueue(t, s, task, 1, scheduler.Requires("gpu"))
+		hook.expect(t, "gpu")
+	})
+}
+
 func TestLongWebhook_ReportsLostQuorum(t *testing.T) {
 	var hook webhookReceiver
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{hook.option(console.Webhook{})} }, func(w *apitest.SimCluster) {
