@@ -106,7 +106,7 @@ const (
 	CommandsPending         = "added or deleted commands and changed run options are not in effect yet: %s"
 	CommandUnavailable      = "task %q cannot run on this machine, so its runs fail: %s"
 	CommandsOutdated        = "this node runs an older commands file than node %q: copy that file here"
-	SchedulesOutdated       = "schedule files are ignored because node %q has loaded a newer version: copy that version here, or edit these files to replace it"
+	SchedulesOutdated       = "schedule %q in this node's files is ignored because node %q has changed or removed it: copy that change here, or edit the schedule to replace it"
 	ScheduleUndeclared      = "schedule %q is not in the schedule files but still runs: add it again, or delete it in the console or with escapement schedules delete"
 	WorkerWarning           = "worker %q reports: %s"
 	MoreUnavailableCommands = "additional commands that cannot run: %d"

@@ -28,9 +28,17 @@ type FileVersions struct {
 type TrackedFile struct {
 	Name string
 
-	// Shared means that all copies should be equal. Otherwise two versions are compared
+	// Shared means that all versions are ordered. Otherwise two versions are compared
 	// only if a node has gone from one to the other.
 	Shared bool
+}
+
+// A FileStatus compares this node's copy of a file with those of the other members.
+type FileStatus struct {
+	Newest     bool     // no node has loaded a newer version
+	Superseded bool     // it is not the newest, and a member has a version derived from it
+	Everywhere bool     // every member has this version
+	Behind     []string // the members with a version from which this one was derived
 }
 
 const (
@@ -47,18 +55,18 @@ type fileHistory struct {
 type fileVersion struct {
 	Digest string `json:"digest"`
 	Series string `json:"series,omitempty"` // versions of different series are unrelated
+	Parent string `json:"parent,omitempty"` // the digest of the version that it replaced on Node
 	Node   string `json:"node"`             // that introduced it
 }
 
-// Record notes that this node has loaded the version of file with the given digest. It
-// reports whether every member has that version.
-func (v *FileVersions) Record(ctx context.Context, file TrackedFile, digest string) (everywhere bool, _ error) {
+// Record notes that this node has loaded the version of file with the given digest.
+func (v *FileVersions) Record(ctx context.Context, file TrackedFile, digest string) (FileStatus, error) {
 	if v.replica.SingleNode() {
-		return true, nil
+		return FileStatus{Newest: true, Everywhere: true}, nil
 	}
 	for {
 		if err := v.replica.AwaitAllWrites(ctx); err != nil {
-			return false, err
+			return FileStatus{}, err
 		}
 		var err error
 		h, version := v.read(file)
@@ -79,7 +87,7 @@ func (v *FileVersions) Record(ctx context.Context, file TrackedFile, digest stri
 				err = v.replica.AwaitOwnWrites(ctx) // for NewerOn
 			}
 		}
-		return err == nil && !slices.ContainsFunc(members, func(m cluster.Member) bool { return h.Nodes[m.ID] != digest }), err
+		return h.status(digest, members), err
 	}
 }
 
@@ -117,10 +125,11 @@ func (v *FileVersions) read(file TrackedFile) (h *fileHistory, version uint64) {
 }
 
 func (h *fileHistory) add(file TrackedFile, node, digest string) {
-	previous, known := h.index(h.Nodes[node]), h.index(digest)
+	parent := h.Nodes[node]
+	previous, known := h.index(parent), h.index(digest)
 	h.Nodes[node] = digest
 
-	next := fileVersion{Digest: digest, Node: node}
+	next := fileVersion{Digest: digest, Parent: parent, Node: node}
 	if previous >= 0 {
 		next.Series = h.Versions[previous].Series
 	}
@@ -134,6 +143,33 @@ func (h *fileHistory) add(file TrackedFile, node, digest string) {
 		h.Versions = slices.Delete(h.Versions, known, known+1)
 	}
 	h.Versions = append(h.Versions[max(len(h.Versions)+1-maxFileVersions, 0):], next)
+}
+
+// status describes the recorded version with the given digest.
+func (h *fileHistory) status(digest string, members []cluster.Member) FileStatus {
+	own, ancestors := h.index(digest), h.ancestors(digest)
+	s := FileStatus{Newest: h.newest(own) == own, Everywhere: true}
+	for _, m := range members {
+		theirs := h.Nodes[m.ID]
+		s.Everywhere = s.Everywhere && theirs == digest
+		s.Superseded = s.Superseded || !s.Newest && theirs != digest && h.ancestors(theirs)[digest]
+		if ancestors[theirs] {
+			s.Behind = append(s.Behind, m.ID)
+		}
+	}
+	return s
+}
+
+// ancestors returns the digests of the versions from which the given one was derived.
+func (h *fileHistory) ancestors(digest string) map[string]bool {
+	found := make(map[string]bool)
+	for i := h.index(digest); i >= 0; i = h.index(digest) {
+		if digest = h.Versions[i].Parent; digest == "" || found[digest] { // a rollback makes a cycle
+			break
+		}
+		found[digest] = true
+	}
+	return found
 }
 
 func (h *fileHistory) index(digest string) int {

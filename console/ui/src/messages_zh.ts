@@ -444,7 +444,7 @@ export const messagesZh: Record<MessageID, string> = {
   CommandsPending: '新增或删除的命令以及修改的运行选项尚未生效：{a}',
   CommandUnavailable: '任务 {a} 无法在本机执行，其运行会失败：{b}',
   CommandsOutdated: '本节点的命令文件比节点 {a} 的旧：请把该文件复制到本节点',
-  SchedulesOutdated: '节点 {a} 已加载更新的版本，因此本节点的计划文件被忽略：请把该版本复制到本节点，或编辑这些文件以取代它',
+  SchedulesOutdated: '本节点文件中的计划 {a} 已被节点 {b} 修改或移除，因此被忽略：请把该改动复制到本节点，或编辑该计划以取代它',
   ScheduleUndeclared: '计划 {a} 已不在计划文件中，但仍在运行：请重新添加，或在控制台中或用 escapement schedules delete 删除它',
   WorkerWarning: '工作节点 {a} 报告：{b}',
   MoreUnavailableCommands: '另有 {a} 个命令无法执行',

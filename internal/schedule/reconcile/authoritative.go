@@ -42,45 +42,92 @@ func (r *Reconciler) taskArrived() (arrived bool) {
 	return arrived
 }
 
-func (s *DeclaredSchedules) trackedFile() node.TrackedFile {
-	return node.TrackedFile{Name: "schedules/" + s.Owner, Shared: true}
-}
-
-// recordVersion tells the cluster which version of the files this node has, and decides
-// which schedules they delete without "prune: true".
-//
-// A schedule that was removed from this node's copy is always deleted. Any other may come
-// from another node's copy, or from a worker of the application that the files name as
-// their owner, so it is deleted only if neither is possible.
+// recordVersion tells the cluster which version of the files and of each schedule this
+// node has, and decides which schedules the files may delete.
 func (r *Reconciler) recordVersion(ctx context.Context, set *DeclaredSchedules) error {
 	if !r.cfg.Authoritative {
 		return nil
 	}
-	everywhere, err := r.node.Files.Record(ctx, set.trackedFile(), set.digest)
+	files, err := r.node.Files.Record(ctx, node.TrackedFile{Name: "schedules/" + set.Owner, Shared: true}, set.digest)
+	if err == nil {
+		err = r.recordEntries(ctx, set, files)
+	}
 	if err != nil {
-		return fmt.Errorf("compare them with the copies of other nodes: %w", err)
+		return fmt.Errorf("record their version: %w", err)
 	}
+	set.status, set.previous = &files, r.fileIDs
 	r.loaded.Store(set)
-
-	if !set.keepsRemoved {
-		set.prunesAll = everywhere && set.Owner == r.cfg.App
-		set.previous = r.fileIDs
-	}
 	return nil
 }
 
-// newerFilesOn returns the node that has loaded a newer version of the schedule files, if any.
-func (r *Reconciler) newerFilesOn() string {
-	set := r.loaded.Load()
-	if set == nil {
+// applyPaused pauses or resumes a schedule after an edit of its paused field.
+func (r *Reconciler) applyPaused(ctx context.Context, d *ScheduleDefinition) error {
+	sc := &d.Schedule
+	if pruned, ok := r.prunedWhilePaused(sc.ID); ok && !sc.Paused {
+		pruned.Paused = false
+		r.recordPruned(ctx, []prunedSchedule{pruned})
+	}
+	if stored := r.stored(sc.ID); stored == nil || stored.App == sc.App && stored.Gen > sc.Gen {
+		return nil
+	}
+	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: sc.ID, Paused: sc.Paused}})
+}
+
+// newerOn returns the node that has changed or removed the schedule d since this version
+// of it, if any.
+func (r *Reconciler) newerOn(d *ScheduleDefinition) string {
+	if !r.cfg.Authoritative {
 		return ""
 	}
-	return r.node.Files.NewerOn(set.trackedFile(), set.digest)
+	if newest := r.entry(d.Schedule.App, d.Schedule.ID).newest(); newest.Digest != d.fileEntry().Digest {
+		return newest.Node
+	}
+	return ""
+}
+
+// withoutOutdated returns defs without those that another node has a newer version of.
+func (r *Reconciler) withoutOutdated(defs []*ScheduleDefinition) []*ScheduleDefinition {
+	return slices.DeleteFunc(slices.Clone(defs), func(d *ScheduleDefinition) bool {
+		newer := r.newerOn(d)
+		if newer != "" {
+			r.log.Warn("schedule ignored because another node has loaded a newer version", keyScheduleID, d.Schedule.ID, keyPeer, newer)
+			delete(r.awaiting, d.Schedule.ID)
+		}
+		return newer != ""
+	})
+}
+
+// declaredOnMember reports whether the files of any member have a schedule that has not
+// been removed since.
+func (r *Reconciler) declaredOnMember(sc *store.Schedule) bool {
+	_, members := r.members()
+	h := r.entry(sc.App, sc.ID)
+	return !h.removed() && slices.ContainsFunc(members, h.declaredOn)
 }
 
 // deletes reports whether the files s delete an orphan, explicitly or by default.
-func (s *DeclaredSchedules) deletes(o orphanedSchedule) bool {
-	return o.owner.Prune || o.sc.App == s.Owner && (s.prunesAll || s.previous[o.sc.ID])
+//
+// By default, authoritative files delete a schedule that was removed from them. Any other
+// may come from a node that has not recorded its files yet, or from a worker of the
+// application that the files name as their owner, so it is deleted only if neither is possible.
+func (r *Reconciler) deletes(s *DeclaredSchedules, o orphanedSchedule) bool {
+	if s.status == nil || o.sc.App != s.Owner {
+		return o.owner.Prune
+	}
+	if r.declaredOnMember(o.sc) {
+		return false
+	}
+
+	removed := r.entry(s.Owner, o.sc.ID).removed()
+	switch {
+	case o.owner.Prune:
+		return removed || s.status.Newest
+	case s.keepsRemoved:
+		return false
+	case s.Owner != r.cfg.App:
+		return s.previous[o.sc.ID]
+	}
+	return removed || s.status.Newest && s.status.Everywhere
 }
 
 func (s *DeclaredSchedules) ids() map[string]bool {
@@ -139,11 +186,20 @@ func (r *Reconciler) hasHandler(task string) bool {
 	return false
 }
 
-// describeDifferences reports the ways in which the cluster does not follow this node's files.
-func (r *Reconciler) describeDifferences() (problems []health.Problem) {
-	if newer := r.newerFilesOn(); newer != "" {
-		return []health.Problem{health.SchedulesOutdated.New("schedules", newer)}
+// describeOutdated reports the first schedule in this node's files that is ignored.
+func (r *Reconciler) describeOutdated() []health.Problem {
+	if set := r.loaded.Load(); set != nil {
+		for _, d := range set.Definitions {
+			if newer := r.newerOn(d); newer != "" {
+				return []health.Problem{health.SchedulesOutdated.New("schedules", d.Schedule.ID, newer)}
+			}
+		}
 	}
+	return nil
+}
+
+// describeUndeclared reports the active schedules that no node's files declare.
+func (r *Reconciler) describeUndeclared() (problems []health.Problem) {
 	undeclared := r.undeclared.Load()
 	if !r.cfg.Authoritative || undeclared == nil || r.cfg.File == "" && !r.node.Replica.SingleNode() {
 		return nil
@@ -151,8 +207,11 @@ func (r *Reconciler) describeDifferences() (problems []health.Problem) {
 	if set := r.loaded.Load(); set != nil && set.keepsRemoved {
 		return nil
 	}
+	if !r.node.Replica.SingleNode() && !r.node.Replica.AtLevel(store.Level4) {
+		return nil // nodes of earlier releases do not record their files
+	}
 	for _, id := range *undeclared {
-		if sc := r.stored(id); sc != nil && !sc.Paused && (sc.Next != 0 || len(sc.Live) > 0) {
+		if sc := r.stored(id); sc != nil && !sc.Paused && (sc.Next != 0 || len(sc.Live) > 0) && !r.declaredOnMember(sc) {
 			problems = append(problems, health.ScheduleUndeclared.New(id, id))
 		}
 	}

@@ -25,6 +25,7 @@ type ScheduleDefinition struct {
 	Timeout      time.Duration       // for a custom trigger; 0 means [triggereval.Timeout]
 	ICSFiles     []ICSFile           // the files that the trigger was built from
 	steps        *WorkflowDefinition // set if this definition specifies steps
+	entrySum     uint64              // of its entry in an authoritative file; see [Config.entryDigest]
 
 	// ByName is nonzero until the task's defaults are applied; see [Config.Complete].
 	ByName store.ByName
@@ -128,8 +129,9 @@ type Config struct {
 	Calendars   map[string][]store.Exclusion
 
 	// Authoritative makes File the definition of the cluster's jobs, as a crontab is:
-	// removing a schedule deletes it, a schedule may precede its task, and an outdated
-	// copy is not applied. It must not be combined with Schedules or Sources.
+	// removing a schedule deletes it, editing its paused field pauses or resumes it, it may
+	// precede its task, and an outdated version of it is not applied. It must not be
+	// combined with Schedules or Sources.
 	Authoritative bool
 
 	Queues, Tenants map[string]store.Queue // by name; the node stores them

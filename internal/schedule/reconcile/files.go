@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -29,9 +30,9 @@ type DeclaredSchedules struct {
 	digest       string // of the files' contents and generation
 	keepsRemoved bool   // a file has "prune: false"
 
-	// What authoritative files delete without Prune; see [Reconciler.recordVersion].
-	prunesAll bool
-	previous  map[string]bool // by ID
+	// Set only for authoritative files; see [Reconciler.deletes].
+	status   *node.FileStatus
+	previous map[string]bool // the IDs in the files that this process applied before
 
 	icsPaths       []string // referenced iCalendar files
 	icsFingerprint string   // taken before they were read
@@ -130,6 +131,9 @@ func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsFile
 		if err != nil {
 			b.errs = append(b.errs, err)
 			continue
+		}
+		if b.cfg.Authoritative {
+			d.entrySum = b.cfg.entryDigest(e, d, ics)
 		}
 		set.Definitions = append(set.Definitions, d)
 	}

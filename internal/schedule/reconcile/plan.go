@@ -97,7 +97,10 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
 	p.Rejected = append(p.Rejected, proposed.lintInputs(p.Schedules)...)
 	if undeclared := r.undeclared.Load(); undeclared != nil {
-		p.History.Undeclared = *undeclared
+		p.History.Undeclared = slices.DeleteFunc(slices.Clone(*undeclared), func(id string) bool {
+			sc := r.stored(id)
+			return sc != nil && r.declaredOnMember(sc)
+		})
 	}
 	return p, nil
 }

@@ -89,8 +89,9 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 		r.warnOfNewer(findNewer(stored, r.cfg.InCode(), files))
 	}
 
+	deletes := func(o orphanedSchedule) bool { return r.deletes(files, o) }
 	list := findUndeclared(slices.Values(stored), r.cfg.InCode(), files)
-	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, files.deletes) {
+	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, deletes) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {
 			return true, nil // delete nothing on incomplete input; watchFiles reports the error
 		}
@@ -100,7 +101,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 	var pruned []prunedSchedule
 	defer func() { r.recordPruned(ctx, pruned) }()
 	for _, orphan := range list {
-		if !files.deletes(orphan) {
+		if !deletes(orphan) {
 			ids = append(ids, orphan.sc.ID)
 			if warn && !r.cfg.Authoritative && orphan.sc.Next != 0 && !orphan.sc.Paused && len(ids) <= maxUndeclaredWarnings {
 				r.log.Warn("schedule is no longer declared but is still active; delete it, or set prune: true in a schedule file (in Go, WithPrune)", keyScheduleID, orphan.sc.ID)

@@ -42,6 +42,7 @@ type Reconciler struct {
 	sourcesErr atomic.Pointer[error] // why sources are failing
 
 	loaded  atomic.Pointer[DeclaredSchedules] // the last valid files, if they are authoritative
+	entries sync.Map                          // a cache of *entryHistory by schedule ID
 	reload  atomic.Bool                       // see Reload
 	deleted sync.Map                          // of pruned *store.Schedule by ID; see cancelStranded
 
@@ -120,7 +121,7 @@ func (r *Reconciler) Problems() (problems []health.Problem) {
 			problems = append(problems, health.DeclarationPending.New("", (*cause).Error()))
 		}
 	}
-	return slices.Concat(problems, r.describeDifferences(), r.recreatedProblems())
+	return slices.Concat(problems, r.describeOutdated(), r.describeUndeclared(), r.recreatedProblems())
 }
 
 // declareCalendars creates the declared calendars that do not exist yet.

@@ -62,9 +62,9 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 		previous = current
 		r.cancelStranded(ctx)
 
-		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay && r.newerFilesOn() == "" {
+		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay {
 			lastRetry, retryDelay = time.Now(), min(2*retryDelay, maxRetryDelay)
-			if remaining, err := r.declareAll(ctx, r.deferred, &r.filesDeferred); err == nil {
+			if remaining, err := r.declareAll(ctx, r.withoutOutdated(r.deferred), &r.filesDeferred); err == nil {
 				r.deferred = remaining
 			} else if ctx.Err() == nil {
 				r.recordDeferred(&r.filesDeferred, err)
@@ -100,14 +100,8 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 		r.rejectFiles(err)
 		return ""
 	}
-	if newer := r.newerFilesOn(); newer != "" {
-		r.log.Warn("schedule files ignored because another node has loaded a newer version", keyPath, r.cfg.File, keyPeer, newer)
-		r.filesErr.Store(nil)
-		r.filesDeferred.Store(nil)
-		return handled
-	}
 
-	if err = r.declareChanged(ctx, set.Definitions); err == nil && !anyUnloaded(r.sources) {
+	if err = r.declareChanged(ctx, r.withoutOutdated(set.Definitions)); err == nil && !anyUnloaded(r.sources) {
 		err = r.prune(ctx, set) // safe only once every source has loaded
 	}
 	if err != nil {

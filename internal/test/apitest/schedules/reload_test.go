@@ -284,3 +284,159 @@ func TestLongAuthoritativeFiles_OlderCopyDoesNotRevertCluster(t *testing.T) {
 		wantProblems(t, w.Nodes[editor], "file_outdated schedules")
 	})
 }
+
+// A fileCluster is a cluster whose nodes each have an authoritative schedule file.
+type fileCluster struct {
+	*apitest.SimCluster
+	dir string
+	ids []string // sorted
+}
+
+// runFileCluster starts a cluster in which each node's file is initial(its ID).
+func runFileCluster(t *testing.T, initial func(id string) string, test func(*testing.T, *fileCluster)) {
+	t.Helper()
+	c := &fileCluster{dir: t.TempDir()}
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+		if !slices.Contains(c.ids, id) {
+			c.ids = append(c.ids, id)
+			writeFile(t, c.path(id), initial(id))
+		}
+		_, option := feedOf(t, returning("job", ""), returning("other", ""))
+		return []scheduler.Option{option, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(c.path(id))}
+	}, func(w *apitest.SimCluster) {
+		c.SimCluster = w
+		slices.Sort(c.ids)
+		time.Sleep(reloadDelay)
+		test(w.T, c)
+	})
+}
+
+func (c *fileCluster) path(id string) string { return filepath.Join(c.dir, id+".yaml") }
+
+func (c *fileCluster) restart(id, text string) {
+	c.Stop(id)
+	writeFile(c.T, c.path(id), text)
+	apitest.NoError(c.T, c.NewNode(id, cluster.Config{Peers: c.Peers()}).Start(c.T.Context()))
+	time.Sleep(reloadDelay)
+}
+
+func storedSchedule(s *scheduler.Scheduler, id string) (sc *store.Schedule) {
+	apitest.Root.Node(s).Replica.View(func(st *store.State) { sc = st.Schedule(id) })
+	return sc
+}
+
+func TestLongAuthoritativeFiles_NodesKeepTheirOwnSchedules(t *testing.T) {
+	runFileCluster(t, func(id string) string { return dailyFile(id, "shared") }, func(t *testing.T, c *fileCluster) {
+		a, b, observer := c.ids[0], c.ids[1], c.ids[2]
+		want := func(ids ...string) {
+			t.Helper()
+			wantSchedules(t, c.Nodes[observer], ids...)
+			for _, id := range c.ids {
+				wantProblems(t, c.Nodes[id])
+			}
+		}
+		want(a, b, observer, "shared")
+
+		editFile(t, c.path(a), dailyFile(a+"=other", "x"))
+		c.restart(b, dailyFile(b, "shared", "y"))
+		want(a, b, observer, "shared", "x", "y")
+		apitest.WantEqual(t, "edited task", storedSchedule(c.Nodes[observer], a).Spec.Task, "other")
+
+		// Move x from a to b, adding it first, and y from b to a, removing it first.
+		editFile(t, c.path(b), dailyFile(b, "shared", "x"))
+		want(a, b, observer, "shared", "x")
+		editFile(t, c.path(a), dailyFile(a, "y"))
+		want(a, b, observer, "shared", "x", "y")
+
+		c.restart(a, "prune: true\n"+dailyFile("y"))
+		want(b, observer, "shared", "x", "y")
+	})
+}
+
+func TestLongAuthoritativeFiles_EditOfOlderCopyRevertsNothingElse(t *testing.T) {
+	runFileCluster(t, func(string) string { return dailyFile("a", "b", "c") }, func(t *testing.T, c *fileCluster) {
+		editor, stale := c.ids[0], c.ids[1]
+		editFile(t, c.path(editor), dailyFile("a=other", "b", "c", "d"))
+		editFile(t, c.path(editor), dailyFile("a=other", "c", "d"))
+		c.restart(stale, dailyFile("a", "b", "c", "e"))
+
+		wantSchedules(t, c.Nodes[editor], "a", "c", "d", "e")
+		apitest.WantEqual(t, "edited task", storedSchedule(c.Nodes[editor], "a").Spec.Task, "other")
+		wantProblems(t, c.Nodes[stale], "file_outdated schedules")
+		wantProblems(t, c.Nodes[editor])
+	})
+}
+
+func TestLongAuthoritativeFiles_LaggingNodeDoesNotRollBack(t *testing.T) {
+	runFileCluster(t, func(string) string { return dailyFile("a") }, func(t *testing.T, c *fileCluster) {
+		editor, stale := c.ids[0], c.ids[1]
+		editFile(t, c.path(editor), dailyFile("a=other", "b"))
+		editFile(t, c.path(stale), dailyFile("a=other", "b"))
+		editFile(t, c.path(editor), dailyFile("a=other", "b", "c"))
+		c.restart(stale, dailyFile("a"))
+
+		wantSchedules(t, c.Nodes[editor], "a", "b", "c")
+		apitest.WantEqual(t, "edited task", storedSchedule(c.Nodes[editor], "a").Spec.Task, "other")
+		wantProblems(t, c.Nodes[stale], "file_outdated schedules")
+	})
+}
+
+func pausedFile(paused, cron string) string {
+	return "schedules: [{id: a, task: job, input: 0, paused: " + paused + ", cron: '" + cron + "'}]"
+}
+
+func TestLongAuthoritativeFiles_ApplyEditsOfPaused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, path := t.TempDir(), filepath.Join(t.TempDir(), "schedules.yaml")
+		start := func(handlers scheduler.Option) *scheduler.Scheduler {
+			return apitest.Start(t, handlers, scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path), scheduler.WithDataDir(dir))
+		}
+		writeFile(t, path, pausedFile("false", "@daily"))
+		s := start(returning("job", ""))
+		serve := func(text string) {
+			apitest.Shutdown(t, s)
+			writeFile(t, path, text)
+			_, option := feedOf(t, returning("job", ""))
+			s = start(option)
+		}
+		want := func(after string, paused bool) {
+			t.Helper()
+			apitest.WantEqual(t, "paused after "+after, storedSchedule(s, "a").Paused, paused)
+		}
+
+		editFile(t, path, pausedFile("true", "@daily"))
+		want("an edit of a library's file", false)
+		serve(pausedFile("true", "@daily"))
+		want("the upgrade", false)
+
+		editFile(t, path, pausedFile("false", "@daily"))
+		editFile(t, path, pausedFile("true", "@daily"))
+		want("an edit to true", true)
+		serve(pausedFile("false", "@daily"))
+		want("an edit while stopped", false)
+
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "a"))
+		editFile(t, path, pausedFile("false", "@hourly"))
+		serve(pausedFile("false", "@daily"))
+		want("an operator's pause, other edits and a restart", true)
+
+		editFile(t, path, pausedFile("true", "@daily"))
+		editFile(t, path, "schedules: []")
+		editFile(t, path, pausedFile("false", "@daily"))
+		want("it was removed and added with false", false)
+	})
+}
+
+func TestLongAuthoritativeFiles_ApplyEditOfPausedOncePerCluster(t *testing.T) {
+	runFileCluster(t, func(string) string { return pausedFile("false", "@daily") }, func(t *testing.T, c *fileCluster) {
+		s := c.Nodes[c.ids[0]]
+		editFile(t, c.path(c.ids[0]), pausedFile("true", "@daily"))
+		c.restart(c.ids[1], pausedFile("false", "@daily"))
+		apitest.WantEqual(t, "paused after a restart with an old copy", storedSchedule(s, "a").Paused, true)
+
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "a"))
+		editFile(t, c.path(c.ids[1]), pausedFile("true", "@daily"))
+		editFile(t, c.path(c.ids[2]), pausedFile("true", "@hourly"))
+		apitest.WantEqual(t, "paused after the edit reached the other nodes", storedSchedule(s, "a").Paused, false)
+	})
+}
