@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
@@ -207,8 +208,8 @@ func (r *Reconciler) describeUndeclared() (problems []health.Problem) {
 	if set := r.loaded.Load(); set != nil && set.keepsRemoved {
 		return nil
 	}
-	if !r.node.Replica.SingleNode() && !r.node.Replica.AtLevel(store.Level4) {
-		return nil // nodes of earlier releases do not record their files
+	if !r.node.Replica.SingleNode() && !format.SessionUpdates.Open(r.node.Replica) {
+		return nil // nodes of releases without reloading do not record their files
 	}
 	for _, id := range *undeclared {
 		if sc := r.stored(id); sc != nil && !sc.Paused && (sc.Next != 0 || len(sc.Live) > 0) && !r.declaredOnMember(sc) {
