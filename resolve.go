@@ -69,7 +69,7 @@ func (s *Scheduler) Resolve(ctx context.Context, id RunID, result any) (continue
 
 // encodeResolved checks the JSON result for run r, and returns its stored form.
 func (c *schedulerConfig) encodeResolved(ctx context.Context, r *store.Run, result []byte) ([]byte, error) {
-	// A broadcast's result is not that of its handler.
+	// A broadcast's result differs from its handler's.
 	if check := c.inputs[r.Spec.Task].checkResult; check != nil && runspec.BroadcastPolicy(r.Spec) == "" {
 		if err := check(result); err != nil {
 			return nil, fmt.Errorf("result of task %q: %v: %w", r.Spec.Task, err, ErrInvalid)

@@ -68,7 +68,7 @@ func (f *workflowAttempt) readDependency(d workflow.Dependency) (result []byte, 
 		return nil, false, nil
 	case err != nil || run.State != Succeeded || !d.WithResult:
 		return nil, run.State == Succeeded, err
-	case !run.ContinuedAs.IsZero(): // its result is that of a later run
+	case !run.ContinuedAs.IsZero(): // a later run has its result
 		return nil, false, nil
 	}
 	if run, err = run.withDecodedResult(ctx, f.client); err == nil && len(run.Result) == 0 {

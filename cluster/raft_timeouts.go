@@ -28,7 +28,7 @@ func (n *Node) currentTimeouts(leader string) raftTimeouts {
 
 // apply changes the timeouts of r. It must not overlap other changes to r's configuration.
 //
-// ReloadConfig cannot change the leader lease, although Raft reads it anew for every
+// ReloadConfig cannot change the leader lease, although Raft reads it again for every
 // check, so apply replaces the private configuration. With a version of Raft that stores
 // it differently, the lease stays as configured.
 func (t raftTimeouts) apply(r *raft.Raft) {

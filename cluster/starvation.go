@@ -121,7 +121,7 @@ func (t *starvationTracker) setDisconnected(leader string) {
 	}
 }
 
-// leaderSlack returns how much longer than usual to wait for a leader's heartbeat.
+// leaderSlack returns the extra time to wait for a leader's heartbeat.
 func (t *starvationTracker) leaderSlack(leader string) time.Duration {
 	t.mu.Lock()
 	crashed := leader != "" && leader == t.disconnected

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 )
 
-// "escapement serve" replaces cron, whose users expect to hear of each failed job. A job
+// "escapement serve" replaces cron, whose users expect a message for each failed job. A job
 // is a schedule, or the unscheduled runs of a command. Its first failure is sent at once,
 // even if a success has followed, and further ones at most once per jobQuietPeriod.
 const (
@@ -110,7 +110,7 @@ func (n *Need) reportsFailedJob() bool {
 	return (n.Kind == "ticks" || n.Kind == "job") && n.Values.Outcome == "failed"
 }
 
-// coveredByJob reports whether n only repeats what the alert about a failed job says.
+// coveredByJob reports whether n only repeats the alert about a failed job.
 func (n *Need) coveredByJob(job *Need) bool {
 	switch p := n.problem(); {
 	case n.Kind == "cause", p.Is(health.TaskFailing):

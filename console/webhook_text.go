@@ -37,7 +37,7 @@ func (n *Notification) body() string {
 	return printable(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n"))
 }
 
-// mailBody returns [Notification.body] with the times that a chat would show by itself.
+// mailBody returns [Notification.body] with the times that a chat would show automatically.
 func (n *Notification) mailBody() string {
 	const layout = "2006-01-02 15:04:05 MST"
 	head := n.Alert.Title + "\nTime: " + cmp.Or(n.Alert.Since, n.FiredAt).UTC().Format(layout)

@@ -20,7 +20,7 @@ const maxSegments = 8
 //
 // It counts the calls. After a failed attempt it also compares them, in segments: the
 // appends between two steps or checkpoints. If the handler differs in a segment that no
-// recorded step follows, such as a model's answer, its whole output starts over under
+// recorded step follows, such as a model's response, its whole output starts over under
 // the new attempt number. Other segments may differ, as by a timestamp.
 type appendReplay struct {
 	calls uint64 // appends so far

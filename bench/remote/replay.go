@@ -20,7 +20,7 @@ var (
 )
 
 // timeReplay returns a handler that replies to n updates, has itself replayed, and
-// returns how long the replay took. It serves one run.
+// returns the replay's duration. It serves one run.
 func timeReplay() func(context.Context, int) (time.Duration, error) {
 	var answeredAll atomic.Bool
 	return func(ctx context.Context, n int) (time.Duration, error) {

@@ -57,6 +57,6 @@ func (l *Log) ensureScanned(s *segment) error {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s.locations, s.unscanned = scanned.locations[:s.unscanned], 0 // a suffix may have been deleted meanwhile
+	s.locations, s.unscanned = scanned.locations[:s.unscanned], 0 // a suffix may have been deleted during the scan
 	return nil
 }

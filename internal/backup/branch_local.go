@@ -123,7 +123,7 @@ func linkLineages(list []*dirBranch) {
 	}
 }
 
-// inferOrder does what a [Custodian] would have done when b was restored from another branch,
+// inferOrder applies the decisions of a [Custodian] for the case that b was restored from another branch,
 // if an earlier release wrote either one. depth bounds the recursion.
 func (b *dirBranch) inferOrder(list []*dirBranch, depth int) {
 	for _, old := range list {

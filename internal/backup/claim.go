@@ -34,7 +34,7 @@ type claimRecord struct {
 // branch when the Raft log has been compacted past the end of the archive.
 type claimReceipt struct {
 	Location string `json:"location"`
-	Branch   string `json:"branch"` // empty if the node was refused
+	Branch   string `json:"branch"` // empty if the node was rejected
 	Began    int64  `json:"began"`
 }
 
@@ -45,7 +45,7 @@ const (
 
 func claimPath(dir, node string) string { return filepath.Join(dir, archive.Escape(node)+claimSuffix) }
 
-// acquireClaim asks the custodian where to write, and locks that branch. Errors: see [Custodian.Admit].
+// acquireClaim locks the branch that the custodian assigns. Errors: see [Custodian.Admit].
 func (a *logArchiver) acquireClaim(ctx context.Context) (*claim, error) {
 	if err := a.custodian.Refusal(); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (a *logArchiver) survey() (dirSurvey, error) {
 	return s, nil
 }
 
-// loadReceipt returns the zero value if there is none, as in a new or restored data directory.
+// loadReceipt returns the zero value without a receipt, as in a new or restored data directory.
 func (a *logArchiver) loadReceipt() (r claimReceipt) {
 	data, _ := os.ReadFile(filepath.Join(a.dataDir, receiptFile))
 	_ = json.Unmarshal(data, &r)

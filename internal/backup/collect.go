@@ -15,7 +15,7 @@ type SeriesStore interface {
 	LogBefore(ctx context.Context, s *Series, index uint64) (keys []string, _ error)
 	// Parts lists at least the parts of the given series.
 	Parts(ctx context.Context, of []*Series) (PartListing, error)
-	// Remove deletes what is left of a series without snapshots and log, such as its heartbeat.
+	// Remove deletes the remaining files of a series without snapshots and log, such as its heartbeat.
 	Remove(ctx context.Context, s *Series) error
 }
 

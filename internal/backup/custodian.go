@@ -62,7 +62,7 @@ type Admission struct {
 	Gap    bool    // the node's log no longer reaches back to the end of Parent
 }
 
-// ErrUndecided means that a node must ask again before it writes. It is not a failure.
+// ErrUndecided means that a node must call Admit again before it writes. It is not a failure.
 var ErrUndecided = errors.New("the node has not started to write backups yet")
 
 const (
@@ -113,7 +113,7 @@ func (c *Custodian) Admit(ctx context.Context, log RaftLogReader, s Survey) (*Ad
 	return a, c.holdDiverged(ctx, log, others, &a.Own)
 }
 
-// Refusal returns why the node must not write to the location until it is restarted, or nil.
+// Refusal returns the error that blocks writes to the location until a restart, or nil.
 func (c *Custodian) Refusal() error { return c.refusal }
 
 // lineageOf returns the lineage that the cluster continues or starts.

@@ -9,7 +9,7 @@ import (
 
 // A Series is the snapshots and the log that one writer stored in a [Branch]: a node's files in
 // a directory, or a stream in a bucket. Both kinds of location only describe their series.
-// [Retention.Plan] decides what has expired, and [Collect] deletes it.
+// [Retention.Plan] selects the expired files, and [Collect] deletes them.
 type Series struct {
 	Writer    string // the node or stream
 	Branch    *Branch
@@ -36,9 +36,9 @@ func (s *Series) ancestry() iter.Seq2[*Series, uint64] {
 	}
 }
 
-// Retention specifies what a location retains.
+// Retention is a location's retention policy.
 type Retention struct {
-	// Window is how far back a restore can reach.
+	// Window is the maximum age of a restore point.
 	Window time.Duration
 
 	// Keep, if positive, limits each series to a number of snapshots instead, which are
@@ -62,7 +62,7 @@ func (p Plan) Discard(s *Series) {
 	p[s] = deletion{snapshots: s.Snapshots, logBefore: math.MaxUint64, whole: true}
 }
 
-// Plan decides what has expired of the series of one lineage. It retains the latest state of
+// Plan selects the expired files in the series of one lineage. It retains the latest state of
 // each, unless its branch or its departed node has expired, and all that such a state builds on.
 func (r Retention) Plan(all []*Series, now time.Time) Plan {
 	plan, cutoff := make(Plan), now.Add(-r.Window)

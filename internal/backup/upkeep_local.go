@@ -16,13 +16,13 @@ import (
 // inspectInterval is the time between checks that a node's own files are still there.
 const inspectInterval = time.Minute
 
-// An inventory is what a node's retained backups needed when it was last taken.
+// An inventory lists the files that a node's retained backups needed when it was last taken.
 type inventory struct {
 	files    []string           // paths of its backups and log segments
 	sizes    map[string]int64   // of its backups, by path
 	parts    map[string]partUse // by name
 	complete bool               // the newest backup has its parts and an unbroken log
-	damage   string             // what is missing, if anything
+	damage   string             // describes any missing files
 }
 
 // takeInventory lists the node's files in dir. It also gives each part the modification time of
@@ -151,7 +151,7 @@ func (s *Service) inspect() (backupNeeded bool) {
 	return !inv.complete
 }
 
-// review checks the other branches of the directory, and returns those of this node's lineage.
+// review checks the other branches of the directory, and returns the ones in this node's lineage.
 func (s *Service) review(ctx context.Context) (others []*dirBranch, err error) {
 	s.reviewedAt = time.Now()
 	c, files := s.archiver.claim.Load(), s.archiver.files.Load()

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/reload"
 )
 
-// ruleHost is the lint rule for what a command needs from the machine that executes it.
+// ruleHost is the lint rule for the requirements of a command on the machine that executes it.
 const ruleHost cron.Rule = "host"
 
 // lintCommandsFiles checks the commands files among args, and returns the other arguments.
@@ -40,7 +40,7 @@ func (l *scheduleLinter) lintCommandsFiles(args []string) (rest []string) {
 	return rest
 }
 
-// readCommandsFile returns the text at path if it is that of a commands file. It skips
+// readCommandsFile returns the text at path if it is a commands file. It skips
 // pipes, which could not be read again as schedule files.
 func readCommandsFile(path string) (text []byte, ok bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || path == "-" {

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
-// A Summary is what the console and notifications may show of a command.
+// A Summary describes a command for the console and notifications.
 type Summary = taskinfo.Summary
 
 // Describe returns a summary of each command by task name. It reads the secrets, from

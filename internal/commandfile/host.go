@@ -20,7 +20,7 @@ func (c *converter) programOption(task scheduler.Task[exec.Args, exec.Exit]) sch
 	return commands.PerAttempt(task, func() exec.Program { return new(template).program() })
 }
 
-// A HostError says why this machine cannot execute a command at the moment.
+// A HostError means that this machine cannot execute a command at the moment.
 type HostError struct {
 	Task string
 	Line int

@@ -44,7 +44,7 @@ func NewLimiter(slots int) *Limiter {
 	return &Limiter{slots: slots, running: make(map[string]int)}
 }
 
-// Set replaces the limits with those of f. Running attempts count toward the new ones
+// Set replaces the limits with f's. Running attempts count toward the new ones
 // if their task had a limit when they started.
 func (l *Limiter) Set(f *File) {
 	limits := make(map[string]int)

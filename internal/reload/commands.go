@@ -37,7 +37,7 @@ const (
 
 // Config locates a commands file.
 type Config struct {
-	Path   string                 // empty if there is none
+	Path   string                 // may be empty
 	Read   func() ([]byte, error) // returns its text; called again only for a regular file
 	Getenv func(string) string    // supplies secrets
 	Logger *slog.Logger

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// A Summary is what the console and notifications may show of a command. Its text is
+// A Summary describes a command for the console and notifications. Its text is
 // the user's, and may have several lines.
 type Summary struct {
 	// CommandLine is the script, or the program and its arguments, with secrets masked. A
@@ -16,7 +16,7 @@ type Summary struct {
 
 	Description string // also masked; may be empty
 
-	// MaskLine hides in a line of the command's output what is hidden in CommandLine. It
+	// MaskLine masks the secrets of CommandLine in a line of the command's output. It
 	// may be nil.
 	MaskLine func(string) string
 

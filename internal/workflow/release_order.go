@@ -27,7 +27,7 @@ const (
 	maxTurn = 10 * time.Second
 )
 
-// handlerName stands for the handler's own goroutine among the names of goroutines.
+// handlerName identifies the handler's own goroutine among the names of goroutines.
 const handlerName = "handler"
 
 // The reasons why the order could not be established.
@@ -329,7 +329,7 @@ func (o *releaseOrder) loseLocked(reason string) {
 	}
 }
 
-// lostReason returns why the order could not be established, or "".
+// lostReason explains a failure to establish the order, or returns "".
 func (o *releaseOrder) lostReason() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 // This file connects the tracker's waits to its [releaseOrder], and stores that order
 // before anything that may depend on it.
 
-// newOutcome stands for the record of step id, which this attempt has just added.
+// newOutcome represents the record of step id, which this attempt has just added.
 func newOutcome(id store.RunID) *store.Run {
 	return &store.Run{ID: id, Index: math.MaxUint64, Finished: math.MaxInt64, State: store.Succeeded, Step: &store.Step{Kind: store.StepValue, Number: math.MaxUint32}}
 }

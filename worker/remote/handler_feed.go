@@ -27,7 +27,7 @@ func (w *Worker) followFeed(ctx context.Context) {
 }
 
 func (w *Worker) updateSession(ctx context.Context, change *store.SetDefaults) error {
-	// Until the leader accepts the session, its ID may be that of a previous cluster.
+	// Until the leader accepts the session, its ID may belong to a previous cluster.
 	for !w.sessionClient.Load().DisconnectedSince().IsZero() {
 		if !clock.Sleep(ctx, maxBackoff) {
 			return context.Cause(ctx)

@@ -106,7 +106,7 @@ func checkResolvable(run *store.Run) error {
 }
 
 // checkResolvableStep rejects a step that a replay of parent would not read, or whose
-// success would imply that of a dependency which did not succeed.
+// success would wrongly imply that a dependency succeeded.
 func (r *Service) checkResolvableStep(parent, step *store.Run) error {
 	records, err := retryplan.AppendRecords(nil, r.runs.Find, parent, step.Step.Name)
 	if err != nil {

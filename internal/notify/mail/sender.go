@@ -29,7 +29,7 @@ const (
 	keyError     = "error"
 )
 
-// A Config says how and to whom mail is sent.
+// A Config specifies the mail server, sender and recipients.
 type Config struct {
 	Server   *Server
 	From     string
@@ -97,7 +97,7 @@ func (s *sender) send(ctx context.Context, m notify.Message) error {
 		}
 		return s.fail(&s.connection, fmt.Errorf("%w, so %w", err, notify.ErrPaused))
 	}
-	defer client.CloseWithSMTPClient(session) //nolint:errcheck // the server has accepted or refused each copy
+	defer client.CloseWithSMTPClient(session) //nolint:errcheck // the server has accepted or rejected each copy
 	s.connection = backoff{}
 
 	err = s.sendCopies(ctx, &m, to, p, func(msg *gomail.Msg) error { return client.SendWithSMTPClient(session, msg) })
@@ -108,8 +108,8 @@ func (s *sender) send(ctx context.Context, m notify.Message) error {
 	return nil
 }
 
-// sendCopies sends m to the recipients that do not have it yet. A permanent refusal is
-// an error only if nobody got m: otherwise it would hold back the others' later mail.
+// sendCopies sends m to the recipients that do not have it yet. A permanent rejection is
+// an error only if no recipient got m: otherwise it would hold back the others' later mail.
 func (s *sender) sendCopies(ctx context.Context, m *notify.Message, to []string, p *progress, transmit func(*gomail.Msg) error) error {
 	var temporary, permanent error
 	refused := make(map[string]error)
