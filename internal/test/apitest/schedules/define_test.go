@@ -197,7 +197,7 @@ func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 			{"b", 0, `{"cron": "@daily"}`, scheduler.ErrInvalid, "task name is empty"},
 			{"b", 0, `{"cron": "@daily", "task": "none"}`, scheduler.ErrUnknownTask, "none"},
 			{"a", 0, `{"id": "b"}`, scheduler.ErrInvalid, `schedule "b"`},
-			{"a", 0, `{"paused": true}`, scheduler.ErrInvalid, "PauseSchedule"},
+			{"a", 0, `{"paused": true}`, scheduler.ErrInvalid, "pause or resume the schedule"},
 			{"a", 0, `{"input": 5}`, scheduler.ErrInvalid, "fields:1:11: input of task"},
 			{"a", 0, "{\n  \"cron\": \"0 25 * * *\"}", scheduler.ErrInvalid, "fields:2:14: "},
 			{"a", 0, `{"cron": "@daily", "every": "1m"}`, scheduler.ErrInvalid, "exactly one of cron"},
