@@ -99,11 +99,11 @@ func (r *benchmarkReport) formatMedian(m metric, sys *systemUnderTest) string {
 
 // headerBySystem returns the header for [benchmarkReport.rowsBySystem].
 func (r *benchmarkReport) headerBySystem(labels ...string) string {
-	header := "| " + strings.Join(labels, " | ") + " | System |"
+	titles := append(slices.Clone(labels), "System")
 	for _, m := range r.metrics {
-		header += fmt.Sprintf(" %s (%s) |", m.title, m.unit)
+		titles = append(titles, fmt.Sprintf("%s (%s)", m.title, m.unit))
 	}
-	return header + "\n|" + strings.Repeat(" --- |", len(labels)+1) + strings.Repeat(" ---: |", len(r.metrics)) + "\n"
+	return "| " + strings.Join(titles, " | ") + " |\n|" + strings.Repeat(" --- |", len(labels)+1) + strings.Repeat(" ---: |", len(r.metrics)) + "\n"
 }
 
 // rowsBySystem returns one table row per system, with the median and range of each metric.

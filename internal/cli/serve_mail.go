@@ -16,6 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
+const keyError = "error" // in log records
+
 var mailVariables = []service.Variable{
 	{Name: "SMTP_URL", Usage: "`URL` of the mail server for alerts, such as smtp://user@host:587; see SMTP_PASSWORD"},
 	{Name: "MAIL_TO", Usage: "`addresses` that get alerts, unless a command has mail_to"},
@@ -58,7 +60,7 @@ func (a *app) mailOptions(cfg *service.Config, getenv func(string) string, comma
 	server, err := mail.ParseServer(rawURL, get("SMTP_PASSWORD"))
 	switch {
 	case err != nil && !isFlag && !hasRecipients: // the variable may be meant for the jobs
-		log.Warn("SMTP_URL is invalid, so no mail is sent", "error", err)
+		log.Warn("SMTP_URL is invalid, so no mail is sent", keyError, err)
 		return nil, nil
 	case err != nil:
 		return nil, exitErrorf(exitUsage, "SMTP_URL %w", err)
