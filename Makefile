@@ -108,7 +108,8 @@ thorough-ai: ## like thorough, for the ai module
 	ESCAPEMENT_THOROUGH=1 $(GO) -C ai test -timeout 30m ./...
 
 # These packages start no goroutines and are slow under the race detector.
-RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest
+RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest \
+	internal/health internal/schedule/schedfile internal/schedule/trigger internal/runspec internal/message internal/backup/parts internal/chainid internal/node/nodeerr store/frames internal/textparse internal/httpbind
 
 # These packages add little concurrency to the ones they use, and take long to build or
 # test. CI leaves them to race-extra.
