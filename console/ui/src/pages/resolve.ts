@@ -37,9 +37,10 @@ function ResolveForm({ run, reload, close }: { run: Run; reload: () => unknown; 
     try {
       const { continued } = await call<ResolvedRun>('POST', `runs/${run.id}/resolve`, { result: result.value });
       close();
-      if (run.parent) {
+      const { parent } = run;
+      if (parent) {
         const outcome = t(continued ? 'Step resolved. The workflow continues.' : 'Step resolved. The workflow was not retried.');
-        toast(outcome, { text: t('View run'), run: () => go(to('runs', run.parent!)) });
+        toast(outcome, { text: t('View run'), run: () => go(to('runs', parent)) });
       } else toast(t('Run resolved'));
     } catch (err) {
       error.value = complaint(err);
