@@ -108,13 +108,14 @@ thorough-ai: ## like thorough, for the ai module
 	ESCAPEMENT_THOROUGH=1 $(GO) -C ai test -timeout 30m ./...
 
 # These packages start no goroutines and are slow under the race detector.
-RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest \
-	internal/health internal/schedule/schedfile internal/schedule/trigger internal/runspec internal/message internal/backup/parts internal/chainid internal/node/nodeerr store/frames internal/textparse internal/httpbind
+RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest
 
 # These packages add little concurrency to the ones they use, and take long to build or
 # test. CI leaves them to race-extra.
 RACE_LATER := cmd/% docs docs/% encryption examples/% offsite internal/backup/s3 internal/cli internal/commandfile \
-	internal/schedule/importer internal/service internal/test/conformance internal/test/releasedata internal/test/soak
+	internal/schedule/importer internal/service internal/test/conformance internal/test/releasedata internal/test/soak \
+	internal/health internal/message internal/runspec internal/chainid internal/textparse internal/httpbind \
+	internal/schedule/schedfile internal/schedule/trigger internal/backup/parts internal/node/nodeerr store/frames
 
 TEST_PACKAGES = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...)
 concurrent = $(filter-out $(addprefix $(CURDIR)/,$(RACELESS) $(RACE_LATER)),$(1))
