@@ -103,7 +103,7 @@ func New(cfg Config) (*Pool, error) {
 	p.watchdog = stuckHandlerWatchdog{cfg: &p.cfg, running: &p.running, wake: p.wakeTimers, checkAt: never}
 	p.reporter = resultReporter{
 		cfg: &p.cfg, now: p.now, forgetLocked: p.forgetLocked, committedLocked: p.committedLocked,
-		wake: make(chan struct{}, 1), done: make(chan struct{}), mu: &p.mu,
+		groupWaitLocked: p.prefetch.groupWait, wake: make(chan struct{}, 1), done: make(chan struct{}), mu: &p.mu,
 	}
 	p.streams = streamSender{cfg: &p.cfg, wake: make(chan struct{}, 1), writers: make(map[*Execution]*streamWriter)}
 	p.resources = newUnits(cfg.Has)

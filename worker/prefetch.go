@@ -47,6 +47,20 @@ func (f *prefetchEstimator) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
+// groupWait returns how long a commit may wait to include the results of n attempts.
+//
+// A worker that may prefetch few runs, as on their last attempt, gets new ones only by
+// committing results. If its runs form two groups, each waits for the other's commit as
+// well as its own, so merging the groups is worth up to one commit. Waiting gains nothing
+// if the slots are not all used, if prefetching hides the latency, or if handlers are slow.
+func (f *prefetchEstimator) groupWait(n int) time.Duration {
+	wait := min(f.commit, ahead)
+	if n < f.slots || n > 2*f.slots || 2*f.typical > wait {
+		return 0
+	}
+	return time.Duration(wait)
+}
+
 // Capacity returns how many due attempts the pool accepts at once: queued, running,
 // or finished with an uncommitted result. It is zero while the pool is draining.
 //

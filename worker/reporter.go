@@ -27,10 +27,11 @@ var maxBatchBytes = threshold.New(1<<20, 1)
 type resultReporter struct {
 	cfg             *Config
 	now             func() clockReading
-	forgetLocked    func(Lease)      // called for each committed report
-	committedLocked func(took int64) // called after each commit
+	forgetLocked    func(Lease)               // called for each committed report
+	committedLocked func(took int64)          // called after each commit
+	groupWaitLocked func(n int) time.Duration // see [prefetchEstimator.groupWait]
 
-	wake chan struct{} // signaled when out becomes non-empty
+	wake chan struct{} // signaled when out becomes non-empty or complete
 	done chan struct{} // closed when run returns
 
 	// mu is the pool's mutex, so that finishing an attempt takes a single lock.
@@ -38,6 +39,8 @@ type resultReporter struct {
 	out      []store.Report // the next batch
 	spare    []store.Report // reusable buffer
 	inFlight []store.Report
+	expected int       // out is complete at this length
+	deadline time.Time // when out is delivered even if it is incomplete
 }
 
 func (r *resultReporter) lenLocked() int                { return len(r.inFlight) + len(r.out) }
@@ -52,12 +55,12 @@ func (r *resultReporter) sendLocked(rep store.Report) {
 // gatherLocked queues an attempt's result and reports whether the caller must wake the
 // delivery goroutine. The queue needs no limit, because unacknowledged attempts count
 // against the pool's capacity.
-func (r *resultReporter) gatherLocked(rep store.Report) (first bool) {
+func (r *resultReporter) gatherLocked(rep store.Report) (wake bool) {
 	if len(r.out) == cap(r.out) { // append grows by a quarter, and would copy a burst five times
 		r.out = slices.Grow(r.out, len(r.out))
 	}
 	r.out = append(r.out, rep)
-	return len(r.out) == 1
+	return len(r.out) == 1 || len(r.out) == r.expected
 }
 
 // run delivers attempt results until ctx is done. Undelivered ones remain queued.
@@ -97,16 +100,22 @@ func (r *resultReporter) collect(ctx context.Context) []store.Report {
 			return nil
 		}
 
+		var overdue <-chan time.Time
 		if batch := r.out; len(batch) > 0 {
-			r.out, r.spare = r.spare, nil
-			r.inFlight = batch
-			r.mu.Unlock()
-			return batch
+			left := time.Until(r.deadline)
+			if len(batch) >= r.expected || left <= 0 {
+				r.out, r.spare, r.expected = r.spare, nil, 0
+				r.inFlight = batch
+				r.mu.Unlock()
+				return batch
+			}
+			overdue = time.After(left)
 		}
 		r.mu.Unlock()
 
 		select {
 		case <-r.wake:
+		case <-overdue:
 		case <-ctx.Done():
 		}
 	}
@@ -176,4 +185,6 @@ func (r *resultReporter) acked(done, rest []store.Report, took int64) {
 	defer r.mu.Unlock()
 	r.inFlight = rest
 	r.committedLocked(took)
+	r.expected = len(r.out) + len(done) // the scheduler replaces each committed run if it has a backlog
+	r.deadline = time.Now().Add(r.groupWaitLocked(r.expected))
 }

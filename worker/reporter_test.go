@@ -228,3 +228,56 @@ func TestPool_Drain(t *testing.T) {
 		})
 	})
 }
+
+// A worker whose prefetching is limited gets a new run for each committed result.
+func TestReporter_MergesGroupsOfLimitedRuns(t *testing.T) {
+	const slots, commit = 8, 4 * time.Millisecond
+	for _, tc := range []struct {
+		name          string
+		first, second int // runs in each group
+		takes         time.Duration
+		merged        bool
+	}{
+		{"short handlers", 6, 6, 10 * time.Microsecond, true},
+		{"slow handlers", 4, 4, commit - time.Microsecond, false},
+		{"idle slots", 1, 1, 10 * time.Microsecond, false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var r *fixture
+				d := &slowDisk{take: commit, begin: time.Now()}
+				refill := func(n int) {
+					for range n {
+						r.assign("work")
+					}
+				}
+				end := d.begin.Add(100 * commit)
+				r = start(t, slots, handlers{"work": sleep(tc.takes)}, func(c *worker.Config) {
+					c.Report = func(ctx context.Context, reports []store.Report) error {
+						err := d.report(ctx, reports)
+						if time.Now().Before(end) {
+							refill(len(reports))
+						}
+						return err
+					}
+				})
+				refill(tc.first)
+				time.Sleep(commit / 2)
+				refill(tc.second)
+				time.Sleep(90 * commit)
+
+				d.mu.Lock()
+				steady := slices.Clone(d.batches[len(d.batches)-4:])
+				d.mu.Unlock()
+				if merged := slices.Min(steady) == tc.first+tc.second; merged != tc.merged {
+					t.Errorf("results per commit: got %v, want merged = %t", steady, tc.merged)
+				}
+
+				time.Sleep(time.Second) // the backlog ends, so the last group stays incomplete
+				if held := r.Held(); len(held) > 0 {
+					t.Errorf("%d results were not delivered", len(held))
+				}
+			})
+		})
+	}
+}
