@@ -34,6 +34,8 @@ type resultReporter struct {
 	wake chan struct{} // signaled when out becomes non-empty or complete
 	done chan struct{} // closed when run returns
 
+	timer *time.Timer // fires at deadline; used only by run
+
 	// mu is the pool's mutex, so that finishing an attempt takes a single lock.
 	mu       *sync.Mutex
 	out      []store.Report // the next batch
@@ -66,6 +68,8 @@ func (r *resultReporter) gatherLocked(rep store.Report) (wake bool) {
 // run delivers attempt results until ctx is done. Undelivered ones remain queued.
 func (r *resultReporter) run(ctx context.Context) {
 	defer close(r.done)
+	r.timer = time.NewTimer(0)
+	defer r.timer.Stop()
 	for {
 		batch := r.collect(ctx)
 		if batch == nil {
@@ -109,7 +113,8 @@ func (r *resultReporter) collect(ctx context.Context) []store.Report {
 				r.mu.Unlock()
 				return batch
 			}
-			overdue = time.After(left)
+			r.timer.Reset(left)
+			overdue = r.timer.C
 		}
 		r.mu.Unlock()
 
