@@ -22,10 +22,13 @@ type proposalApplier struct {
 func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Proposal]) (Proposal, error) {
 	p := &r.Value
 	set, as := p.Set, "applied as version"
-	if p.Watch.Trial {
-		set, as = p.withCanary(), "canary started as version"
-	}
 	version, err := 1, error(nil)
+	if p.Watch.Trial {
+		as = "canary started as version"
+		if set, err = ca.withCanary(ctx, p); err != nil {
+			return *p, err // the next cycle retries
+		}
+	}
 	if p.Queue != "" { // queues have no versions
 		as, err = "applied as change", ca.setLimit(ctx, p, p.Back, p.Set, "proposal "+p.ID, p.Watch.By)
 	} else {

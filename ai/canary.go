@@ -20,13 +20,40 @@ const (
 
 // withCanary returns the proposed schedule fields plus a "canary" field, which
 // makes the scheduler try them on some runs and then promote or discard them.
-func (p *Proposal) withCanary() json.RawMessage {
+func (ca *proposalApplier) withCanary(ctx context.Context, p *Proposal) (json.RawMessage, error) {
 	set := make(scheduleOrQueuePatch)
 	if err := json.Unmarshal(p.Set, &set); err != nil {
 		panic(fmt.Sprintf("ai: decode fields of proposal %s: %v", p.ID, err)) // unreachable: validated when proposed
 	}
-	set["canary"] = scheduleOrQueuePatch{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
-	return set.json()
+
+	// The failed attempts of an unfinished run count too, so allow those that were normal.
+	retries, err := ca.neededRetries(ctx, p)
+	if err != nil {
+		return nil, fmt.Errorf("ai: read the runs of schedule %q: %w", p.Schedule, err)
+	}
+	if attempts, ok := set["attempts"].(float64); ok && attempts >= 1 {
+		retries = min(retries, int(attempts)-1)
+	}
+	set["canary"] = scheduleOrQueuePatch{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost) + retries}
+	return set.json(), nil
+}
+
+// neededRetries returns the most retries that a successful run of p's schedule needed
+// in the week before p was approved.
+func (ca *proposalApplier) neededRetries(ctx context.Context, p *Proposal) (n int, err error) {
+	approved := p.Watch.Since
+	for r, err := range scanRuns(ctx, ca.sched, scheduler.RunFilter{
+		Schedule: p.Schedule, States: []scheduler.RunState{scheduler.Succeeded},
+		From: approved.Add(-lastWeek), To: approved, Limit: maxSampledRuns,
+	}) {
+		if err != nil {
+			return 0, err
+		}
+		if r.Finished.Before(approved) { // so that every node gets the same result
+			n = max(n, r.Attempt-1)
+		}
+	}
+	return n, nil
 }
 
 // allowedFailures returns how many of a canary's runs may fail before its failure

@@ -15,9 +15,10 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// The downstream service fails for the first 40 seconds after each tick.
+// The downstream service fails for the first 40 seconds after each tick. The backoff is
+// limited because a retry that waits until the next tick would meet every later outage.
 func TestFindings_ProposeLongerBackoff(t *testing.T) {
-	sync := scheduler.NewJob[int]("sync")
+	sync := scheduler.NewJob[int]("sync", scheduler.Retry(scheduler.Backoff{Max: 2 * time.Minute}))
 	opts := []scheduler.Option{
 		scheduler.WithFunc(sync, func(context.Context, int) error {
 			if now := time.Now(); now.Minute()%5 == 0 && now.Second() < 40 {
@@ -201,6 +202,42 @@ func TestMonitor_DetectsPermanentFailures(t *testing.T) {
 			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
 		}
 	}, opts...)
+}
+
+func TestTry_AllowsUsualRetries(t *testing.T) {
+	const usual = 8 // attempts
+	for _, tc := range []struct {
+		name, set string
+		needs     int // attempts during the canary
+		version   int
+	}{
+		{"as many as before", `{"timeout": "45s"}`, usual, 2},
+		{"far more", `{"timeout": "45s"}`, 2 * usual, 1},
+		{"more than the change allows", `{"attempts": 2}`, usual, 1},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			slow, needs := scheduler.NewJob[int]("slow", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Second})), usual
+			opts := []scheduler.Option{
+				scheduler.WithFunc(slow, func(ctx context.Context, _ int) error {
+					if scheduler.Current(ctx).Attempt() < needs {
+						return errors.New("not ready")
+					}
+					return nil
+				}),
+				scheduler.WithSchedule("slow", scheduler.Every(5*time.Minute), slow.With(1)),
+			}
+			withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+				pausePoll(t, s)
+				s.Advance(2*time.Hour + time.Minute)
+				accept(t, a.Try, propose(t, a, "slow", tc.set))
+				needs = tc.needs
+				s.Advance(6 * time.Hour)
+				if sc := schedule(t, s, "slow"); sc.Trial != 0 || sc.Version != tc.version {
+					t.Errorf("version = %d, canary = %d, want %d and none", sc.Version, sc.Trial, tc.version)
+				}
+			}, opts...)
+		})
+	}
 }
 
 func TestTry_AllowsNoFailureWithLittleHistory(t *testing.T) {
