@@ -57,6 +57,8 @@ type commandBatcher struct {
 type commandSenderPool struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another pool takes over
+
+	buildTime time.Duration // moving average for preparing and encoding an entry; guarded by token
 }
 
 type proposalQueue struct {

@@ -22,6 +22,9 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 			return
 		}
 
+		if b.buildsQuickly(s) {
+			b.awaitPrevious(s)
+		}
 		bt, r, remote := b.nextBatch(s)
 		if bt == nil {
 			s.token <- struct{}{} // let the other senders exit
@@ -49,6 +52,14 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 			}
 		}
 	}
+}
+
+// buildsQuickly reports whether building an entry takes a small part of its commit, as on
+// a slow disk. Building during the previous write would then save little time, and the
+// calls that arrive during that write would have to wait for one more.
+func (b *commandBatcher) buildsQuickly(s *commandSenderPool) bool {
+	const ratio = 16
+	return ratio*int64(s.buildTime) < b.commitLatency.Load()
 }
 
 const rejectedBackoff = 10 * time.Millisecond
@@ -177,6 +188,7 @@ func (b *commandBatcher) send(s *commandSenderPool, bt *proposalBatch, r *raft.R
 	if err != nil {
 		return nil, err
 	}
+	s.buildTime = (7*s.buildTime + time.Since(bt.started)) / 8
 
 	b.awaitPrevious(s)
 	if !b.markSubmitted(s, bt, data) {
