@@ -47,18 +47,21 @@ func (f *prefetchEstimator) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
-// groupWait returns how long a commit may wait to include the results of n attempts.
+// groupWait returns how many results the next commit should include, and how long it may
+// wait for them. The last commit had done results, and waiting more have arrived since.
 //
 // A worker that may prefetch few runs, as on their last attempt, gets new ones only by
 // committing results. If its runs form two groups, each waits for the other's commit as
 // well as its own, so merging the groups is worth up to one commit. Waiting gains nothing
 // if the slots are not all used, if prefetching hides the latency, or if handlers are slow.
-func (f *prefetchEstimator) groupWait(n int) time.Duration {
+func (f *prefetchEstimator) groupWait(done, waiting int) (int, time.Duration) {
 	wait := min(f.commit, ahead)
-	if n < f.slots || n > 2*f.slots || 2*f.typical > wait {
-		return 0
+	if done+waiting < f.slots || done > 2*f.slots || 2*f.typical > wait {
+		return 0, 0
 	}
-	return time.Duration(wait)
+	// With a backlog, each committed run is replaced. Some replacements may already be
+	// among the waiting results, so the sum could be more than will ever arrive.
+	return max(done, f.slots), time.Duration(wait)
 }
 
 // Capacity returns how many due attempts the pool accepts at once: queued, running,

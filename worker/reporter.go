@@ -27,9 +27,9 @@ var maxBatchBytes = threshold.New(1<<20, 1)
 type resultReporter struct {
 	cfg             *Config
 	now             func() clockReading
-	forgetLocked    func(Lease)               // called for each committed report
-	committedLocked func(took int64)          // called after each commit
-	groupWaitLocked func(n int) time.Duration // see [prefetchEstimator.groupWait]
+	forgetLocked    func(Lease)                                  // called for each committed report
+	committedLocked func(took int64)                             // called after each commit
+	groupWaitLocked func(done, waiting int) (int, time.Duration) // see [prefetchEstimator.groupWait]
 
 	wake chan struct{} // signaled when out becomes non-empty or complete
 	done chan struct{} // closed when run returns
@@ -190,6 +190,6 @@ func (r *resultReporter) acked(done, rest []store.Report, took int64) {
 	defer r.mu.Unlock()
 	r.inFlight = rest
 	r.committedLocked(took)
-	r.expected = len(r.out) + len(done) // the scheduler replaces each committed run if it has a backlog
-	r.deadline = time.Now().Add(r.groupWaitLocked(r.expected))
+	expected, wait := r.groupWaitLocked(len(done), len(r.out))
+	r.expected, r.deadline = expected, time.Now().Add(wait)
 }

@@ -236,11 +236,13 @@ func TestReporter_MergesGroupsOfLimitedRuns(t *testing.T) {
 		name          string
 		first, second int // runs in each group
 		takes         time.Duration
+		reply         time.Duration // from the new runs to the reply to the report
 		merged        bool
 	}{
-		{"short handlers", 6, 6, 10 * time.Microsecond, true},
-		{"slow handlers", 4, 4, commit - time.Microsecond, false},
-		{"idle slots", 1, 1, 10 * time.Microsecond, false},
+		{"short handlers", 6, 6, 10 * time.Microsecond, 0, true},
+		{"new runs finish before the reply", 6, 6, 10 * time.Microsecond, 15 * time.Microsecond, true},
+		{"slow handlers", 4, 4, commit - time.Microsecond, 0, false},
+		{"idle slots", 1, 1, 10 * time.Microsecond, 0, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -258,6 +260,7 @@ func TestReporter_MergesGroupsOfLimitedRuns(t *testing.T) {
 						if time.Now().Before(end) {
 							refill(len(reports))
 						}
+						time.Sleep(tc.reply)
 						return err
 					}
 				})
@@ -267,9 +270,12 @@ func TestReporter_MergesGroupsOfLimitedRuns(t *testing.T) {
 				time.Sleep(90 * commit)
 
 				d.mu.Lock()
-				steady := slices.Clone(d.batches[len(d.batches)-4:])
+				steady, commits := slices.Clone(d.batches[len(d.batches)-4:]), len(d.batches)
 				d.mu.Unlock()
-				if merged := slices.Min(steady) == tc.first+tc.second; merged != tc.merged {
+				if commits < 85 {
+					t.Errorf("%d commits in the time for 90", commits)
+				}
+				if merged := slices.Min(steady) > max(tc.first, tc.second); merged != tc.merged {
 					t.Errorf("results per commit: got %v, want merged = %t", steady, tc.merged)
 				}
 
