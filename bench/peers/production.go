@@ -31,12 +31,10 @@ type setup struct {
 	peers    []*systemUnderTest
 }
 
-var replicatedRiver = &systemUnderTest{name: "River", startServer: startReplicatedPostgres, withQueue: withRiver}
-
 var setups = []setup{
-	{"Replicated", 3, false, []*systemUnderTest{replicatedRiver}},
-	{"Slow disk", 1, true, []*systemUnderTest{riverSystem, asynqSystem}},
-	{"Replicated, slow disk", 3, true, []*systemUnderTest{replicatedRiver}},
+	{"Replicated", 3, false, []*systemUnderTest{riverOn(startReplicatedPostgres, riverCooldown)}},
+	{"Slow disk", 1, true, []*systemUnderTest{riverOn(startPostgres, riverPoll), asynqSystem}},
+	{"Replicated, slow disk", 3, true, []*systemUnderTest{riverOn(startReplicatedPostgres, riverPoll)}},
 }
 
 var productionWorkloads = []workload{

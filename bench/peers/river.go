@@ -13,7 +13,12 @@ import (
 	"github.com/riverqueue/river/rivermigrate"
 )
 
-const riverWorkers = 2000
+// The settings of River's own benchmark, "river bench".
+const (
+	riverWorkers  = 2000
+	riverCooldown = 2 * time.Millisecond
+	riverPoll     = 20 * time.Millisecond
+)
 
 func (invoicePayload) Kind() string { return "invoice" }
 
@@ -22,7 +27,16 @@ type riverQueue struct {
 	completions atomic.Int64
 }
 
-func withRiver(ctx context.Context, dir string, handle jobHandler, use func(jobQueue) error) error {
+// riverOn returns River on the given server. An insert sends at most one NOTIFY per
+// cooldown. PostgreSQL commits such transactions one at a time, so the cooldown must be
+// several times as long as a commit.
+func riverOn(startServer func(context.Context, string) (*databaseServer, error), cooldown time.Duration) *systemUnderTest {
+	return &systemUnderTest{name: "River", startServer: startServer, withQueue: func(ctx context.Context, dir string, handle jobHandler, use func(jobQueue) error) error {
+		return withRiver(ctx, dir, cooldown, handle, use)
+	}}
+}
+
+func withRiver(ctx context.Context, dir string, cooldown time.Duration, handle jobHandler, use func(jobQueue) error) error {
 	pool, err := pgxpool.New(ctx, postgresDSN(dir))
 	if err != nil {
 		return err
@@ -45,8 +59,7 @@ func withRiver(ctx context.Context, dir string, handle jobHandler, use func(jobQ
 	}))
 	client, err := river.NewClient(driver, &river.Config{
 		Logger: errorLog, Workers: workers,
-		// The settings of River's own benchmark, "river bench".
-		FetchCooldown: 2 * time.Millisecond, FetchPollInterval: 20 * time.Millisecond,
+		FetchCooldown: cooldown, FetchPollInterval: riverPoll,
 		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: riverWorkers}},
 	})
 	if err != nil {

@@ -21,7 +21,7 @@ type systemUnderTest struct {
 
 var (
 	escapementSystem = &systemUnderTest{name: "Escapement", withQueue: withEscapementQueue, withEngine: withEscapementEngine}
-	riverSystem      = &systemUnderTest{name: "River", startServer: startPostgres, withQueue: withRiver}
+	riverSystem      = riverOn(startPostgres, riverCooldown)
 	asynqSystem      = &systemUnderTest{name: "asynq", startServer: startRedis, withQueue: withAsynq}
 	dbosSystem       = &systemUnderTest{name: "DBOS", startServer: startPostgres, withEngine: withDBOS}
 
