@@ -110,7 +110,7 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-// BenchmarkOpen opens an empty log and one with 64 MiB of entries.
+// BenchmarkOpen opens an empty log and one with 256 MiB of entries.
 func BenchmarkOpen(b *testing.B) {
 	b.Run("empty", func(b *testing.B) {
 		for b.Loop() {
