@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/cluster/seglog"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -39,10 +40,12 @@ func (n *Node) Entries(after uint64, bytes int) (entries []store.Entry, err erro
 func readEntry(log LogStore, index uint64) (store.Entry, error) {
 	var l raft.Log
 	err := log.GetLog(index, &l)
-	if errors.Is(err, raft.ErrLogNotFound) {
+	switch {
+	case errors.Is(err, raft.ErrLogNotFound):
 		return store.Entry{}, ErrTruncated
-	}
-	if err != nil {
+	case errors.Is(err, seglog.ErrCorrupt):
+		return store.Entry{}, corruptf("read log entry %d: %w", index, err)
+	case err != nil:
 		return store.Entry{}, fmt.Errorf("read log entry %d: %w", index, err)
 	}
 

@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/cluster/seglog"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
 )
@@ -96,4 +99,18 @@ func TestEntries_OmitsUncommitted(t *testing.T) {
 			t.Errorf("Entries after the applied index = %d entries, %v; want none", len(entries), err)
 		}
 	}, "a", "b", "c")
+}
+
+func TestEntries_ReportsCorruptFileAsDamage(t *testing.T) {
+	var cfg cluster.Setup
+	log := injectLogFaults(&cfg)
+	runVirtual(t, cfg, func(t *testing.T, n *cluster.Node) {
+		t.Helper()
+		get := func(uint64, *raft.Log, func() error) error { return seglog.ErrCorrupt }
+		log.get.Store(&get)
+		defer log.heal()
+		if _, err := n.Entries(n.Applied()-1, 1); !errors.Is(err, cluster.ErrDamaged) {
+			t.Errorf("got %v, want %v", err, cluster.ErrDamaged)
+		}
+	})
 }

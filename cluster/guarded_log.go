@@ -37,6 +37,7 @@ type failStopLogStore struct {
 	fault       error // set before faulted is closed
 	disabled    atomic.Bool
 	readFailed  atomic.Bool   // GetLog now returns no-ops
+	unreadable  atomic.Uint64 // first entry that GetLog failed to read, or 0
 	raftStarted atomic.Bool   // Raft is running; until then errors are returned as is
 	term        atomic.Uint64 // Raft's current term
 	writes      writeWatchdog
@@ -235,6 +236,7 @@ func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 		return err
 	}
 
+	s.unreadable.CompareAndSwap(0, index)
 	s.readFailed.Store(true)
 	s.disable(err)
 	*log = raft.Log{Index: index, Type: raft.LogNoop}
@@ -267,6 +269,10 @@ func checkEntry(index uint64, log *raft.Log) error {
 			return fmt.Errorf("entry of type %d must not have data", log.Type)
 		}
 	case log.Type == raft.LogConfiguration:
+		// Only commands have a checksum, and their data may happen to decode.
+		if len(log.Extensions) > 0 {
+			return errors.New("configuration entry must not have a checksum")
+		}
 		return checkConfiguration(log.Data)
 	}
 	return nil

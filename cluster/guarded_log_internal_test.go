@@ -223,3 +223,15 @@ func TestGuardedLog_LatchesOnMissingCommittedEntry(t *testing.T) {
 		t.Errorf("entry 11: got %v, %v with fault %v, want a no-op and %v", l.Type, err, g.failure(), ErrDamaged)
 	}
 }
+
+func TestCheckEntry_RejectsCommandWithTypeOfConfiguration(t *testing.T) {
+	data := raft.EncodeConfiguration(raft.Configuration{})
+	entry := raft.Log{Index: 1, Type: raft.LogConfiguration, Data: data}
+	if err := checkEntry(1, &entry); err != nil {
+		t.Errorf("configuration: %v", err)
+	}
+	entry.Extensions = checksum(data)
+	if checkEntry(1, &entry) == nil {
+		t.Error("a command whose data decodes as a configuration was accepted")
+	}
+}

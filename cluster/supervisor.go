@@ -19,6 +19,8 @@ import (
 type raftSupervisor struct {
 	node *Node
 	log  logStoreOpener
+
+	unreadable uint64 // entry that the previous instance failed to read, or 0
 }
 
 func newRaftSupervisor(n *Node) *raftSupervisor {
@@ -39,6 +41,10 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.rereadFailedEntry(log); err != nil {
+		_ = log.Close()
+		return nil, err
+	}
 	inst, err := s.node.startRaft(log)
 	if err != nil {
 		_ = log.Close()
@@ -46,6 +52,23 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	}
 	s.node.inst.Store(inst)
 	return inst, nil
+}
+
+// rereadFailedEntry fails with [ErrDamaged] if the entry that stopped the previous
+// instance is still unreadable. Starting Raft reads only the entries that it replays.
+func (s *raftSupervisor) rereadFailedEntry(log LogStore) error {
+	if s.unreadable == 0 {
+		return nil
+	}
+	var entry raft.Log
+	err := log.GetLog(s.unreadable, &entry)
+	if err == nil {
+		err = checkEntry(s.unreadable, &entry)
+	}
+	if err == nil || errors.Is(err, raft.ErrLogNotFound) {
+		return nil
+	}
+	return corruptf("read log entry %d: %v", s.unreadable, err)
 }
 
 // run supervises inst and restarts Raft whenever its log store fails. inst may be nil.
@@ -74,6 +97,7 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 		if fault == nil || n.stopping() {
 			return
 		}
+		s.unreadable = inst.guard.unreadable.Load()
 		inst = s.restart(fault, diskHealthy)
 	}
 }

@@ -38,7 +38,7 @@ func (n *Node) startupSteps() []lifecycleStep {
 const workerLossTimeout = 10 * time.Second
 
 // trailingBytes is how much Raft log a single node retains after flushing it to the
-// database. It is small because every start reads the whole log.
+// database. It is small because no follower needs the entries.
 const trailingBytes = 16 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {
