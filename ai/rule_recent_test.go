@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -208,7 +209,7 @@ func TestTry_AllowsUsualRetries(t *testing.T) {
 	const usual = 8 // attempts
 	for _, tc := range []struct {
 		name, set string
-		needs     int // attempts during the canary
+		needs     int64 // attempts during the canary
 		version   int
 	}{
 		{"as many as before", `{"timeout": "45s"}`, usual, 2},
@@ -216,10 +217,12 @@ func TestTry_AllowsUsualRetries(t *testing.T) {
 		{"more than the change allows", `{"attempts": 2}`, usual, 1},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			slow, needs := scheduler.NewJob[int]("slow", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Second})), usual
+			slow := scheduler.NewJob[int]("slow", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Second}))
+			var needs atomic.Int64
+			needs.Store(usual)
 			opts := []scheduler.Option{
 				scheduler.WithFunc(slow, func(ctx context.Context, _ int) error {
-					if scheduler.Current(ctx).Attempt() < needs {
+					if int64(scheduler.Current(ctx).Attempt()) < needs.Load() {
 						return errors.New("not ready")
 					}
 					return nil
@@ -230,7 +233,7 @@ func TestTry_AllowsUsualRetries(t *testing.T) {
 				pausePoll(t, s)
 				s.Advance(2*time.Hour + time.Minute)
 				accept(t, a.Try, propose(t, a, "slow", tc.set))
-				needs = tc.needs
+				needs.Store(tc.needs)
 				s.Advance(6 * time.Hour)
 				if sc := schedule(t, s, "slow"); sc.Trial != 0 || sc.Version != tc.version {
 					t.Errorf("version = %d, canary = %d, want %d and none", sc.Version, sc.Trial, tc.version)
