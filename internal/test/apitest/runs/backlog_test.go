@@ -172,23 +172,22 @@ func TestBacklog_ShutdownWaitsForRunsBeingLoaded(t *testing.T) {
 	})
 }
 
-func TestBacklog_ExpiryIsFlushedInBoundedCommits(t *testing.T) {
+// One entry expires 8 MiB of inputs, and the next waits until those are being flushed.
+func TestLongBacklog_ExpiryIsFlushedInBoundedCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		const runs, size = 30, 1_000_000
 		disk, storage := withSlowReads()
-		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithTasks("echo"))
-		for i := range 40 {
-			apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", 1000), scheduler.ExpireAfter(time.Minute+time.Duration(i)*150*time.Millisecond))
+		s := apitest.Start(t, disk, apitest.TinyRunCache, scheduler.WithMaxPayload(1<<20), scheduler.WithTasks("echo"))
+		for range runs {
+			apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", size), scheduler.ExpireAfter(time.Minute))
 		}
-		time.Sleep(time.Minute + 2*time.Second)
 
-		apitest.Root.Node(s).Replica.View(func(st *store.State) {
-			if got := max(storage.largestFlush.Load(), int64(st.DirtyBytes())); got > 3000 {
-				t.Errorf("a flush has %d bytes of inputs, want at most two inputs", got)
-			}
-		})
-		time.Sleep(time.Minute)
+		time.Sleep(2 * time.Minute)
 		if got := apitest.Live(t, s); got != 0 {
 			t.Errorf("%d runs did not expire", got)
+		}
+		if got, want := storage.largestFlush.Load()/size, int64(8<<20/size+1); got > want {
+			t.Errorf("a flush has %d inputs, want at most %d", got, want)
 		}
 	})
 }
