@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
@@ -41,12 +40,17 @@ type rateFixture struct {
 	starts atomic.Int64
 
 	runTime time.Duration // duration of each handler call
+	finish  chan struct{} // if closed, handlers return at once
 }
 
 func (f *rateFixture) start(opts ...scheduler.Option) {
 	f.s = apitest.Start(f.t, append(opts, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		f.starts.Add(1)
-		clock.Sleep(ctx, f.runTime)
+		select {
+		case <-time.After(f.runTime):
+		case <-f.finish:
+		case <-ctx.Done():
+		}
 		return "", ctx.Err()
 	}))...)
 }
@@ -117,7 +121,7 @@ func TestLongRate_HoldsThroughChangesCrashesAndRestarts(t *testing.T) {
 		for seed := range uint64(thorough.Rounds(t, 1, 4)) {
 			t.Run(fmt.Sprintf("%s/seed %d", name, seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					checkRateHolds(&rateFixture{t: t, setter: setter, runTime: 5 * time.Second}, rand.New(rand.NewPCG(seed, uint64(len(name)))))
+					checkRateHolds(&rateFixture{t: t, setter: setter, runTime: 5 * time.Second, finish: make(chan struct{})}, rand.New(rand.NewPCG(seed, uint64(len(name)))))
 				})
 			})
 		}
@@ -156,7 +160,9 @@ func checkRateHolds(f *rateFixture, rng *rand.Rand) {
 		}
 	}
 
-	// No sequence may leave a debt that stalls the backlog.
+	// No sequence may leave a debt that stalls the backlog. A run that was lost twice
+	// executes alone, so it must not take long.
+	close(f.finish)
 	f.setRate(60, 1)
 	f.enqueue(3)
 	if got := f.takeStarts(3100 * time.Millisecond); got < 3 {
