@@ -52,9 +52,20 @@ func newMirror(t *testing.T, dir string, seed uint64) *mirror {
 // advance applies entries and commits them in one flush.
 func (m *mirror) advance(entries int) {
 	m.t.Helper()
+	flushed := m.index
 	for range entries {
 		m.index++
-		_, events := m.state.Apply(m.index, 1, m.generator.Next(m.state))
+		b := m.generator.Next(m.state)
+		for _, c := range b.Commands {
+			if c.Resolve == nil {
+				continue
+			}
+			// The generator guesses the segment of a row. A node reads it from storage.
+			row, segment, err := m.ref.FinalRun(c.Resolve.Run.ID)
+			noError(m.t, err)
+			c.Resolve.Run.Row, c.Resolve.Run.Segment, c.Resolve.Run.AsOf = row, segment, flushed
+		}
+		_, events := m.state.Apply(m.index, 1, b)
 		m.generator.Observe(m.index, events)
 		for _, e := range events {
 			if e.Kind == store.EventEnqueued {
