@@ -219,7 +219,7 @@ var mutants = []struct {
 	{"cancel does not reach the handler", singleNode, []patch{
 		{"internal/node/local_worker.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
 	}},
-	{"snapshot omits queues", snapshots, []patch{
+	{"snapshot omits queues", "./store/memstore TestLongStore_Conformance", []patch{
 		{"store/frames/live.go", `		func() error { return writeRecords(sw, Queue, img.Queues) },
 `, ``},
 	}},
