@@ -266,7 +266,7 @@ type Specs struct {
 
 // maxSharedSpecs limits the cache of run options, which would grow without bound
 // if every run had, for example, a different timeout.
-var maxSharedSpecs = threshold.New(1<<15, 2)
+var maxSharedSpecs = threshold.New(1<<15, 2).Named("shared specs")
 
 // Intern returns the shared Spec for an encoded form, decoding it the first time
 // it is seen. raw is not kept.

@@ -21,6 +21,18 @@ func New(usual, least int) *Limit {
 	return l
 }
 
+var named = make(map[string]*Limit)
+
+// Named makes l available to [Lower], and returns it.
+func (l *Limit) Named(name string) *Limit {
+	named[name] = l
+	return l
+}
+
+// Lower sets a [Limit.Named] limit for the rest of the process. Call it before
+// a scheduler starts.
+func Lower(name string, value int) { named[name].value = value }
+
 // Get returns the current value.
 func (l *Limit) Get() int { return l.value }
 

@@ -14,11 +14,12 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/cluster/seglog"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
-// optionSets is the number of different calls that a process makes. Nodes cache up to
-// 32,768 sets of run options, so an endless variety would look like a leak for hours.
-const optionSets = 400
+// shrinkOptionCaches makes the caches of run options fill and empty throughout the soak.
+// Each normally takes 32,768 sets, and would look like a leak for hours.
+func shrinkOptionCaches() { threshold.Lower("shared specs", 256) }
 
 // shortLog keeps a few megabytes of the Raft log instead of hundreds. The log is then
 // truncated throughout the soak, and its index in memory stops growing early.

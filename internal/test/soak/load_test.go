@@ -149,14 +149,13 @@ func insist(ctx context.Context, call func(context.Context) error) (err error) {
 }
 
 func (l *load) enqueue(ctx context.Context, rnd *rand.Rand) error {
-	drawn := rand.New(rand.NewPCG(l.Seed, rnd.Uint64N(optionSets)))
-	queue, task := pick(drawn, queues...), drawTask(drawn)
+	queue, task := pick(rnd, queues...), drawTask(rnd)
 	if l.runs.backlog(queue) >= maxBacklog {
 		return scheduler.ErrOverloaded
 	}
-	calls := make([]scheduler.Call, pick(drawn, 1, 1, 1, 1, 4))
+	calls := make([]scheduler.Call, pick(rnd, 1, 1, 1, 1, 4))
 	for i := range calls {
-		opts := drawRun(drawn, queue)
+		opts := drawRun(rnd, queue)
 		if rnd.IntN(2) == 0 {
 			opts = append(opts, scheduler.WithID(l.backdatedID()))
 		}

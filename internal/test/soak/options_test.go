@@ -3,7 +3,6 @@
 package soak_test
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -45,10 +44,6 @@ var tableValues = map[string][]any{
 	"key":              {"k1", "k2", "k3"},
 }
 
-// rareFields gives the odds of options that are drawn less often than the others. After
-// each deploy, a broadcast's shards have new run options; see [optionSets].
-var rareFields = map[string]int{"broadcast": 80}
-
 func pick[T any](rnd *rand.Rand, values ...T) T { return values[rnd.IntN(len(values))] }
 
 // sometimes returns one of the values once in n calls, and otherwise the zero value.
@@ -71,7 +66,7 @@ func drawFields(rnd *rand.Rand, fields []runspec.RunOptionField) scheduler.RunOp
 		if !ok {
 			choices = f.Schema()["examples"].([]any)
 		}
-		if len(choices) == 0 || rnd.IntN(cmp.Or(rareFields[f.Name], 12)) > 0 {
+		if len(choices) == 0 || rnd.IntN(12) > 0 {
 			continue
 		}
 		data, err := json.Marshal(pick(rnd, choices...))

@@ -90,6 +90,7 @@ type client interface {
 // runProcess is the main function of every process.
 func runProcess(parent *harness.ParentProcessConn) error {
 	runtime.MemProfileRate = 32 << 10 // resolves leaks of the size that fails the test
+	shrinkOptionCaches()
 	p := &process{parent: parent, counts: make(map[string]int)}
 	if err := parent.Parse(&p.processArgs); err != nil {
 		return err
