@@ -49,7 +49,7 @@ func TestLongCommit_SealedBurstsMatchUnsealedHistory(t *testing.T) {
 	shrinkThresholds(t)
 	sealed := 0 // over all seeds, since some generate no commit that is large enough
 	for seed := range uint64(thorough.Rounds(t, 1, 10)) {
-		m := newMirror(t, t.TempDir(), 30+seed)
+		m := newMirror(t, t.TempDir(), 38+seed)
 		m.s.SealBursts()
 		for round := range 6 {
 			before := len(sealedPaths(m.dir))
