@@ -22,6 +22,9 @@ const HangTimeout = 5 * time.Minute
 // Secret is the cluster secret used in tests.
 const Secret = "known to the nodes of the tests"
 
+// LinkLatency is the one-way delay between the nodes of a simulated cluster.
+const LinkLatency = time.Millisecond
+
 // Context returns a context that expires after HangTimeout.
 func Context(t *testing.T) context.Context {
 	t.Helper()
@@ -46,7 +49,7 @@ func StartDiskCluster(t *testing.T, opts func(id string) []scheduler.Option) *Di
 	t.Helper()
 	c := &DiskCluster{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
 	if clock.Virtual() {
-		c.Net = sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
+		c.Net = sim.NewNetwork(1, sim.LinkConfig{Latency: LinkLatency})
 		t.Cleanup(func() { time.Sleep(time.Hour) }) // runs last; lets background goroutines exit
 	}
 	for _, id := range []string{"a", "b", "c"} {
@@ -154,7 +157,7 @@ func RunSimCluster(t *testing.T, opts func(id string) []scheduler.Option, run fu
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &SimCluster{
-			T: t, Net: sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}), IDs: []string{"a", "b", "c"},
+			T: t, Net: sim.NewNetwork(1, sim.LinkConfig{Latency: LinkLatency}), IDs: []string{"a", "b", "c"},
 			disks: make(map[string]*sim.Disk), hosts: make(map[string]*sim.Host), Nodes: make(map[string]*scheduler.Scheduler), opts: opts,
 		}
 

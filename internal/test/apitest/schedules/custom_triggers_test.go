@@ -246,7 +246,9 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 func TestLongCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
-		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{recordStarts(&journal)} })
+		// Runs go to the worker that registered first, which can be a follower's.
+		record := recordStartsAfter(&journal, apitest.LinkLatency)
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{record} })
 		// One of the followers is replaced by a build that has the trigger.
 		leader := c.Leader()
 		triggerNode := map[string]string{"a": "b", "b": "c", "c": "a"}[leader]

@@ -32,10 +32,16 @@ func getSchedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Sche
 // recordStarts registers an Echo handler that records each run's start time and, if
 // different, its nominal time, relative to Epoch.
 func recordStarts(journal *apitest.LineRecorder) scheduler.Option {
+	return recordStartsAfter(journal, 0)
+}
+
+// recordStartsAfter is like recordStarts, but a run that starts exactly delay after its
+// tick is also on time.
+func recordStartsAfter(journal *apitest.LineRecorder, delay time.Duration) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		now, tick := time.Since(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
-		if now == tick {
-			journal.Add("%v", now)
+		if now == tick || now == tick+delay {
+			journal.Add("%v", tick)
 		} else {
 			journal.Add("%v for %v", now, tick)
 		}
