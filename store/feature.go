@@ -18,7 +18,7 @@ const (
 	Level1 = 1 // frozen at commit d5bda56b
 	Level2 = 2 // frozen at commit a098e0ee
 	Level3 = 3 // frozen at commit ce73d4f1
-	Level4 = 4
+	Level4 = 4 // frozen at commit 9bc8fd90
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].
