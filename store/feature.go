@@ -19,6 +19,7 @@ const (
 	Level2 = 2 // frozen at commit a098e0ee
 	Level3 = 3 // frozen at commit ce73d4f1
 	Level4 = 4 // frozen at commit 9bc8fd90
+	Level5 = 5
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].
