@@ -25,7 +25,7 @@ func main() {
 	probe := flag.Bool("probe", false, "exit with status 0 if the service at HTTP_ADDR is ready")
 	flag.Parse()
 
-	cfg, err := service.LoadConfig(os.Getenv)
+	cfg, err := service.LoadConfig(&service.Env{Getenv: os.Getenv})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)

@@ -30,30 +30,31 @@ var serveVariables = []service.Variable{
 func (a *app) serveCommand() *cobra.Command {
 	var probe bool
 	flags := make(map[string]*pflag.Flag) // by variable
-	getenv := func(name string) string {
-		if f := flags[name]; f != nil && f.Changed {
-			return f.Value.String()
-		}
-		return a.Getenv(name)
-	}
 
 	cmd := newCommand("serve", "Run a scheduler node with its console, or a worker", func(ctx context.Context, _ []string) error {
-		cfg, err := service.LoadConfig(getenv)
+		env := &service.Env{Getenv: a.Getenv, Flags: make(map[string]string)}
+		for name, f := range flags {
+			if f.Changed {
+				env.Flags[name] = f.Value.String()
+			}
+		}
+
+		cfg, err := service.LoadConfig(env)
 		switch {
 		case err != nil:
 			return &exitError{err, exitUsage}
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)
 		}
-		return a.serve(ctx, cfg, getenv)
+		return a.serve(ctx, cfg, env)
 	})
 	cmd.Long = cmd.Short + `.
 
 Edits of the commands and schedule files take effect within seconds, or on
 SIGHUP. Running commands are not interrupted.
 
-Each flag overrides the environment variable of the same name, such as DATA_DIR
-for --data-dir. Lists are comma-separated.
+Each flag overrides an environment variable, such as ESCAPEMENT_DATA_DIR for
+--data-dir. Most are also read without the prefix. Lists are comma-separated.
 
 To be told of failed jobs, pass --smtp-url and --mail-to, or set WEBHOOK_URL or
 SLACK_WEBHOOK_URL.
@@ -74,7 +75,7 @@ SLACK_WEBHOOK_URL.
 	return cmd
 }
 
-func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string) string) error {
+func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) error {
 	// A terminal gets text, and a log collector gets JSON.
 	logOptions := &slog.HandlerOptions{Level: cfg.LogLevel}
 	log := slog.New(slog.NewJSONHandler(a.Stderr, logOptions))
@@ -86,7 +87,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	commands, err := a.loadCommands(strings.TrimSpace(getenv("COMMANDS")), log)
+	commands, err := a.loadCommands(env.Get("COMMANDS"), log)
 	if err != nil {
 		return err
 	}
@@ -96,7 +97,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, getenv func(string
 
 	catalog := new(taskinfo.Catalog)
 	commands.OnChange(func(file *commandfile.File) { catalog.Set(file.Describe(a.Getenv)) })
-	reporting, err := a.reportingOptions(cfg, getenv, catalog, log)
+	reporting, err := a.reportingOptions(cfg, env, catalog, log)
 	if err != nil {
 		return err
 	}

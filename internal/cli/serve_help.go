@@ -14,7 +14,7 @@ func credentialsHelp() string {
 	var help strings.Builder
 	help.WriteString("Credentials are read only from the environment:")
 	for _, v := range append(slices.Clone(service.Credentials), smtp) {
-		fmt.Fprintf(&help, "\n  %-24s %s", v.Name, v.Usage)
+		fmt.Fprintf(&help, "\n  %-34s %s", service.Prefix+v.Name, v.Usage)
 	}
 	return help.String()
 }

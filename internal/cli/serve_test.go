@@ -48,7 +48,7 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 		code := cli.Run(serving, args, cli.Env{
 			Stdout: stdout, Stderr: t.Output(), IsTerminal: func(any) bool { return false },
 			Getenv: func(name string) string {
-				return map[string]string{"HTTP_ADDR": "invalid", "LOG_LEVEL": "error", "SMTP_URL": "meant for the jobs"}[name]
+				return map[string]string{"HTTP_ADDR": "invalid", "LOG_LEVEL": "error", "SMTP_URL": "meant for the jobs", "MAIL_TO": "root", "MAIL_FROM": "Shop"}[name]
 			},
 		})
 		_ = stdout.Close()

@@ -2,6 +2,7 @@ package service
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"strconv"
 	"strings"
@@ -16,11 +17,11 @@ type capacityConfig struct {
 	fixedSlots bool // CONCURRENCY is set
 }
 
-func loadCapacity(env *envReader) capacityConfig {
+func loadCapacity(env *Env) capacityConfig {
 	return capacityConfig{
-		labels:     parseEnv(env, "WORKER_LABELS", nil, parsePairs),
+		labels:     parseEnv(env, "WORKER_LABELS", nil, parseLabels),
 		resources:  parseEnv(env, "WORKER_RESOURCES", nil, parseAmounts),
-		fixedSlots: env.get("CONCURRENCY") != "",
+		fixedSlots: env.Get("CONCURRENCY") != "",
 	}
 }
 
@@ -32,6 +33,14 @@ func (c *capacityConfig) options() (opts []scheduler.Option) {
 		opts = append(opts, scheduler.WithResource(name, n))
 	}
 	return opts
+}
+
+// check returns an error if the scheduler would reject c.
+func (c *capacityConfig) check() error {
+	if _, err := scheduler.New(c.options()...); err != nil {
+		return fmt.Errorf("is invalid: %w", err)
+	}
+	return nil
 }
 
 // Labels returns the labels of the node or worker.
@@ -57,13 +66,24 @@ func parsePairs(text string) (map[string]string, error) {
 	return pairs, nil
 }
 
+func parseLabels(text string) (map[string]string, error) {
+	labels, err := parsePairs(text)
+	if err != nil {
+		return nil, err
+	}
+	return labels, (&capacityConfig{labels: labels}).check()
+}
+
 func parseAmounts(text string) (map[string]int, error) {
 	pairs, err := parsePairs(text)
+	if err != nil {
+		return nil, err
+	}
 	amounts := make(map[string]int, len(pairs))
 	for name, value := range pairs {
 		if amounts[name], _ = strconv.Atoi(value); amounts[name] < 1 {
 			return nil, errors.New("must have amounts that are positive integers")
 		}
 	}
-	return amounts, err
+	return amounts, (&capacityConfig{resources: amounts}).check()
 }

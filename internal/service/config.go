@@ -7,12 +7,14 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/worker/remote"
 )
 
 // A Config holds the settings of a service.
@@ -24,11 +26,16 @@ type Config struct {
 
 	ConsoleURL string // for links in notifications
 
+	env          *Env
 	generation   uint64
 	concurrency  int
 	drainTimeout time.Duration
 	capacity     capacityConfig
 	grpc         grpcConfig
+
+	// These apply only to workers.
+	patience  time.Duration // 0 for the default
+	workerDir string
 
 	// The remaining fields apply only to nodes.
 	nodeID          string
@@ -64,64 +71,66 @@ type backupConfig struct {
 }
 
 // LoadConfig reads the environment and reports all invalid variables together.
-func LoadConfig(getenv func(string) string) (*Config, error) {
-	env := &envReader{getenv: getenv}
-	mode := cmp.Or(env.get("MODE"), "node")
+func LoadConfig(env *Env) (*Config, error) {
+	mode := cmp.Or(env.Get("MODE"), "node")
 	cfg := &Config{
 		Worker:          mode == "worker",
-		HTTPAddr:        cmp.Or(env.get("HTTP_ADDR"), "localhost:8080"),
+		HTTPAddr:        cmp.Or(env.Get("HTTP_ADDR"), "localhost:8080"),
 		LogLevel:        parseEnv(env, "LOG_LEVEL", slog.LevelInfo, parseLevel),
+		env:             env,
 		generation:      uint64(env.count("GENERATION", 1)),
 		concurrency:     env.count("CONCURRENCY", 32),
 		drainTimeout:    env.duration("DRAIN_TIMEOUT", 5*time.Second),
-		nodeID:          env.get("NODE_ID"),
-		dataDir:         cmp.Or(env.get("DATA_DIR"), "data"),
-		autoscalerToken: env.get("AUTOSCALER_TOKEN"),
-		schedules:       env.get("SCHEDULES"),
-		tasks:           splitList(env.get("TASKS")),
-		maxPayload:      env.count("MAX_PAYLOAD", 0),
+		nodeID:          env.Get("NODE_ID"),
+		dataDir:         cmp.Or(env.Get("DATA_DIR"), "data"),
+		autoscalerToken: env.Get("AUTOSCALER_TOKEN"),
+		schedules:       env.Get("SCHEDULES"),
+		tasks:           splitList(env.Get("TASKS")),
+		maxPayload:      parseEnv(env, "MAX_PAYLOAD", 0, parsePayloadLimit),
+		patience:        parseEnv(env, "PATIENCE", 0, parsePatience),
+		workerDir:       env.Get("WORKER_DIR"),
 		capacity:        loadCapacity(env),
 		retention:       loadRetention(env),
 		Console: console.Config{
-			Password:     env.get("CONSOLE_PASSWORD"),
-			Token:        env.get("CONSOLE_TOKEN"),
+			Password:     env.Get("CONSOLE_PASSWORD"),
+			Token:        env.Get("CONSOLE_TOKEN"),
 			AllowBackup:  env.flag("CONSOLE_ALLOW_BACKUP"),
 			AllowDelete:  env.flag("CONSOLE_ALLOW_DELETE"),
 			AllowResolve: env.flag("CONSOLE_ALLOW_RESOLVE"),
 		},
 		cluster: cluster.Config{
-			Bind:          env.get("CLUSTER_ADDR"),
-			Advertise:     env.get("CLUSTER_ADVERTISE"),
+			Bind:          env.Get("CLUSTER_ADDR"),
+			Advertise:     env.Get("CLUSTER_ADVERTISE"),
 			Peers:         parseEnv(env, "CLUSTER_PEERS", nil, parsePeers),
-			Join:          splitList(env.get("CLUSTER_JOIN")),
-			Secret:        env.get("CLUSTER_SECRET"),
-			AcceptSecrets: splitList(env.get("CLUSTER_ACCEPT_SECRETS")),
+			Join:          splitList(env.Get("CLUSTER_JOIN")),
+			Secret:        env.Get("CLUSTER_SECRET"),
+			AcceptSecrets: splitList(env.Get("CLUSTER_ACCEPT_SECRETS")),
 			Handover:      env.flag("CLUSTER_HANDOVER"),
 		},
 		grpc: grpcConfig{
-			addr:         env.get("GRPC_ADDR"),
-			nodes:        splitList(env.get("NODES")),
-			token:        env.get("WORKER_TOKEN"),
-			acceptTokens: splitList(env.get("WORKER_ACCEPT_TOKENS")),
-			certFile:     env.get("GRPC_TLS_CERT"),
-			keyFile:      env.get("GRPC_TLS_KEY"),
-			caFile:       env.get("GRPC_TLS_CA"),
+			addr:         env.Get("GRPC_ADDR"),
+			nodes:        splitList(env.Get("NODES")),
+			token:        env.Get("WORKER_TOKEN"),
+			acceptTokens: splitList(env.Get("WORKER_ACCEPT_TOKENS")),
+			certFile:     env.Get("GRPC_TLS_CERT"),
+			keyFile:      env.Get("GRPC_TLS_KEY"),
+			caFile:       env.Get("GRPC_TLS_CA"),
 			insecure:     env.flag("GRPC_INSECURE"),
 		},
 		backup: backupConfig{
-			url:           env.get("BACKUP_URL"),
-			keys:          env.get("ESCAPEMENT_BACKUP_KEYS"), // also read by the command-line tool
+			url:           env.Get("BACKUP_URL"),
+			keys:          env.Get("BACKUP_KEYS"), // also read by the command-line tool
 			autoRestore:   env.flag("RESTORE_IF_EMPTY"),
-			dir:           env.get("BACKUP_DIR"),
+			dir:           env.Get("BACKUP_DIR"),
 			interval:      env.duration("BACKUP_INTERVAL", time.Hour),
 			keep:          env.count("BACKUP_KEEP", 48),
 			selfContained: env.flag("BACKUP_SELF_CONTAINED"),
 		},
 	}
 
-	cfg.ConsoleURL = cmp.Or(env.get("CONSOLE_URL"), guessConsoleURL(cfg.HTTPAddr))
+	cfg.ConsoleURL = cmp.Or(env.Get("CONSOLE_URL"), guessConsoleURL(cfg.HTTPAddr))
 	for name, slack := range map[string]bool{"WEBHOOK_URL": false, "SLACK_WEBHOOK_URL": true} {
-		if url := env.get(name); url != "" {
+		if url := env.Get(name); url != "" {
 			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, ConsoleURL: cfg.ConsoleURL})
 		}
 	}
@@ -140,13 +149,13 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 	env.requiredBy("CLUSTER_ADDR", "CLUSTER_PEERS", "CLUSTER_JOIN", "CLUSTER_ADVERTISE")
 	env.requiredBy("WORKER_TOKEN", "GRPC_ADDR", "NODES")
 	env.requiredBy("GRPC_TLS_CERT", "GRPC_TLS_KEY")
-	return cfg, errors.Join(env.errs...)
+	return cfg, env.Err()
 }
 
 // loadRetention returns the default limits of the history, with the configured ages. It
 // returns the zero value if neither is set.
-func loadRetention(env *envReader) scheduler.Retention {
-	if env.get("RETENTION") == "" && env.get("RETENTION_FAILED") == "" {
+func loadRetention(env *Env) scheduler.Retention {
+	if env.Get("RETENTION") == "" && env.Get("RETENTION_FAILED") == "" {
 		return scheduler.Retention{}
 	}
 	return scheduler.Retention{
@@ -176,9 +185,25 @@ func parseLevel(text string) (level slog.Level, err error) {
 	return level, nil
 }
 
+func parsePayloadLimit(text string) (int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 0 || n > 1<<20 {
+		return 0, errors.New("must be a number of bytes up to 1048576")
+	}
+	return n, nil
+}
+
+func parsePatience(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 10*time.Second || d > remote.MaxPatience {
+		return 0, errors.New("must be a duration from 10s to 24h")
+	}
+	return d, nil
+}
+
 // checkNodeID requires a new node to be one of its peers. Otherwise it would store a
 // generated ID in its data directory before it fails, and then refuse the right one.
-func checkNodeID(env *envReader, cfg *Config) {
+func checkNodeID(env *Env, cfg *Config) {
 	var ids []string
 	for _, peer := range cfg.cluster.Peers {
 		ids = append(ids, peer.ID)

@@ -9,13 +9,15 @@ import (
 	"time"
 )
 
+func load(getenv func(string) string) (*Config, error) { return LoadConfig(&Env{Getenv: getenv}) }
+
 func TestLoadConfig_ReportsAllErrors(t *testing.T) {
 	env := map[string]string{
 		"MODE": "leader", "CONCURRENCY": "-1", "DRAIN_TIMEOUT": "30", "LOG_LEVEL": "loud", "GRPC_INSECURE": "maybe",
 		"CLUSTER_PEERS": "a:7400", "CLUSTER_JOIN": "a:7400", "GRPC_ADDR": ":7443", "GRPC_TLS_KEY": "tls.key", "CLUSTER_HANDOVER": "true",
-		"WORKER_LABELS": "gpu", "WORKER_RESOURCES": "gpu=0", "MAX_PAYLOAD": "1M",
+		"ESCAPEMENT_WORKER_LABELS": "gpu", "ESCAPEMENT_WORKER_RESOURCES": "gpu=0", "ESCAPEMENT_MAX_PAYLOAD": "1M", "ESCAPEMENT_PATIENCE": "1s",
 	}
-	_, err := LoadConfig(func(name string) string { return env[name] })
+	_, err := load(func(name string) string { return env[name] })
 	for name := range env {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("error does not name %s: %v", name, err)
@@ -24,7 +26,7 @@ func TestLoadConfig_ReportsAllErrors(t *testing.T) {
 }
 
 func TestLoadConfig_RetentionKeepsOtherLimits(t *testing.T) {
-	cfg, err := LoadConfig(func(name string) string { return map[string]string{"RETENTION_FAILED": "720h"}[name] })
+	cfg, err := load(func(name string) string { return map[string]string{"RETENTION_FAILED": "720h"}[name] })
 	if r := cfg.retention; err != nil || r.MaxAge != 168*time.Hour || r.FailedMaxAge != 720*time.Hour || r.MaxRuns == 0 || r.MaxBytes == 0 {
 		t.Errorf("got %+v, %v", r, err)
 	}
@@ -35,7 +37,8 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = LoadConfig(func(name string) string {
+	_, err = load(func(name string) string {
+		name = (&Env{Getenv: func(string) string { return "" }}).variable(strings.TrimPrefix(name, Prefix))
 		if !strings.Contains(string(guide), "`"+name+"`") {
 			t.Errorf("deployment.md does not list %s", name)
 		}
@@ -48,7 +51,8 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 
 func TestVariables_ListEverythingButCredentials(t *testing.T) {
 	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK|KEYS$`)
-	_, err := LoadConfig(func(name string) string {
+	_, err := load(func(name string) string {
+		name = strings.TrimPrefix(name, Prefix)
 		if listed := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name }); listed == credential.MatchString(name) {
 			t.Errorf("%s: listed is %t", name, listed)
 		}
@@ -72,7 +76,7 @@ func TestLoadConfig_NewNodeMustBeAPeer(t *testing.T) {
 		ok      bool
 	}{{"", t.TempDir(), false}, {"", used + "/new", false}, {"c", used, false}, {"", used, true}, {"b", t.TempDir(), true}} {
 		env := map[string]string{"CLUSTER_ADDR": "127.0.0.1:0", "CLUSTER_PEERS": "a=a:1,b=b:1", "NODE_ID": c.id, "DATA_DIR": c.dir}
-		_, err := LoadConfig(func(name string) string { return env[name] })
+		_, err := load(func(name string) string { return env[name] })
 		if (err == nil) != c.ok || err != nil && !strings.Contains(err.Error(), "--node-id") {
 			t.Errorf("%+v: got %v", c, err)
 		}
@@ -81,9 +85,40 @@ func TestLoadConfig_NewNodeMustBeAPeer(t *testing.T) {
 
 func TestAddSlots_KeepsExplicitConcurrency(t *testing.T) {
 	for setting, want := range map[string]int{"": 42, "32": 32, "0": 0} {
-		cfg, err := LoadConfig(func(name string) string { return map[string]string{"CONCURRENCY": setting}[name] })
+		cfg, err := load(func(name string) string { return map[string]string{"CONCURRENCY": setting}[name] })
 		if got := cfg.AddSlots(10); err != nil || got != want {
 			t.Errorf("CONCURRENCY=%s: got %d, %v; want %d", setting, got, err, want)
+		}
+	}
+}
+
+func TestEnv_Precedence(t *testing.T) {
+	variables := map[string]string{
+		"MODE": "plain", "ESCAPEMENT_MODE": "prefixed", "NODES": "plain", "ESCAPEMENT_NODES": "prefixed",
+		"TASKS": "plain", "ESCAPEMENT_TASKS": " ", "SMTP_URL": "plain", "WORKER_DIR": "plain", "BACKUP_KEYS": "plain",
+	}
+	env := &Env{Getenv: func(name string) string { return variables[name] }, Flags: map[string]string{"MODE": "flag", "SMTP_URL": ""}}
+	for name, want := range map[string]string{"MODE": "flag", "NODES": "prefixed", "TASKS": "plain", "SMTP_URL": "", "WORKER_DIR": "", "BACKUP_KEYS": ""} {
+		if got := env.Get(name); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestLoadConfig_IgnoresUnusableVariablesOfJobs(t *testing.T) {
+	for _, setting := range []string{
+		"MAX_PAYLOAD=10MB", "MAX_PAYLOAD=10485760", "WORKER_LABELS=gpu", "WORKER_LABELS=a=" + strings.Repeat("x", 2000),
+		"WORKER_RESOURCES=memory=8589934592", "CONSOLE_ALLOW_RESOLVE=admins", "BACKUP_SELF_CONTAINED=yes",
+	} {
+		name, value, _ := strings.Cut(setting, "=")
+		values := map[string]string{name: value}
+		getenv := func(name string) string { return values[name] }
+		cfg, err := load(getenv)
+		if err != nil || len(cfg.env.ignored) != 1 || cfg.maxPayload != 0 || len(cfg.capacity.options()) != 0 {
+			t.Errorf("%.40s: got error %v and warnings %v, want one warning and the defaults", setting, err, cfg.env.ignored)
+		}
+		if _, err := LoadConfig(&Env{Getenv: getenv, Flags: values}); err == nil {
+			t.Errorf("%.40s: accepted as a flag", setting)
 		}
 	}
 }

@@ -3,22 +3,61 @@ package service
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// An envReader parses environment variables and collects the errors. An empty
-// variable counts as unset.
-type envReader struct {
-	getenv func(string) string
-	errs   []error
+// Prefix starts the name of every environment variable of a service.
+const Prefix = "ESCAPEMENT_"
+
+// An Env reads settings and collects their errors. A flag overrides the variable with
+// [Prefix], which overrides its alias without. An empty variable counts as unset.
+// Methods take names without the prefix.
+type Env struct {
+	Getenv func(string) string
+	Flags  map[string]string // the flags that were passed, by setting
+
+	errs    []error
+	ignored []error // unusable values that may be meant for jobs
 }
 
-// get trims whitespace, because secrets created from files end in a newline.
-func (e *envReader) get(name string) string { return strings.TrimSpace(e.getenv(name)) }
+// Get returns a setting. It trims whitespace, because secrets created from files end
+// in a newline.
+func (e *Env) Get(name string) string {
+	value, isFlag := e.Flags[name]
+	if !isFlag {
+		value = e.Getenv(e.variable(name))
+	}
+	return strings.TrimSpace(value)
+}
 
-func (e *envReader) flag(name string) bool {
+// Reject records that a setting is unusable, for a reason such as "must be a number".
+// The caller continues with the default, since it may be only a warning.
+func (e *Env) Reject(name string, reason error) {
+	variable := e.variable(name)
+	err := fmt.Errorf("%s %w", variable, reason)
+	if _, isFlag := e.Flags[name]; !isFlag && slices.Contains(lenientAliases, variable) {
+		e.ignored = append(e.ignored, err)
+	} else {
+		e.errs = append(e.errs, err)
+	}
+}
+
+// Err returns the errors so far that must prevent a start.
+func (e *Env) Err() error { return errors.Join(e.errs...) }
+
+// variable returns the name of the variable that supplies a setting.
+func (e *Env) variable(name string) string {
+	hasAlias := slices.Contains(strictAliases, name) || slices.Contains(lenientAliases, name)
+	if hasAlias && strings.TrimSpace(e.Getenv(Prefix+name)) == "" {
+		return name
+	}
+	return Prefix + name
+}
+
+func (e *Env) flag(name string) bool {
 	return parseEnv(e, name, false, func(text string) (bool, error) {
 		if on, err := strconv.ParseBool(text); err == nil {
 			return on, nil
@@ -27,7 +66,7 @@ func (e *envReader) flag(name string) bool {
 	})
 }
 
-func (e *envReader) count(name string, fallback int) int {
+func (e *Env) count(name string, fallback int) int {
 	return parseEnv(e, name, fallback, func(text string) (int, error) {
 		if n, err := strconv.Atoi(text); err == nil && n >= 0 {
 			return n, nil
@@ -36,7 +75,7 @@ func (e *envReader) count(name string, fallback int) int {
 	})
 }
 
-func (e *envReader) duration(name string, fallback time.Duration) time.Duration {
+func (e *Env) duration(name string, fallback time.Duration) time.Duration {
 	return parseEnv(e, name, fallback, func(text string) (time.Duration, error) {
 		if d, err := time.ParseDuration(text); err == nil && d >= 0 {
 			return d, nil
@@ -47,28 +86,29 @@ func (e *envReader) duration(name string, fallback time.Duration) time.Duration 
 
 // requiredBy checks that the variable called name is set whenever a variable in
 // dependents is set. It records an error for each violation.
-func (e *envReader) requiredBy(name string, dependents ...string) {
+func (e *Env) requiredBy(name string, dependents ...string) {
 	for _, dependent := range dependents {
-		if e.get(dependent) != "" && e.get(name) == "" {
-			e.errorf("%s requires %s", dependent, name)
+		if e.Get(dependent) != "" && e.Get(name) == "" {
+			e.errorf("%s requires %s", e.variable(dependent), e.variable(name))
 		}
 	}
 }
 
-func (e *envReader) errorf(format string, args ...any) {
+func (e *Env) errorf(format string, args ...any) {
 	e.errs = append(e.errs, fmt.Errorf(format, args...))
 }
 
-// parseEnv returns the parsed variable, or fallback if it is unset. Errors
+// parseEnv returns the parsed variable, or fallback if it is unset or invalid. Errors
 // include the value, so do not use it for secrets.
-func parseEnv[T any](e *envReader, name string, fallback T, parse func(string) (T, error)) T {
-	text := e.get(name)
+func parseEnv[T any](e *Env, name string, fallback T, parse func(string) (T, error)) T {
+	text := e.Get(name)
 	if text == "" {
 		return fallback
 	}
 	value, err := parse(text)
 	if err != nil {
-		e.errorf("%s %w, got %q", name, err, text)
+		e.Reject(name, fmt.Errorf("%w, got %q", err, text))
+		return fallback
 	}
 	return value
 }

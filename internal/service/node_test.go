@@ -19,7 +19,7 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	env := map[string]string{"HTTP_ADDR": addr, "DATA_DIR": t.TempDir(), "CONSOLE_TOKEN": "admin", "AUTOSCALER_TOKEN": "keda", "TASKS": "echo"}
 	env["CONSOLE_ALLOW_DELETE"] = "true"
 	env["DRAIN_TIMEOUT"] = apitest.HangTimeout.String()
-	cfg, err := LoadConfig(func(name string) string { return env[name] })
+	cfg, err := load(func(name string) string { return env[name] })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,11 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-const keyAddress = "address" // in the log
+// Keys of log records.
+const (
+	keyAddress = "address"
+	keyError   = "error"
+)
 
 // An App is what a service runs.
 type App struct {
@@ -39,6 +43,10 @@ type App struct {
 
 // Run runs app until ctx is done, and then shuts it down gracefully.
 func Run(ctx context.Context, cfg *Config, app App) error {
+	for _, err := range cfg.env.ignored {
+		app.Logger.Warn("unusable variable ignored, since it may be meant for a job", keyError, err)
+	}
+
 	registry := prometheus.NewRegistry()
 	exporter, err := otelprometheus.New(otelprometheus.WithoutScopeInfo(), otelprometheus.WithRegisterer(registry))
 	if err != nil {

@@ -2,7 +2,7 @@ package service
 
 // A Variable describes an environment variable that [LoadConfig] reads.
 type Variable struct {
-	Name  string
+	Name  string // without [Prefix]
 	Usage string // a word in backquotes names the value; a Boolean has none
 }
 
@@ -35,6 +35,8 @@ var Variables = []Variable{
 	{"CLUSTER_HANDOVER", "hand a single node's data over to its replacement"},
 	{"GRPC_ADDR", "listen `address` for workers; needs WORKER_TOKEN"},
 	{"NODES", "`addresses` that a worker connects to"},
+	{"PATIENCE", "`time` for which a disconnected worker keeps its runs, from 10s (default) to 24h"},
+	{"WORKER_DIR", "`directory` in which a worker keeps undelivered results across a restart"},
 	{"GRPC_TLS_CERT", "PEM `file` with the node's certificate"},
 	{"GRPC_TLS_KEY", "PEM `file` with the node's key"},
 	{"GRPC_TLS_CA", "PEM `file` with the CA that a worker trusts"},
@@ -58,5 +60,26 @@ var Credentials = []Variable{
 	{"CLUSTER_ACCEPT_SECRETS", "other secrets to accept during a rotation"},
 	{"WORKER_TOKEN", "token that nodes and workers share"},
 	{"WORKER_ACCEPT_TOKENS", "other tokens to accept during a rotation"},
-	{"ESCAPEMENT_BACKUP_KEYS", "keys that encrypt backups"},
+	{"BACKUP_KEYS", "keys that encrypt backups"},
 }
+
+// These variables are also read without [Prefix]. Never add one: an existing deployment
+// may use the name for its jobs.
+var (
+	strictAliases = []string{
+		"AUTOSCALER_TOKEN", "BACKUP_DIR", "BACKUP_INTERVAL", "BACKUP_KEEP", "BACKUP_URL",
+		"CLUSTER_ACCEPT_SECRETS", "CLUSTER_ADDR", "CLUSTER_ADVERTISE", "CLUSTER_HANDOVER", "CLUSTER_JOIN",
+		"CLUSTER_PEERS", "CLUSTER_SECRET", "COMMANDS", "CONCURRENCY", "CONSOLE_ALLOW_BACKUP",
+		"CONSOLE_ALLOW_DELETE", "CONSOLE_PASSWORD", "CONSOLE_TOKEN", "CONSOLE_URL", "DATA_DIR",
+		"DRAIN_TIMEOUT", "GENERATION", "GRPC_ADDR", "GRPC_INSECURE", "GRPC_TLS_CA", "GRPC_TLS_CERT",
+		"GRPC_TLS_KEY", "HTTP_ADDR", "LOG_LEVEL", "MODE", "NODES", "NODE_ID", "RESTORE_IF_EMPTY",
+		"RETENTION", "RETENTION_FAILED", "SCHEDULES", "SLACK_WEBHOOK_URL", "TASKS", "WEBHOOK_URL",
+		"WORKER_ACCEPT_TOKENS", "WORKER_TOKEN",
+	}
+
+	// Earlier releases left these names to jobs, so an unusable value is only a warning.
+	lenientAliases = []string{
+		"BACKUP_SELF_CONTAINED", "CONSOLE_ALLOW_RESOLVE", "MAIL_FROM", "MAIL_TO", "MAX_PAYLOAD",
+		"SMTP_PASSWORD", "SMTP_URL", "WORKER_LABELS", "WORKER_RESOURCES",
+	}
+)

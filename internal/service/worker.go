@@ -17,7 +17,7 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 	if cfg.schedules != "" {
 		app.Logger.Warn("a worker ignores its schedule file; give it to the nodes")
 	}
-	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token}
+	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token, Patience: cfg.patience, Dir: cfg.workerDir}
 	if cfg.grpc.caFile != "" {
 		creds, err := credentials.NewClientTLSFromFile(cfg.grpc.caFile, "")
 		if err != nil {
