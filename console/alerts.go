@@ -4,22 +4,23 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 )
 
 type alertRuleInput struct {
 	now           time.Time
 	health        []node.MemberHealth
-	causes        []Cause         // failures in the last 15 minutes
-	baseline      map[string]int  // failures by cause in the last 24 hours
-	failingTasks  map[string]bool // whose retries are not a brief failure
-	schedules     []Schedule      // with their recent ticks
+	causes        []Cause        // failures in the last 15 minutes
+	baseline      map[string]int // failures by cause in the last 24 hours
+	verdicts      failing.Verdicts
+	jobs          map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
+	schedules     []Schedule                     // with their recent ticks
 	queues        []Queue
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
@@ -27,7 +28,7 @@ type alertRuleInput struct {
 }
 
 // workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
-var workloadRules = []func(*alertRuleInput) []Need{causeAlerts, lostRunAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
+var workloadRules = []func(*alertRuleInput) []Need{causeAlerts, lostRunAlerts, tickAlerts, jobAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
 // alertLevels is ordered by decreasing severity. "person" marks alerts that await
 // a human decision.
@@ -35,65 +36,62 @@ var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
 // evaluateAlerts returns deduplicated alerts, most severe first.
 func evaluateAlerts(in *alertRuleInput) []Need {
-	alerts := append([]Need{}, healthAlerts(in)...)
-	for _, rule := range workloadRules {
-		alerts = append(alerts, rule(in)...)
-	}
-	alerts = slices.DeleteFunc(slices.Clone(alerts), func(n Need) bool {
-		return slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&n) })
-	})
+	alerts := withoutRedundant(allAlerts(in))
 	slices.SortStableFunc(alerts, func(a, b Need) int {
 		return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
 	})
 	return alerts
 }
 
-// covers reports whether one alert (a [Need]) makes another redundant. The other alert
-// is redundant in these cases:
-//   - It is a health warning about the same task or schedule as the workload alert n.
-//     One that blames either is redundant only if n quotes the same failure.
-//   - It reports failed scheduled runs of a task, and alert n says why that task fails.
-func (n *Need) covers(other *Need) bool {
-	switch other.Kind {
-	case "health":
-		v := &other.Values
-		switch p := other.problem(); {
-		case p.Is(health.WorkflowsPaused): // no other alert states its deadline
-			return false
-		case p.Is(health.TaskFailing):
-			return n.Kind == "cause" && v.Task == n.Values.Task
-		case p.Is(health.ScheduleFailed):
-			return n.Proof != "" && v.Schedule == n.Values.Schedule
-		case p.Blames():
-			return false
-		}
-		return n.Kind != "health" && other.Level == "warn" && (v.Task != "" && v.Task == n.Values.Task || v.Schedule != "" && v.Schedule == n.Values.Schedule)
-	case "ticks":
-		return n.Kind == "cause" && other.Values.Outcome == "failed" && n.Values.Task == other.Values.Task
+func allAlerts(in *alertRuleInput) []Need {
+	alerts := append([]Need{}, healthAlerts(in)...)
+	for _, rule := range workloadRules {
+		alerts = append(alerts, rule(in)...)
 	}
-	return false
+	return alerts
 }
 
-const (
-	failureThreshold = 20 // permanent failures per cause in 15 minutes
-	spikeFactor      = 5  // multiple of the baseline, and also the minimum failure count
-)
+func withoutRedundant(alerts []Need) []Need {
+	return slices.DeleteFunc(slices.Clone(alerts), func(n Need) bool {
+		return slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&n) })
+	})
+}
 
-// isFrequent reports whether an error occurs often or far above its baseline rate.
-// Retrying runs count only if the node has found that their task keeps failing.
-func (in *alertRuleInput) isFrequent(c *Cause) bool {
-	n := c.Failed
-	if in.failingTasks[c.Task] && !c.lost {
-		n = c.N
+// covers reports whether alert n makes another redundant. Of the alerts about one failure,
+// the most detailed remains: job, then cause, then ticks, then health. A health warning
+// that blames no job also yields to an alert of the overview about its task or schedule.
+func (n *Need) covers(other *Need) bool {
+	sameTask := n.Values.Task != "" && n.Values.Task == other.Values.Task
+	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
+	byJob, byCause := n.Kind == "job", n.Kind == "cause"
+	if !sameTask && !sameSchedule {
+		return false
 	}
-	baseline := float64(in.baseline[c.Cause]) / (24 * 4) // per 15 minutes
-	return c.Failed >= failureThreshold || n >= spikeFactor && float64(n) >= spikeFactor*baseline
+
+	switch p := other.problem(); {
+	case other.Kind == "cause":
+		return byJob
+	case other.Kind == "ticks":
+		return byJob && sameSchedule || byCause && other.Values.Outcome == "failed"
+	case p.Is(health.TaskFailing):
+		return byJob || byCause
+	case p.Is(health.ScheduleFailed): // or ScheduleRetrying, which has the same kind
+		return byJob || n.Proof != ""
+	case other.Kind != "health", p.Blames(), p.Is(health.WorkflowsPaused): // no other alert states a pause's deadline
+		return false
+	}
+	return !byJob && n.Kind != "health" && other.Level == "warn"
+}
+
+// usualCount returns how many runs normally fail with c in 15 minutes.
+func (in *alertRuleInput) usualCount(c *Cause) float64 {
+	return float64(in.baseline[c.Cause]) / (24 * 4)
 }
 
 // causeAlerts alerts on each frequent error of a handler.
 func causeAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, c := range in.causes {
-		if c.lost || !in.isFrequent(&c) {
+		if c.lost || !in.verdicts.IsFrequent(c.Task, c.Failed, c.Retrying, in.usualCount(&c)) {
 			continue
 		}
 		alerts = append(alerts, Need{
@@ -111,7 +109,7 @@ func causeAlerts(in *alertRuleInput) (alerts []Need) {
 func lostRunAlerts(in *alertRuleInput) []Need {
 	n := Need{Kind: "cause", Level: "failed", Title: "Runs were lost with their worker", Values: NeedAbout{Outcome: "crashed"}}
 	for _, c := range in.causes {
-		if !c.lost || !in.isFrequent(&c) {
+		if !c.lost || !in.verdicts.IsFrequent(c.Task, c.Failed, 0, in.usualCount(&c)) {
 			continue
 		}
 		if n.Values.Failed == 0 || c.First.Before(n.Since) {
@@ -135,6 +133,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 		}
 
 		n := Need{Kind: "ticks", Level: "warn", Values: NeedAbout{Schedule: sc.ID, Task: sc.Task}}
+		isFailing := in.verdicts[failing.Job{Schedule: sc.ID}].Streak > 0
 		var runningSince time.Time // tick time of the oldest run in progress
 		var failed scheduler.RunID // the newest failed run
 		for _, tick := range slices.Backward(sc.Last) {
@@ -147,7 +146,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 			}
 			outcome := tick.Outcome.String()
 			switch {
-			case tick.State == scheduler.Failed.String():
+			case isFailing && tick.State == scheduler.Failed.String():
 				failed = cmp.Or(failed, tick.Run)
 				outcome, n.Level, n.Proof = tick.State, "failed", cmp.Or(n.Proof, tick.failure)
 			case tick.Outcome == scheduler.TickBlocked:
@@ -213,35 +212,6 @@ func unschedulableText(in *alertRuleInput, task string) string {
 		return "No worker has a handler for this task together with the labels and resources that it requires."
 	}
 	return "The " + strings.Join(reasons, "; ") + "."
-}
-
-// backlogAlertAge is how long a run may be ready before its queue raises an alert.
-const backlogAlertAge = time.Minute
-
-func queueAlerts(in *alertRuleInput) (alerts []Need) {
-	for _, q := range in.queues {
-		held := q.Gates["crash_hold"] > 0 && len(q.Gates) == 1 // the task has its own alert
-		if held || q.Oldest == nil || in.now.Sub(q.Oldest.Due) < backlogAlertAge || slices.ContainsFunc(in.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
-			continue
-		}
-
-		n := Need{
-			Kind: "queue", Level: "warn", Since: q.Oldest.Due, Title: "Backlog in " + q.Name,
-			Text:   "All workers are busy.",
-			Values: NeedAbout{Queue: q.Name, Run: q.Oldest.ID, Count: q.Waiting, Limit: q.Limit, Wait: q.Longest},
-		}
-
-		switch {
-		case q.Paused:
-			n.Text = "The queue is paused."
-		case q.Limit > 0 && q.Leased >= q.Limit:
-			n.Text = fmt.Sprintf("The queue is at its concurrency limit of %d.", q.Limit)
-		}
-
-		n.Text += " Waiting runs: " + strconv.Itoa(q.Waiting) + "."
-		alerts = append(alerts, n)
-	}
-	return alerts
 }
 
 // signalAlerts raises one alert per signal name that workflows are waiting for.

@@ -9,7 +9,9 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/store"
 )
 
 func TestAlerts_MatchGoldenFile(t *testing.T) {
@@ -25,6 +27,7 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 	reports := func(ok bool, problems ...health.Problem) []node.MemberHealth {
 		return []node.MemberHealth{{Node: "a", OK: ok, Problems: problems}}
 	}
+	payrollFailed := failing.Verdicts{{Schedule: "payroll"}: {Streak: 1}}
 	renamed := []Run{{Run: scheduler.Run{Task: "mail"}}}
 
 	examples := []struct {
@@ -38,7 +41,7 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		{"20 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, baseline: map[string]int{"c": 20 * 96}}},
 		{"five retrying runs with a new cause", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},
 		{"the same once their task keeps failing", alertRuleInput{
-			causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}, failingTasks: map[string]bool{"mail": true},
+			causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}, verdicts: failing.Verdicts{{Task: "mail"}: {Retries: new(store.Failing)}},
 			health: reports(true, health.TaskFailing.New("mail", "mail", 5, "r", "refused")),
 		}},
 		{"runs of two tasks that were lost with a process", alertRuleInput{causes: []Cause{
@@ -50,10 +53,19 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 			health:    reports(true, health.ScheduleRetrying.New("sync", "sync", "r", 9, "denied for password=hunter2")),
 		}},
 		{"a run that hangs", alertRuleInput{schedules: []Schedule{schedule("sync", false, ran, Mark{Outcome: scheduler.TickRan, State: "running"}, skipped, skipped)}}},
-		{"a run that has failed", alertRuleInput{schedules: []Schedule{schedule("payroll", false, ran, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
+		{"a failed tick that a later success has cleared", alertRuleInput{schedules: []Schedule{schedule("payroll", false, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
+		{"a run that has failed", alertRuleInput{verdicts: payrollFailed, schedules: []Schedule{schedule("payroll", false, ran, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
 		{"a schedule whose task already has an alert", alertRuleInput{
+			verdicts:  payrollFailed,
 			causes:    []Cause{{Cause: "c", Task: "payroll", N: 20, Failed: 20}},
 			schedules: []Schedule{schedule("payroll", false, Mark{Outcome: scheduler.TickRan, State: "failed"})},
+		}},
+		{"a job of serve that every rule finds", alertRuleInput{
+			verdicts:  payrollFailed,
+			jobs:      map[failing.Job]failing.Recent{{Schedule: "payroll"}: {Run: &store.Run{Spec: &store.Spec{Task: "payroll"}, State: store.Failed}, Failed: 20}},
+			causes:    []Cause{{Cause: "c", Task: "payroll", N: 20, Failed: 20}},
+			schedules: []Schedule{schedule("payroll", false, Mark{Outcome: scheduler.TickRan, State: "failed"})},
+			health:    reports(true, health.ScheduleFailed.New("payroll", "payroll", 20, "refused")),
 		}},
 		{"an unregistered trigger", alertRuleInput{schedules: []Schedule{schedule("tides", false, Mark{Outcome: scheduler.TickBlocked})}}},
 		{"ticks that were missed in a pause", alertRuleInput{schedules: []Schedule{schedule("purge", true, ran, Mark{Outcome: scheduler.TickMissed})}}},

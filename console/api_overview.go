@@ -57,6 +57,7 @@ type NeedAbout struct {
 	Limit    int             `json:"limit,omitempty"` // the queue's concurrency limit
 	Wait     string          `json:"wait,omitempty"`  // longest queue wait; for ticks, the age of the run that blocks them
 	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
+	Gate     string          `json:"gate,omitempty"`  // for queue, the start condition that blocks most runs, such as queue_rate
 
 	Problem string `json:"problem,omitempty"` // for health, the kind of problem, such as backup_failed
 	Subject string `json:"subject,omitempty"` // for health, the subject of the problem

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 )
 
 // maxOutage limits how far back the start of an outage is traced.
@@ -15,7 +16,7 @@ const maxOutage = 7 * 24 * time.Hour
 func recentCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher) ([]Cause, error) {
 	causes, err := groupByCause(ctx, sched, f, 20)
 	for i := range causes {
-		if c := &causes[i]; err == nil && c.N >= spikeFactor && !c.First.IsZero() {
+		if c := &causes[i]; err == nil && c.N >= failing.MinFailures && !c.First.IsZero() {
 			c.First, err = outageStart(ctx, sched, f.RunFilter, c)
 		}
 	}

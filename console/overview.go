@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 )
 
 type overviewHTTPHandler struct {
@@ -71,7 +72,7 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		return err
 	}
 
-	s.failingTasks = internals.Node(h.sched).FailingTasks()
+	s.verdicts = failing.Judge(internals.Node(h.sched).Replica)
 
 	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
@@ -82,7 +83,7 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 	}
 
 	if s.baseline, err = h.stats.baselineCauses(q); errors.Is(err, errCacheLoading) { // without a baseline, only the absolute threshold applies
-		s.causes = slices.DeleteFunc(slices.Clone(s.causes), func(c Cause) bool { return c.Failed < failureThreshold })
+		s.causes = slices.DeleteFunc(slices.Clone(s.causes), func(c Cause) bool { return c.Failed < failing.ManyFailures })
 	}
 	if err := q.allowPartial(err); err != nil {
 		return err

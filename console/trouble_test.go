@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -136,9 +138,14 @@ func TestLongTrouble_HungTaskAndStarvedScheduleAreNamed(t *testing.T) {
 		apitest.NoError(t, apitest.ErrOf(apitest.Block.EnqueueMany(t.Context(), s, make([]int, 6))))
 		time.Sleep(15 * time.Minute)
 
-		apitest.WantLines(t, "problems", problemsOf(t, s), "slots_held block", "schedule_starved invoices")
+		apitest.WantLines(t, "problems", problemsOf(t, s), "schedule_starved invoices")
+		wantContains(t, "Health", fmt.Sprint(s.Health(t.Context()).Reasons), `task "block" has held 4 of the 4 slots`)
 		const blocker = `task "block" is using 4 of the 4 slots`
-		wantContains(t, "the messages", fmt.Sprint(hook.Take()), `task "block" has held 4 of the 4 slots`, "invoices cannot start", blocker)
+		wantContains(t, "the messages", fmt.Sprint(hook.Take()), "invoices cannot start", blocker)
+
+		time.Sleep(16 * time.Minute) // the task has never succeeded, so it may only be slow
+		apitest.WantLines(t, "later problems", problemsOf(t, s), "slots_held block", "schedule_starved invoices")
+		hook.expect(t, `task "block" has held 4 of the 4 slots`)
 		starved := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "invoices"}))[0]
 		e, err := s.Explain(t.Context(), starved.ID)
 		apitest.NoError(t, err)
@@ -148,6 +155,70 @@ func TestLongTrouble_HungTaskAndStarvedScheduleAreNamed(t *testing.T) {
 		time.Sleep(time.Minute)
 		apitest.WantLines(t, "problems after the release", problemsOf(t, s))
 	})
+}
+
+func TestLongTrouble_TellsSlowBacklogFromHang(t *testing.T) {
+	for name, tc := range map[string]struct {
+		earlier, takes time.Duration // earlier is the duration of a success before a restart
+		wantMinute     int           // of the first warning; 0 for none
+	}{
+		"slow new task":    {0, 20 * time.Minute, 0},
+		"slow as usual":    {40 * time.Minute, 50 * time.Minute, 0},
+		"quick task hangs": {time.Second, 24 * time.Hour, 10},
+		"slow task hangs":  {40 * time.Minute, 24 * time.Hour, 80},
+		"new task hangs":   {0, 24 * time.Hour, 30},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				task := scheduler.NewJob[time.Duration]("render")
+				opts := []scheduler.Option{
+					scheduler.WithConcurrency(2), scheduler.WithDataDir(t.TempDir()),
+					scheduler.WithFunc(task, func(ctx context.Context, d time.Duration) error {
+						clock.Sleep(ctx, d)
+						return ctx.Err()
+					}),
+				}
+				s := apitest.Start(t, opts...)
+				if tc.earlier > 0 {
+					apitest.Enqueue(t, s, task, tc.earlier)
+					time.Sleep(tc.earlier + time.Second)
+					apitest.Shutdown(t, s)
+					s = apitest.Start(t, opts...)
+				}
+
+				apitest.NoError(t, apitest.ErrOf(task.EnqueueMany(t.Context(), s, slices.Repeat([]time.Duration{tc.takes}, 20))))
+				time.Sleep(30 * time.Second)
+				got := 0
+				for minute := 1; minute <= 90 && got == 0; minute++ {
+					time.Sleep(time.Minute)
+					if slices.Contains(problemsOf(t, s), "slots_held render") {
+						got = minute
+					}
+				}
+				apitest.WantEqual(t, "minute of the first warning", got, tc.wantMinute)
+			})
+		})
+	}
+}
+
+func TestLongBacklogAlert_NamesWhatBlocksRuns(t *testing.T) {
+	hourly := scheduler.Rate{N: 1, Per: time.Hour}
+	for want, queue := range map[string]scheduler.Queue{
+		"The queue is at its rate limit of 1 per 1h0m0s.": {Rate: hourly, Limit: 5},
+		"A key is at its rate limit of 1 per 1h0m0s.":     {KeyRate: hourly},
+		"The queue is at its concurrency limit of 1.":     {Limit: 1},
+		"All workers are busy.":                           {Rate: scheduler.Rate{N: 100, Per: time.Second}, Limit: 50},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var hook webhookReceiver
+			block, release := apitest.Blocker()
+			defer close(release)
+			s := apitest.Start(t, hook.withDefaults(), scheduler.WithConcurrency(2), scheduler.WithHandler(apitest.Block, block), scheduler.WithQueue("partner", queue))
+			apitest.NoError(t, apitest.ErrOf(apitest.Block.EnqueueMany(t.Context(), s, make([]int, 9), scheduler.InQueue("partner"), scheduler.Key("k"))))
+			time.Sleep(90 * time.Second)
+			hook.expect(t, want)
+		})
+	}
 }
 
 func TestLongTrouble_RunawayWorkflowIsReported(t *testing.T) {

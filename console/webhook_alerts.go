@@ -11,7 +11,6 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
@@ -66,37 +65,29 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
-	in := &alertRuleInput{now: time.Now(), health: internals.Node(e.sched).MemberHealth(ctx)}
-	alerts, err := e.workloadAlerts(ctx, in)
-	if err != nil {
-		return active, err
-	}
-	jobs, err := e.failedJobs(ctx, in)
-	if err != nil {
-		return active, err
-	}
+	in := &alertRuleInput{now: time.Now()}
 	unavailable := make(map[string]bool)
-	for _, h := range in.health {
-		if unavailable[h.Node] = !h.OK; h.OK {
-			alerts = append(alerts, healthAlerts(&alertRuleInput{health: []node.MemberHealth{h}})...)
+	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
+		unavailable[h.Node] = !h.OK
+		if h.OK {
+			in.health = append(in.health, h)
 		}
+	}
+	if err := e.loadWorkload(ctx, in); err != nil {
+		return active, err
 	}
 
 	// A redundant alert is not sent, but stays open if it was sent earlier.
+	alerts := allAlerts(in)
 	present := make(map[string]bool)
-	active.Problems = make(map[string]Need)
 	for _, a := range alerts {
-		key := a.key()
-		present[key] = true
-		covered := slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&a) }) ||
-			slices.ContainsFunc(jobs, func(job Need) bool { return a.coveredByJob(&job) })
-		if !covered {
-			active.Problems[key] = a.forWebhook()
-		}
+		present[a.key()] = true
 	}
-	for _, job := range jobs { // replaces the alert about its schedule's ticks
-		active.Problems[job.key()] = job.forWebhook()
+	active.Problems = make(map[string]Need)
+	for _, a := range withoutRedundant(alerts) {
+		active.Problems[a.key()] = a.forWebhook()
 	}
+
 	reportsJobs := internals.Node(e.sched).Commands() != nil
 	if reportsJobs {
 		active.Immediate = func(a Need) bool { return a.reportsFailedJob() && a.Values.Retrying == 0 }
@@ -113,31 +104,28 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	return active, nil
 }
 
-// workloadAlerts returns the alerts about runs, schedules and queues, including
-// redundant ones. It loads their input into in.
+// loadWorkload loads the runs, schedules and queues that the alert rules read.
 //
 //nolint:contextcheck // q carries the context
-func (e *alertEvaluator) workloadAlerts(ctx context.Context, in *alertRuleInput) (alerts []Need, err error) {
+func (e *alertEvaluator) loadWorkload(ctx context.Context, in *alertRuleInput) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	q, end := e.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, r)
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 
 	if err := e.overview.loadAlertInput(q, in); err != nil {
-		return nil, err
+		return err
 	}
-	for _, rule := range workloadRules {
-		alerts = append(alerts, rule(in)...)
-	}
-	return alerts, nil
+	return e.loadJobs(ctx, in)
 }
 
 // forWebhook returns a copy of n with its text masked and shortened.
 func (n *Need) forWebhook() Need {
 	out := *n
+	out.Kind = n.sentKind()
 	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskText(n.Text)), fmt.Sprintf("%.1000s", message.Display(n.Proof)), nil
 	return out
 }
@@ -147,6 +135,14 @@ func (n *Need) key() string {
 	subject := map[string]string{
 		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": n.Values.Schedule,
 		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
-	}[n.Kind]
-	return fmt.Sprintf("%s.%.12x", n.Kind, sha256.Sum256([]byte(subject)))
+	}[n.sentKind()]
+	return fmt.Sprintf("%s.%.12x", n.sentKind(), sha256.Sum256([]byte(subject)))
+}
+
+// sentKind returns n's kind in notifications, where a failed schedule always has the kind ticks.
+func (n *Need) sentKind() string {
+	if n.Kind == "job" && n.Values.Schedule != "" {
+		return "ticks"
+	}
+	return n.Kind
 }

@@ -1,13 +1,16 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // "escapement serve" replaces cron, whose users expect a message for each failed job. A job
@@ -18,85 +21,56 @@ const (
 
 	// jobAlertPeriod keeps an alert open until its last failure can have been sent.
 	jobAlertPeriod = jobQuietPeriod + 2*maxCheckInterval
-
-	maxCountedFailures = 1000
 )
 
-// failedJobs returns an alert for each job that failed recently, has not succeeded since
-// it failed, or is being retried. It returns none outside of "escapement serve".
-func (e *alertEvaluator) failedJobs(ctx context.Context, in *alertRuleInput) (alerts []Need, _ error) {
-	commands := internals.Node(e.sched).Commands()
-	if commands == nil {
-		return nil, nil
+// loadJobs sets in.jobs, under "escapement serve".
+func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error {
+	n := internals.Node(e.sched)
+	if n.Commands() == nil {
+		return nil
 	}
 
-	add := func(job NeedAbout, active bool) error {
-		run, count, err := e.recentFailures(ctx, &job, in.now)
-		if err == nil && run.ID.IsZero() && active {
-			run, err = e.lastRunIfFailed(ctx, job.Schedule)
-		}
-		if !run.ID.IsZero() {
-			alerts = append(alerts, newJobAlert(job, &run, count))
-		}
-		return err
-	}
+	var jobs []failing.Job
 	for i := range in.schedules {
-		sc := &in.schedules[i]
-		if err := add(NeedAbout{Schedule: sc.ID, Task: sc.Task}, !sc.Paused); err != nil {
-			return nil, err
+		jobs = append(jobs, failing.Job{Schedule: in.schedules[i].ID})
+	}
+	for task := range n.Commands().All() {
+		jobs = append(jobs, failing.Job{Task: task})
+	}
+
+	in.jobs = make(map[failing.Job]failing.Recent)
+	for _, job := range jobs {
+		recent, err := in.verdicts.Recent(replica.SkipCorrupt(ctx, nil), n.Replica, job, jobAlertPeriod)
+		if err != nil {
+			return err
+		}
+		if recent.Run != nil {
+			in.jobs[job] = recent
 		}
 	}
-	for task := range commands.All() {
-		if err := add(NeedAbout{Task: task}, false); err != nil {
-			return nil, err
-		}
+	return nil
+}
+
+func jobAlerts(in *alertRuleInput) (alerts []Need) {
+	for job, recent := range in.jobs {
+		alerts = append(alerts, newJobAlert(job, recent.Run, recent.Failed))
 	}
-	return alerts, nil
+	return alerts
 }
 
-// lastRunIfFailed returns a schedule's newest failed run, unless a later one succeeded.
-func (e *alertEvaluator) lastRunIfFailed(ctx context.Context, schedule string) (last scheduler.Run, _ error) {
-	f := scheduler.RunFilter{Schedule: schedule, States: []scheduler.RunState{scheduler.Succeeded, scheduler.Failed}, Limit: 1}
-	err := forEachRun(ctx, e.sched, f, func(r *scheduler.Run) {
-		if r.State == scheduler.Failed {
-			last = *r
-		}
-	})
-	return last, err
-}
-
-// recentFailures counts the runs of a job that failed within jobAlertPeriod. It returns
-// the newest, or else a run that is being retried, or else a zero run.
-func (e *alertEvaluator) recentFailures(ctx context.Context, job *NeedAbout, now time.Time) (newest scheduler.Run, count int, _ error) {
-	f := scheduler.RunFilter{Schedule: job.Schedule, States: []scheduler.RunState{scheduler.Failed}, FinishedSince: now.Add(-jobAlertPeriod), Retrying: true, Limit: maxCountedFailures}
-	if job.Schedule == "" {
-		f.Tasks = []string{job.Task}
+func newJobAlert(job failing.Job, r *store.Run, count int) Need {
+	n := Need{
+		Kind: "job", Level: "failed", Since: time.Unix(0, r.Finished).UTC(), Title: cmp.Or(job.Schedule, job.Task) + " failed",
+		Values: NeedAbout{Schedule: job.Schedule, Task: r.Spec.Task, Run: scheduler.RunID(r.ID), Outcome: "failed", Count: max(count, 1), Failed: count},
 	}
-	err := forEachRun(ctx, e.sched, f, func(r *scheduler.Run) {
-		switch {
-		case r.Schedule != job.Schedule || !r.Parent.IsZero():
-		case r.State == scheduler.Failed:
-			if count++; count == 1 || r.Finished.After(newest.Finished) {
-				newest = *r
-			}
-		case newest.ID.IsZero() && r.Failures > 0: // a restart of its worker is not the job's failure
-			newest = *r
-		}
-	})
-	return newest, count, err
-}
-
-func newJobAlert(job NeedAbout, r *scheduler.Run, count int) Need {
-	n := Need{Kind: "ticks", Level: "failed", Since: r.Finished, Title: job.Schedule + " failed", Proof: errorLine(r), Values: job}
-	n.Values.Run, n.Values.Outcome, n.Values.Count, n.Values.Failed = r.ID, "failed", max(count, 1), count
-	if job.Schedule == "" {
-		n.Kind, n.Title = "job", job.Task+" failed"
+	if r.More != nil {
+		n.Proof, _, _ = strings.Cut(maskText(r.More.Error), "\n")
 	}
 
 	switch {
-	case r.State != scheduler.Failed:
-		n.Since, n.Values.Retrying = r.Created, 1
-		n.Text = fmt.Sprintf("The run is being retried after %s.", plural(r.Failures, "failed attempt"))
+	case r.State != store.Failed:
+		n.Since, n.Values.Retrying = time.Unix(0, r.Created).UTC(), 1
+		n.Text = fmt.Sprintf("The run is being retried after %s.", plural(int(r.Failures), "failed attempt"))
 	case count > 1:
 		n.Text = fmt.Sprintf("%d runs failed in about the last hour. This is the latest.", count)
 	default:
@@ -108,17 +82,6 @@ func newJobAlert(job NeedAbout, r *scheduler.Run, count int) Need {
 // reportsFailedJob reports whether n, an alert of "escapement serve", is from [newJobAlert].
 func (n *Need) reportsFailedJob() bool {
 	return (n.Kind == "ticks" || n.Kind == "job") && n.Values.Outcome == "failed"
-}
-
-// coveredByJob reports whether n only repeats the alert about a failed job.
-func (n *Need) coveredByJob(job *Need) bool {
-	switch p := n.problem(); {
-	case n.Kind == "cause", p.Is(health.TaskFailing):
-		return n.Values.Task == job.Values.Task
-	case p.Is(health.ScheduleFailed): // or ScheduleRetrying, which has the same kind
-		return n.Values.Schedule == job.Values.Schedule
-	}
-	return false
 }
 
 // repeatsJobAlert reports whether an alert that was sent some time ago must be sent

@@ -11,6 +11,7 @@ import (
 type OccupiedWorker struct {
 	Name    string
 	Slots   int
+	For     time.Duration   // since this leader granted or adopted the newest lease
 	Runs    []*store.Run    // of those attempts
 	Waiting map[string]bool // the tasks with due runs that only lack a slot, which it could give them
 }
@@ -29,9 +30,11 @@ func (d *Dispatcher) OccupiedWorkers(st *store.State, age time.Duration) (occupi
 		return nil
 	}
 
-	for session, runs := range d.tracker.longAttempts(st, now, age) {
-		if w := d.tracker.workers[session]; w != nil && w.slots > 0 && len(runs) >= w.slots {
-			occupied = append(occupied, OccupiedWorker{Name: w.capabilities.Node, Slots: w.slots, Runs: runs, Waiting: d.ready.awaitingSlot(st, w, now)})
+	for session, o := range d.tracker.longAttempts(st, now, age) {
+		if w := d.tracker.workers[session]; w != nil && w.slots > 0 && len(o.Runs) >= w.slots {
+			o.Name, o.Slots = w.capabilities.Node, w.slots
+			o.Waiting = d.ready.awaitingSlot(st, w, now)
+			occupied = append(occupied, o)
 		}
 	}
 	return occupied
@@ -39,15 +42,24 @@ func (d *Dispatcher) OccupiedWorkers(st *store.State, age time.Duration) (occupi
 
 // longAttempts returns, by session, the runs that have held a slot for at least age. The
 // start of an adopted lease is not replicated, so its run's due time is used.
-func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.Duration) map[uint64][]*store.Run {
-	bySession := make(map[uint64][]*store.Run)
+func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.Duration) map[uint64]OccupiedWorker {
+	bySession := make(map[uint64]OccupiedWorker)
 	for id, l := range r.leases {
-		if !l.holdsSlot() || !l.adopted && now.elapsed-l.since < int64(age) {
+		observed := time.Duration(now.elapsed - l.since)
+		if !l.holdsSlot() || !l.adopted && observed < age {
 			continue
 		}
-		if run := st.LiveRun(id); run != nil && now.on(run.Clock)-run.Due >= int64(age) {
-			bySession[l.session] = append(bySession[l.session], run)
+		run := st.LiveRun(id)
+		if run == nil || now.on(run.Clock)-run.Due < int64(age) {
+			continue
 		}
+
+		o := bySession[l.session]
+		if len(o.Runs) == 0 || observed < o.For {
+			o.For = observed
+		}
+		o.Runs = append(o.Runs, run)
+		bySession[l.session] = o
 	}
 	return bySession
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -13,41 +12,29 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
 const (
-	// troubleWait is how long a run may wait for a retry or a slot, and how long one task
-	// may hold all slots of a worker. It leaves time to notify within 15 minutes.
-	troubleWait = 10 * time.Minute
-
-	// manyLongFailures is the number of runs that must keep failing if others of their
-	// task succeed. Fewer are bad inputs, which most busy tasks have.
-	manyLongFailures = 5
-
-	// manySlots is the smallest worker that is suspect when it is full of long attempts
-	// although nothing waits. A few long attempts at once are normal.
-	manySlots = 8
-
 	// A workflow with [store.ManySteps] is reported if it still adds steps after
 	// growthTime, which exempts one wide fan-out. With hugeSteps it always is.
 	growthTime = 5 * time.Minute
 	hugeSteps  = store.MaxSteps / 10
 
-	maxCheckedRuns   = 100 // unfinished runs of one schedule
 	maxStarvedChecks = 100 // each scans all leases
 )
 
-// A troubleDetector holds the rules that decide whether a schedule or task is in
-// trouble. They judge by failed attempts and waiting times in the replicated state, so
-// a new leader reaches the same verdicts. It is not safe for concurrent use.
+// A troubleDetector turns the verdicts of package failing into health problems, and finds
+// the jobs that starve, hang or grow without bound. It is not safe for concurrent use.
 type troubleDetector struct {
 	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
 
 	lastFailures map[scheduleFailure]health.Problem // cached, since they are read from history; zero for none
+	durations    attemptDurations
 }
 
 // A scheduleFailure identifies a schedule's latest failed run.
@@ -59,104 +46,62 @@ type scheduleFailure struct {
 
 // find applies all rules. It must run on the leader, and may read history.
 func (d *troubleDetector) find(ctx context.Context) []health.Problem {
-	schedules, failingTasks := d.checkSchedules(ctx)
-	var tasks []health.Problem
-	for f := range failingTaskSummaries(d.replica) {
-		if !failingTasks[f.Task] { // otherwise it is reported as the step of a schedule
+	schedules, tasks := d.describeVerdicts(ctx, failing.Judge(d.replica))
+	return slices.Concat(
+		d.checkSlots(ctx),
+		health.Summarize(schedules, health.MoreFailingSchedules),
+		health.Summarize(d.checkStarvation(), health.MoreStarvedSchedules),
+		health.Summarize(tasks, health.MoreFailingTasks),
+		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
+	)
+}
+
+// describeVerdicts returns a problem for each failing schedule and task.
+func (d *troubleDetector) describeVerdicts(ctx context.Context, verdicts failing.Verdicts) (schedules, tasks []health.Problem) {
+	failed := make(map[string]*store.Schedule)
+	stepTasks := make(map[string]bool) // reported with their schedule
+	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).ActiveSchedules) {
+		v := verdicts[failing.Job{Schedule: sc.ID}]
+		if f := v.Retries; f != nil {
+			schedules = append(schedules, aboutRun(f.Run, health.ScheduleRetrying.New(sc.ID, sc.ID, f.Run, f.Failures, errorExcerpt(f.Error))))
+			stepTasks[f.Task] = stepTasks[f.Task] || v.InStep
+		} else if v.Streak > 0 {
+			failed[sc.ID] = sc
+		}
+	}
+
+	for job, v := range verdicts {
+		if f := v.Retries; job.Task != "" && !stepTasks[job.Task] {
 			tasks = append(tasks, aboutRun(f.Run, health.TaskFailing.New(f.Task, f.Task, f.Runs, f.Run, errorExcerpt(f.Error))))
 		}
 	}
-	return slices.Concat(health.Summarize(d.checkSlots(), health.MoreSlotHolders), schedules,
-		health.Summarize(tasks, health.MoreFailingTasks), health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows))
+	return append(schedules, d.describeFailedSchedules(ctx, failed)...), tasks
 }
 
-// keepsFailing reports whether failures have outlasted a brief outage: they lasted for
-// [store.LongFailure], or the backoff has delayed the next attempt by troubleWait.
-func keepsFailing(f *store.Failing, wall, elapsed int64) bool {
-	if f.LongRuns >= manyLongFailures {
-		return true
-	}
-	waited := wall + min(f.RetryAt-elapsed, 0) - f.First
-	return f.Failures >= 2 && (f.Last-f.First >= int64(store.LongFailure) || f.RetryAt != 0 && waited >= int64(troubleWait))
-}
-
-// failingTaskSummaries yields the tasks that keep failing, apart from their scheduled runs.
-func failingTaskSummaries(r *replica.Replica) iter.Seq[store.Failing] {
-	return func(yield func(store.Failing) bool) {
-		wall, elapsed := r.LeaderNow()
-		for f := range cluster.Walk(r.Raft(), (*store.State).FailingTasks) {
-			if keepsFailing(&f, wall, elapsed) && !yield(f) {
-				return
-			}
-		}
-	}
-}
-
-// FailingTasks returns the set of tasks whose retries are not a brief failure. It
-// ignores the runs of schedules.
-func (n *Node) FailingTasks() map[string]bool {
-	tasks := make(map[string]bool)
-	for f := range failingTaskSummaries(n.Replica) {
-		tasks[f.Task] = true
-	}
-	return tasks
-}
-
-// checkSchedules reports the schedules that fail or cannot start. stepTasks is the set
-// of tasks that are reported because they fail as a step of a scheduled workflow.
-func (d *troubleDetector) checkSchedules(ctx context.Context) (_ []health.Problem, stepTasks map[string]bool) {
-	var failing []health.Problem
-	failed, waits := make(map[string]*store.Schedule), make(map[*store.Schedule]*store.Run)
-	stepTasks = make(map[string]bool)
+// longWaits returns, by schedule, a run or step that has been ready for [failing.MaxWait].
+func (d *troubleDetector) longWaits() map[*store.Schedule]*store.Run {
+	const wait = int64(failing.MaxWait)
+	waits := make(map[*store.Schedule]*store.Run)
 	wall, elapsed := d.replica.Now()
-
 	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).ActiveSchedules) {
 		if sc.Paused {
 			continue
 		}
-		retrying, waiting := d.delayedRuns(sc, wall, elapsed)
-		if retrying != nil {
-			f := retrying.Failing()
-			failing = append(failing, aboutRun(f.Run, health.ScheduleRetrying.New(sc.ID, sc.ID, f.Run, f.Failures, errorExcerpt(f.Error))))
-			stepTasks[f.Task] = stepTasks[f.Task] || retrying.Step != nil
-		} else if sc.Failing > 0 {
-			failed[sc.ID] = sc
-		}
-		if waiting != nil {
-			waits[sc] = waiting
-		}
+		d.replica.View(func(st *store.State) {
+			for r := range failing.DelayedRuns(st, sc, wall) {
+				if r.Phase(wall-wait, elapsed-wait) == store.Ready && !st.Queue(r.Spec.Queue).Paused {
+					waits[sc] = r
+					return
+				}
+			}
+		})
 	}
-	failing = append(failing, d.describeFailedSchedules(ctx, failed)...)
-	return slices.Concat(health.Summarize(failing, health.MoreFailingSchedules), health.Summarize(d.describeStarvedSchedules(waits), health.MoreStarvedSchedules)), stepTasks
+	return waits
 }
 
-// delayedRuns returns a run of sc that keeps failing, and one that has been ready for
-// troubleWait. Either may be nil, or the step that a run is waiting for.
-func (d *troubleDetector) delayedRuns(sc *store.Schedule, wall, elapsed int64) (retrying, waiting *store.Run) {
-	d.replica.View(func(st *store.State) {
-		for _, id := range sc.Live[:min(len(sc.Live), maxCheckedRuns)] {
-			run := st.LiveRun(id)
-			if run == nil || wall-run.Created < int64(store.LongFailure) { // too young for any rule
-				continue
-			}
-			for _, r := range [...]*store.Run{run, st.BlockingStep(id)} {
-				if r == nil || st.PausedBy(r) != nil {
-					continue
-				}
-				if retrying == nil && keepsFailing(new(r.Failing()), wall, elapsed) {
-					retrying = r
-				}
-				if waiting == nil && r.Phase(wall-int64(troubleWait), elapsed-int64(troubleWait)) == store.Ready && !st.Queue(r.Spec.Queue).Paused {
-					waiting = r
-				}
-			}
-		}
-	})
-	return retrying, waiting
-}
-
-// describeStarvedSchedules reports the schedules whose run, given in waits, is starved.
-func (d *troubleDetector) describeStarvedSchedules(waits map[*store.Schedule]*store.Run) (problems []health.Problem) {
+// checkStarvation reports the schedules whose run cannot start.
+func (d *troubleDetector) checkStarvation() (problems []health.Problem) {
+	waits := d.longWaits()
 	schedules := slices.SortedFunc(maps.Keys(waits), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) })
 	for _, sc := range schedules[:min(len(schedules), maxStarvedChecks)] {
 		run := waits[sc]
@@ -226,14 +171,12 @@ func (d *troubleDetector) describeFailedSchedules(ctx context.Context, failed ma
 // describeLastFailure returns a zero problem if sc's last failed run was deleted, or was
 // lost with its worker through no fault of its own. ok is false if history is unreadable.
 func (d *troubleDetector) describeLastFailure(ctx context.Context, sc *store.Schedule) (p health.Problem, ok bool) {
-	for run, err := range d.replica.Runs().List(ctx, &store.Query{Schedule: sc.ID, States: store.StatesOf(store.Failed)}) {
-		if err != nil {
-			return health.ScheduleFailed.New(sc.ID, sc.ID, sc.Failing, errorExcerpt(err.Error())), false
-		}
-		if !wasLost(run) {
-			p = aboutRun(run.ID, health.ScheduleFailed.New(sc.ID, sc.ID, sc.Failing, errorExcerpt(lastError(run))))
-		}
-		break
+	run, err := failing.LastFailure(ctx, d.replica, sc.ID)
+	if err != nil {
+		return health.ScheduleFailed.New(sc.ID, sc.ID, sc.Failing, errorExcerpt(err.Error())), false
+	}
+	if run != nil && !wasLost(run) {
+		p = aboutRun(run.ID, health.ScheduleFailed.New(sc.ID, sc.ID, sc.Failing, errorExcerpt(lastError(run))))
 	}
 	return p, true
 }
@@ -245,46 +188,6 @@ func wasLost(run *store.Run) bool {
 	}
 	last := &run.More.Attempts[len(run.More.Attempts)-1]
 	return last.Fence == run.Fence && (last.Outcome == store.OutcomeCrashed || last.Outcome == store.OutcomeInterrupted)
-}
-
-// checkSlots reports the task that holds the most slots of each worker on which no
-// attempt has finished for troubleWait. Long attempts are acceptable if they have a time
-// limit and delay no other task.
-func (d *troubleDetector) checkSlots() (problems []health.Problem) {
-	var workers []dispatch.OccupiedWorker
-	d.replica.View(func(st *store.State) { workers = d.dispatch.OccupiedWorkers(st, troubleWait) })
-	slices.SortFunc(workers, func(a, b dispatch.OccupiedWorker) int { return cmp.Compare(a.Name, b.Name) })
-
-	reported := make(map[string]bool)
-	for _, w := range workers {
-		run, held := largestHolder(w.Runs)
-		task := run.Spec.Task
-		ownWaits := w.Waiting[task]
-		delete(w.Waiting, task)
-		if !reported[task] && (len(w.Waiting) > 0 || mayHang(run) && (ownWaits || w.Slots >= manySlots)) {
-			reported[task] = true
-			problems = append(problems, aboutRun(run.ID, health.SlotsHeld.New(task, task, min(held, w.Slots), w.Slots, w.Name, run.ID)))
-		}
-	}
-	return problems
-}
-
-// largestHolder returns the oldest of the runs of the most frequent task, and their number.
-func largestHolder(runs []*store.Run) (oldest *store.Run, n int) {
-	counts := make(map[string]int)
-	for _, r := range runs {
-		counts[r.Spec.Task]++
-	}
-	oldest = slices.MinFunc(runs, func(a, b *store.Run) int {
-		return cmp.Or(cmp.Compare(counts[b.Spec.Task], counts[a.Spec.Task]), cmp.Compare(a.Fence, b.Fence))
-	})
-	return oldest, counts[oldest.Spec.Task]
-}
-
-// mayHang reports whether nothing limits the duration of r's attempt.
-func mayHang(r *store.Run) bool {
-	timeout, _ := r.Timeout()
-	return (timeout == 0 || timeout == store.NoTimeout) && r.Spec.EndAfter == 0 && r.Spec.HeartbeatTimeout == 0
 }
 
 // checkWorkflows reports each task with a workflow that grows toward the step limit,

@@ -48,7 +48,7 @@ func (m *troubleMonitor) run(ctx context.Context, detector *troubleDetector) {
 		case <-m.applied:
 			changed = time.Now()
 		default:
-			if mayIdle && (time.Since(changed) > troubleWait+troubleInterval || !m.hasLiveRuns()) {
+			if mayIdle && (time.Since(changed) > detector.horizon()+troubleInterval || !m.hasLiveRuns()) {
 				select {
 				case <-m.applied:
 					changed = time.Now()
@@ -85,10 +85,12 @@ func (m *troubleMonitor) refresh(ctx context.Context, detector *troubleDetector)
 	}
 }
 
-// logChanges logs each problem once when it begins and once when it ends.
+// logChanges logs each warning once when it begins and once when it ends.
 func (m *troubleMonitor) logChanges(before, after []health.Problem) {
 	absent := func(p health.Problem, from []health.Problem) bool {
-		return !slices.ContainsFunc(from, func(other health.Problem) bool { return other.Kind == p.Kind && other.Subject == p.Subject })
+		return p.Severity != health.Info && !slices.ContainsFunc(from, func(other health.Problem) bool {
+			return other.Kind == p.Kind && other.Subject == p.Subject && other.Severity == p.Severity
+		})
 	}
 	for _, p := range after {
 		if absent(p, before) {

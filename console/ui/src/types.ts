@@ -444,6 +444,7 @@ export type NeedAbout = {
   cause?: string;
   count?: number;
   failed?: number;
+  gate?: string;
   limit?: number;
   node?: string;
   outcome?: string;

@@ -463,6 +463,7 @@ export const zh = {
   'Recent runs ({n})': '最近 {n} 次运行',
   'No contact with the leader for {d}.': '已有 {d} 未与领导者通信。',
   'New runs are not added to the list automatically.': '新的运行不会自动加入列表。',
+  'Blocked by: {x}. The longest wait is {d}.': '受阻于：{x}，最长等待 {d}。',
   'The longest wait is {d}.': '最长等待 {d}。',
   'Run canceled': '运行已取消',
   'Schedule created.': '计划已创建。',

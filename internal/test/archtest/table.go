@@ -54,6 +54,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node/replica", May: []string{
 			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/dispatch", "internal/runspec", "internal/suggest",
 		}},
+		{Path: "internal/node/failing", May: []string{"cluster", "store", "internal/node/replica"}},
 		{Path: "internal/node/workflowops", May: []string{
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "worker", "internal/runspec", "internal/workflow", "internal/workflow/retryplan",
 		}},
@@ -153,7 +154,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo"},
-		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{

@@ -6,7 +6,7 @@ import { useData } from '../live';
 import { mark, spark } from '../marks';
 import { button, copy, link, Since, waiting, when } from '../parts';
 import { RangeChart } from '../rangechart';
-import { problemSentence } from '../reasons';
+import { gateWord, problemSentence } from '../reasons';
 import { asOf, route, to } from '../router';
 import { can, has } from '../session';
 import { Pulsing, usePulse } from '../shell';
@@ -82,9 +82,7 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
     case 'queue':
       return [
         tx('Backlog in {queue}', { queue: id(v.queue) }),
-        v.limit
-          ? t('The concurrency limit is {n}. The longest wait is {d}.', { n: v.limit, d: span(goDuration(v.wait)) })
-          : t('The longest wait is {d}.', { d: span(goDuration(v.wait)) }),
+        backlogText(v),
       ];
     case 'no_worker':
       return [tx('No worker has a handler for {task}', { task: id(v.task) }), t('Check whether the task was renamed or removed in a release.')];
@@ -100,6 +98,13 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
     default:
       return [x.title, x.text];
   }
+}
+
+function backlogText(v: Need['values']): string {
+  const d = span(goDuration(v.wait));
+  if (v.gate === 'queue_limit') return t('The concurrency limit is {n}. The longest wait is {d}.', { n: v.limit ?? 0, d });
+  if (v.gate) return t('Blocked by: {x}. The longest wait is {d}.', { x: gateWord(v.gate), d });
+  return t('The longest wait is {d}.', { d });
 }
 
 const runsOf = (x: Need) => {

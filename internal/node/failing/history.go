@@ -1,0 +1,80 @@
+package failing
+
+import (
+	"context"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/store"
+)
+
+const maxCountedRuns = 1000
+
+// Recent describes a job's latest failures, for users who are told of each one.
+type Recent struct {
+	// Run is the newest run that failed in the period, or else one that is being retried, or
+	// else the last of the job's [Verdict].Streak. It is nil if there is nothing to report.
+	Run *store.Run
+
+	Failed int // runs that failed permanently in the period
+}
+
+// Recent reads the failures of job from history, even if a success has followed them.
+func (v Verdicts) Recent(ctx context.Context, r *replica.Replica, job Job, period time.Duration) (recent Recent, err error) {
+	q := &store.Query{Schedule: job.Schedule, States: store.StatesOf(store.Failed), Retrying: true}
+	q.Wall, q.Elapsed = r.Now()
+	q.FinishedSince = q.Wall - int64(period)
+	if job.Schedule == "" {
+		q.Tasks = []string{job.Task}
+	}
+
+	seen := 0
+	for run, err := range r.Runs().List(ctx, q) {
+		if err != nil {
+			return Recent{}, err
+		}
+		if run.Step == nil && (run.More == nil || run.More.Schedule == job.Schedule) {
+			recent.add(run)
+		}
+		seen++
+		if seen == maxCountedRuns {
+			break
+		}
+	}
+
+	if recent.Run == nil && v[job].Streak > 0 {
+		recent.Run, err = LastFailure(ctx, r, job.Schedule)
+	}
+	return recent, err
+}
+
+func (r *Recent) add(run *store.Run) {
+	switch {
+	case run.State == store.Failed:
+		r.Failed++
+		if r.Failed == 1 || run.Finished > r.Run.Finished {
+			r.Run = run
+		}
+	case r.Run == nil && run.Failures > 0: // a restart of its worker is not the job's failure
+		r.Run = run
+	}
+}
+
+// LastFailure returns the newest run of a schedule's [Verdict].Streak, or nil if those
+// runs were deleted or are being retried.
+func LastFailure(ctx context.Context, r *replica.Replica, schedule string) (*store.Run, error) {
+	var lastSuccess int64
+	seen := 0
+	for run, err := range r.Runs().List(ctx, &store.Query{Schedule: schedule, States: store.StatesOf(store.Failed, store.Succeeded)}) {
+		seen++
+		switch {
+		case err != nil, seen > maxCountedRuns:
+			return nil, err
+		case run.State == store.Succeeded: // an older run may have overlapped it
+			lastSuccess = max(lastSuccess, run.Finished)
+		case run.Finished >= lastSuccess:
+			return run, nil
+		}
+	}
+	return nil, nil
+}
