@@ -128,6 +128,8 @@ func (s *State) execute(c *Command) Result {
 		return s.sessionTable.setDefaults(c.Defaults)
 	case KindEndSession:
 		return s.sessionTable.end(c.End)
+	case KindLoseSession:
+		return s.sessionTable.lose(c.Lose)
 	case KindStopSession:
 		return s.sessionTable.stop(c.End)
 	case KindPrune:

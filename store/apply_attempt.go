@@ -60,7 +60,7 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 		return CodeNotDue
 	case r.More != nil && r.More.expiredBy(h.meta.Elapsed):
 		return CodeConflict
-	case h.runs.PausedBy(r) != nil:
+	case h.runs.PausedBy(r) != nil, h.withholds(r.Spec.Task):
 		return CodePaused
 	case h.queues.admissionQueues > 0 && !h.runs.admission.admits(r):
 		return CodeFull
@@ -86,6 +86,7 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 		n.Spec = h.sessions.defaults.specFor(&h.sessions.byID[session].Session, r.Spec)
 	}
 	h.beginTrial(&n)
+	h.sessions.recordLease(&n)
 	h.runs.streams.lease(&n)
 	h.runs.replace(r, &n)
 	h.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
@@ -118,7 +119,10 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 
 	n := *r
 	n.Started = rep.Started
-	h.recordSurvival(&n, rep.Outcome)
+	if rep.Outcome.handlerReturned() {
+		h.recordSurvival(&n, rep.Outcome)
+		h.sessions.recordReturn(&n)
+	}
 
 	switch rep.Outcome {
 	case OutcomeWaits:
@@ -152,6 +156,9 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 			h.requeue(r, &n, rep.Outcome)
 		}
 	case OutcomeInterrupted:
+		if r.Crashes+r.Interrupts == 0 { // progress has made the record obsolete
+			n.setQuarantine(nil)
+		}
 		n.Interrupts++
 		h.fail(r, &n, rep, false)
 	case OutcomePermanent:
@@ -235,6 +242,9 @@ func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int
 	if outcome == OutcomeInterrupted { // keep its queue position, even if the wall clock was set back
 		n.Due = min(h.elapsedAt(r.Clock, r.Due), n.Due)
 	}
+	if q := n.Quarantine(); q.Suspect && q.Fence == 0 {
+		n.Due = max(n.Due, h.after(q.Pause))
+	}
 	n.Asked = outcome == OutcomeSnoozed || outcome == OutcomeRetryAfter || outcome == OutcomeReleased
 	unstarted := (outcome == OutcomeReleased || outcome == OutcomeUnreadable) && format.UnstartedKeepsExpiry.Open(h)
 	if n.More != nil && n.More.ExpireAt != 0 && !unstarted { // it met its start deadline
@@ -274,7 +284,13 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 	// has steps, which are not repeated.
 	hasSteps := r.Steps() != nil && (r.Steps().Added > 0 || !h.AtLevel(Level2))
 	wasWaiting := r.Place != PlaceHeld && r.Interrupts < maxFreeInterrupts && (r.Spec.CrashBudget() > 1 || hasSteps)
-	if ses := h.sessions.byID[r.Session]; wasWaiting || ses != nil && ses.Stops {
+	ses := h.sessions.byID[r.Session]
+	spared := wasWaiting || ses != nil && ses.Stops
+	if format.Quarantine.Open(h) {
+		n.setQuarantine(e.Quarantine)
+		spared = spared && e.Blame == 0
+	}
+	if spared {
 		rep.Outcome = OutcomeInterrupted
 		n.Interrupts++
 		h.fail(r, &n, &rep, false)

@@ -49,6 +49,7 @@ func (r *Run) attemptProgress() CheckpointProgress {
 // must not revert. r must come from [Run.mutableCopy].
 func (r *Run) resetCrashes() {
 	r.Crashes = 0
+	r.More.Quarantine = nil
 	if p := r.More.Progress; p != nil && p.Crashes > 0 {
 		r.More.Progress = new(*p)
 		r.More.Progress.Crashes = 0

@@ -27,7 +27,11 @@ func (s *stateMachineContext) chargeCrash(r, n *Run, e *EndLease) (exhausted boo
 	next := Suspicion{Shared: r.Suspicion().Shared}
 	if e.Suspicion != nil {
 		next = *e.Suspicion
-		next.Shared = min(next.Shared, r.Crashes) // progress may have reset the count
+		limit := r.Crashes // progress may have reset the count
+		if format.Quarantine.Open(s) {
+			limit = n.Crashes
+		}
+		next.Shared = min(next.Shared, limit)
 	}
 	n.setSuspicion(next)
 	if e.Blame != 0 {
@@ -59,7 +63,8 @@ func (s *stateMachineContext) blameTask(r *Run, blame Blame, window int64) {
 
 	// A single bad input is stopped by its run's crash budget, and need not delay the others.
 	another := blame == BlameRun && !c.Run.IsZero() && c.Run != r.ID
-	if c.Pause > 0 || blame != BlamePossible && (another || c.Probing()) {
+	probing := c.Probing() || s.meta.Losses.Task(c.Task).Trials > 0
+	if c.Pause > 0 || blame != BlamePossible && (another || probing) {
 		c.Pause = min(max(2*c.Pause, 2*c.LastPause, firstCrashPause), lastCrashPause)
 	}
 	c.Until = s.after(c.Pause)
@@ -73,6 +78,13 @@ func (s *stateMachineContext) blameTask(r *Run, blame Blame, window int64) {
 		c.Run = r.ID
 	}
 	s.putTaskCrashes(c)
+
+	if c.Pause > 0 { // the hold takes over
+		s.releaseTask(c.Task)
+	}
+	if s.meta.Losses != nil { // the losses that led here are explained now
+		s.mutableLosses().Recent = nil
+	}
 }
 
 // beginTrial marks the new lease of n as a trial, if n is a suspect or its task is probing.
@@ -94,14 +106,19 @@ func (s *stateMachineContext) beginTrial(n *Run) {
 	}
 }
 
-// recordSurvival clears the suspicion against run n and its task, if the attempt's outcome
-// shows that its handler returned.
-func (s *stateMachineContext) recordSurvival(n *Run, outcome Outcome) {
-	switch outcome {
+// handlerReturned reports whether the outcome shows that the process survived the handler.
+func (o Outcome) handlerReturned() bool {
+	switch o {
 	case OutcomeSucceeded, OutcomeFailed, OutcomePermanent, OutcomeRetryAfter, OutcomeSnoozed, OutcomeWaits:
+		return true
 	default:
-		return
+		return false
 	}
+}
+
+// recordSurvival clears the suspicion against run n and its task, after n's handler has
+// returned.
+func (s *stateMachineContext) recordSurvival(n *Run, outcome Outcome) {
 	if n.More != nil && n.More.Suspicion != nil {
 		n.setSuspicion(Suspicion{Shared: n.Suspicion().Shared})
 	}

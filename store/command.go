@@ -80,6 +80,7 @@ const (
 	KindSetDefaults
 	KindAppendItems
 	KindResolve
+	KindLoseSession
 	kindEnd
 )
 
@@ -132,6 +133,7 @@ type Command struct {
 	Defaults   *SetDefaults    `msg:"td,omitempty"`
 	Append     *AppendItems    `msg:"ai,omitempty"`
 	Resolve    *Resolve        `msg:"rv,omitempty"`
+	Lose       *LoseSession    `msg:"ls,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -289,6 +291,8 @@ type EndLease struct {
 	// The leader's conclusions from all runs of the lost process; format level 4.
 	Suspicion *Suspicion `msg:"su,omitempty"` // the run's new record; if nil, the crash is charged
 	Blame     Blame      `msg:"bl,omitempty"` // set for at most one run of each task
+
+	Quarantine *Quarantine `msg:"qu,omitempty"` // the run's new record, or nil for none; format level 5
 }
 
 // Blame specifies what the loss of a process shows about the task of one of its runs.
@@ -635,7 +639,7 @@ func (c *Command) hasBody() bool {
 		KindPutCalendar: c.Calendar != nil, KindCanary: c.Canary != nil,
 
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
-		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil,
+		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
 		KindAppendItems: c.Append != nil,
 		KindRefused:     c.Refused != nil && c.By != nil,

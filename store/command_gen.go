@@ -434,8 +434,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(40)
-	var zb0001Mask uint64 /* 40 bits */
+	zb0001Len := uint32(41)
+	var zb0001Mask uint64 /* 41 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -592,6 +592,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Resolve == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
+	}
+	if z.Lose == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1229,6 +1233,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Resolve.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Resolve")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+			// string "ls"
+			o = append(o, 0xa2, 0x6c, 0x73)
+			if z.Lose == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Lose.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Lose")
 					return
 				}
 			}
@@ -2283,6 +2300,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ls":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Lose = nil
+			} else {
+				if z.Lose == nil {
+					z.Lose = new(LoseSession)
+				}
+				bts, err = z.Lose.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Lose")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2513,6 +2547,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Resolve.Msgsize()
+	}
+	s += 3
+	if z.Lose == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Lose.Msgsize()
 	}
 	return
 }
@@ -3203,8 +3243,8 @@ func (z EndCanary) Msgsize() (s int) {
 func (z *EndLease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Reason == "" {
 		zb0001Len--
@@ -3221,6 +3261,10 @@ func (z *EndLease) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Blame == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Quarantine == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -3264,6 +3308,19 @@ func (z *EndLease) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "bl"
 			o = append(o, 0xa2, 0x62, 0x6c)
 			o = msgp.AppendUint8(o, uint8(z.Blame))
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "qu"
+			o = append(o, 0xa2, 0x71, 0x75)
+			if z.Quarantine == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Quarantine.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Quarantine")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -3338,6 +3395,23 @@ func (z *EndLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 				z.Blame = Blame(zb0002)
 			}
+		case "qu":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Quarantine = nil
+			} else {
+				if z.Quarantine == nil {
+					z.Quarantine = new(Quarantine)
+				}
+				bts, err = z.Quarantine.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Quarantine")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3358,7 +3432,12 @@ func (z *EndLease) Msgsize() (s int) {
 	} else {
 		s += z.Suspicion.Msgsize()
 	}
-	s += 3 + msgp.Uint8Size
+	s += 3 + msgp.Uint8Size + 3
+	if z.Quarantine == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Quarantine.Msgsize()
+	}
 	return
 }
 

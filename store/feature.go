@@ -93,6 +93,9 @@ var features = append([]versionGatedFeature{
 	{"isolating runs that crash their process", format.CrashIsolation.Level(), func(c *Command) bool {
 		return c.EndLease != nil && (c.EndLease.Suspicion != nil || c.EndLease.Blame != 0)
 	}},
+	{"testing whether runs crash their process", format.Quarantine.Level(), func(c *Command) bool {
+		return c.Kind == KindLoseSession || c.EndLease != nil && c.EndLease.Quarantine != nil
+	}},
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"Resolve", format.Resolve.Level(), func(c *Command) bool { return c.Kind == KindResolve }},

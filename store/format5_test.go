@@ -17,6 +17,17 @@ func format5Records() map[string]record {
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level5
 
+	quarantine := store.Quarantine{
+		Losses: 1, At: 2, Suspect: true, Group: 3, Guard: true, Pause: 4, Trials: 5, Alone: 6, Shortest: 7, Longest: 8,
+		Control: 9, Baseline: 10, Fence: 11, Since: 12, Task: "t", Returned: true,
+	}
+	tasks := []store.Quarantine{quarantine}
+	records["quarantined-run"] = &store.RunMore{Quarantine: &quarantine}
+	records["quarantine-end-lease"] = &store.EndLease{Run: id(1), Fence: 2, Quarantine: &quarantine}
+	records["loss-meta"] = &store.Meta{Losses: &store.LossHistory{Unexplained: 1, Recent: []int64{2}, Tasks: tasks, CrashedAt: 3, Cooldown: 4}}
+	records["lost-session"] = &store.Session{Lost: true, Exit: &store.ProcessExit{Cause: store.ExitCrash, Report: "panic", Lived: 1, Run: id(2), Fence: 3, Task: "t"}}
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindLoseSession, Lose: &store.LoseSession{ID: 1, At: 2, Explained: true, Cooldown: 3, Tasks: tasks}})
+
 	return records
 }
 

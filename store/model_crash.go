@@ -10,11 +10,11 @@ import (
 // A Suspicion records what the leader concluded from a run's lost attempts. A process
 // takes all its runs with it, so a loss alone does not show which run is at fault.
 //
-// A run that is lost again is a suspect. Its next attempt is a trial: for a time window,
-// its worker starts no other suspect, and no run that a crash would fail. The record is
-// obsolete while Run.Crashes is zero. It is immutable, and requires format level 4.
+// Suspect, Group, Struck and Confined are written only by release 9bc8fd90; see [Quarantine].
+// The record is obsolete while Run.Crashes is zero. It is immutable, and requires format
+// level 4.
 type Suspicion struct {
-	Shared uint32 `msg:"s,omitempty"` // of Run.Crashes, those that another run may have caused
+	Shared uint32 `msg:"s,omitempty"` // of Run.Crashes, those that are not charged to the run
 
 	Suspect bool   `msg:"u,omitempty"` // its handler has not returned since
 	Group   uint64 `msg:"g,omitempty"` // suspects with the same task and group are tried together

@@ -164,6 +164,7 @@ type RunMore struct {
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
 
 	Suspicion  *Suspicion  `msg:"su,omitempty"` // level 4; see [Run.Suspicion]
+	Quarantine *Quarantine `msg:"qu,omitempty"` // level 5; see [Run.Quarantine]
 	Resolution *Resolution `msg:"rv,omitempty"` // level 4
 
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first

@@ -1074,8 +1074,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(36)
-	var zb0001Mask uint64 /* 36 bits */
+	zb0001Len := uint32(37)
+	var zb0001Mask uint64 /* 37 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1205,21 +1205,25 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Resolution == nil {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Attempts == nil {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1446,6 +1450,19 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+			// string "qu"
+			o = append(o, 0xa2, 0x71, 0x75)
+			if z.Quarantine == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Quarantine.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Quarantine")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1458,7 +1475,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1470,7 +1487,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1483,7 +1500,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -1813,6 +1830,23 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "qu":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Quarantine = nil
+			} else {
+				if z.Quarantine == nil {
+					z.Quarantine = new(Quarantine)
+				}
+				bts, err = z.Quarantine.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Quarantine")
+					return
+				}
+			}
 		case "rv":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1928,6 +1962,12 @@ func (z *RunMore) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Suspicion.Msgsize()
+	}
+	s += 3
+	if z.Quarantine == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Quarantine.Msgsize()
 	}
 	s += 3
 	if z.Resolution == nil {

@@ -455,6 +455,9 @@ type Session struct {
 	Updated bool   `msg:"up,omitempty"` // a [SessionUpdate] has replaced Tasks; level 4
 	Warning string `msg:"wn,omitempty"` // a problem that a remote worker reports; level 4
 
+	Lost bool         `msg:"ls,omitempty"` // see [LoseSession]; level 5
+	Exit *ProcessExit `msg:"ex,omitempty"` // how its process died, if known; level 5
+
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command
 	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded

@@ -2662,8 +2662,8 @@ func (z *SegmentWorkflows) Msgsize() (s int) {
 func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(21)
-	var zb0001Mask uint32 /* 21 bits */
+	zb0001Len := uint32(23)
+	var zb0001Mask uint32 /* 23 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -2705,29 +2705,37 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
+	if z.Lost == false {
+		zb0001Len--
+		zb0001Mask |= 0x1000
+	}
+	if z.Exit == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
 	if z.Ended == false {
-		zb0001Len--
-		zb0001Mask |= 0x8000
-	}
-	if z.Stops == false {
-		zb0001Len--
-		zb0001Mask |= 0x10000
-	}
-	if z.Results == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Worker == false {
+	if z.Stops == false {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Process == 0 {
+	if z.Results == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Patience == 0 {
+	if z.Worker == false {
 		zb0001Len--
 		zb0001Mask |= 0x100000
+	}
+	if z.Process == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x200000
+	}
+	if z.Patience == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2810,6 +2818,24 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 			o = append(o, 0xa2, 0x77, 0x6e)
 			o = msgp.AppendString(o, z.Warning)
 		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "ls"
+			o = append(o, 0xa2, 0x6c, 0x73)
+			o = msgp.AppendBool(o, z.Lost)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "ex"
+			o = append(o, 0xa2, 0x65, 0x78)
+			if z.Exit == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Exit.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Exit")
+					return
+				}
+			}
+		}
 		// string "o"
 		o = append(o, 0xa1, 0x6f)
 		o = msgp.AppendInt64(o, z.Opened)
@@ -2819,17 +2845,17 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 		// string "a"
 		o = append(o, 0xa1, 0x61)
 		o = msgp.AppendUint64(o, z.Acked)
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendBool(o, z.Ended)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendBool(o, z.Stops)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Results)))
@@ -2847,17 +2873,17 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBool(o, z.Worker)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendUint64(o, z.Process)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendInt64(o, z.Patience)
@@ -3008,6 +3034,29 @@ func (z *Session) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Warning")
 				return
 			}
+		case "ls":
+			z.Lost, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Lost")
+				return
+			}
+		case "ex":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Exit = nil
+			} else {
+				if z.Exit == nil {
+					z.Exit = new(ProcessExit)
+				}
+				bts, err = z.Exit.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Exit")
+					return
+				}
+			}
 		case "o":
 			z.Opened, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
@@ -3130,7 +3179,13 @@ func (z *Session) Msgsize() (s int) {
 	for za0003 := range z.Resources {
 		s += z.Resources[za0003].Msgsize()
 	}
-	s += 3 + msgp.ArrayHeaderSize + (len(z.Defaults) * (msgp.Uint64Size)) + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Warning) + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.ArrayHeaderSize + (len(z.Defaults) * (msgp.Uint64Size)) + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Warning) + 3 + msgp.BoolSize + 3
+	if z.Exit == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Exit.Msgsize()
+	}
+	s += 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0005 := range z.Results {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Results[za0005].Result.Msgsize()
 	}

@@ -194,7 +194,7 @@ func (r Retry) Delay(failures uint32, rnd uint64) int64 {
 }
 
 // CrashBudget returns how many times a run may lose its worker before it fails, not
-// counting the losses that another run may have caused ([Suspicion].Shared).
+// counting the losses that it is not known to have caused ([Suspicion].Shared).
 // This stops runs that crash their workers. It is 1 for a single-attempt run.
 func (s *Spec) CrashBudget() uint32 { return min(3, max(s.Retry.Attempts, 1)) }
 

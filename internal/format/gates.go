@@ -22,6 +22,14 @@ const CheckpointProgress Gate = 3
 // every run in a lost process was charged.
 const CrashIsolation Gate = 4
 
+// Quarantine stores the history of lost processes, and lets the leader leave any loss
+// uncharged or charge one to a waiting handler. Before, a run's first loss always counted.
+const Quarantine Gate = 5
+
+// CrashEvidence stores the record that a process left of its death. Before, the leader saw
+// only that the process was gone.
+const CrashEvidence Gate = 5
+
 // CanaryAttempts judges a schedule's canary on every attempt, including one that is still
 // running, and lets a tick cancel the runs of a reverted version that block it. Before, only
 // finished runs counted, and such a run blocked the schedule until its last retry.

@@ -229,6 +229,17 @@ func (g *Generator) endLease(s *store.State) store.Command {
 		e.Blame = store.Blame(e.Backoff / 2 % 4)
 		e.Suspicion = &store.Suspicion{Shared: uint32(e.Backoff / 8 % 3), Suspect: e.Backoff%5 > 0, Group: e.Fence}
 	}
+	if format.Quarantine.Open(s) && r != nil {
+		q := store.Quarantine{Losses: uint32(e.Backoff / 7 % 4), Suspect: e.Backoff%5 > 0, Pause: e.Backoff}
+		switch e.Backoff % 7 {
+		case 0:
+			q.Task = r.Spec.Task
+			lose := &store.LoseSession{ID: r.Session, At: s.Meta().Elapsed, Explained: q.Suspect, Tasks: []store.Quarantine{q}}
+			return store.Command{Kind: store.KindLoseSession, Lose: lose}
+		case 1, 2:
+			e.Quarantine = &q
+		}
+	}
 	return store.Command{Kind: store.KindEndLease, EndLease: e}
 }
 
