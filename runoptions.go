@@ -337,9 +337,9 @@ const NoJitter = 1e-300
 // Backoff configures retries. Retry n waits min(Initial × Factorⁿ⁻¹, Max),
 // reduced by a random fraction of up to Jitter. Zero fields use their defaults.
 //
-// Worker crashes have their own counter. A run fails after three crashes, or after
-// Attempts crashes if that is fewer. Repeated crashes that another run in the process
-// may have caused do not count. After a crash, check the run's side effects
+// Worker crashes have their own counter. A run fails after three crashes that it
+// caused, or after Attempts crashes if that is fewer or it was alone in its process.
+// Other losses of its worker rarely fail it. After a crash, check the run's side effects
 // before calling [Scheduler.RetryNow]. With Attempts set to 1, a run still starts
 // again if a graceful shutdown interrupts it. Use [AtMostOnce] to prevent that too.
 //

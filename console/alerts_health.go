@@ -13,7 +13,7 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, h := range in.health {
 		for _, p := range h.Problems {
 			identity := p.Reason
-			if p.Blames() { // a follower's copy may have older counts
+			if p.Blames() || p.Urgent() { // a follower's copy may have older counts
 				identity = p.Key()
 			}
 			if p.Severity == health.Info || shared[identity] {
@@ -61,7 +61,7 @@ func newHealthAlert(node string, p health.Problem) Need {
 		n.Values.Queue = name
 	case health.Run:
 		run = cmp.Or(run, name)
-	case health.Self, health.Peer:
+	case health.Self, health.Peer, health.Cluster:
 	}
 	if id, err := scheduler.ParseRunID(run); err == nil {
 		n.Values.Run = id

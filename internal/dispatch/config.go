@@ -71,6 +71,9 @@ type Config struct {
 	// while runs that may crash their process are waiting.
 	Voters func() []Voter
 
+	// NoIsolation charges every lost attempt to its run. Tests use it as a baseline.
+	NoIsolation bool
+
 	// Repaired, if set, is called under locks when a fault causes a rebuild.
 	Repaired func()
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +18,8 @@ type crashWorld struct {
 	*fixture
 	hosts []*crashHost
 	jobs  map[store.RunID]*crashJob
+
+	slots int // of the processes that start from now on
 
 	crashes    []time.Duration // since the start
 	quorumLost int             // steps in which most nodes were down
@@ -48,7 +49,7 @@ var crashTasks = []string{"report", "import", "payment", "resize"}
 
 func newCrashWorld(t *testing.T, nodes, remotes int) *crashWorld {
 	t.Helper()
-	w := &crashWorld{jobs: make(map[store.RunID]*crashJob)}
+	w := &crashWorld{slots: 32, jobs: make(map[store.RunID]*crashJob)}
 	w.fixture = newFixture(t, 0, func(c *dispatch.Config) {
 		c.Voters = func() (voters []dispatch.Voter) {
 			for _, h := range w.hosts[:nodes] {
@@ -74,9 +75,12 @@ func newCrashWorld(t *testing.T, nodes, remotes int) *crashWorld {
 
 func (w *crashWorld) start(h *crashHost) {
 	h.restartAt, h.running, h.fakeWorker = 0, make(map[*store.Run]int64), fakeWorker{}
+	if len(w.hosts) == 1 && !h.remote { // the leader restarts too
+		w.d.Lead(w.st, true)
+	}
 	h.session = w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: h.name, Worker: h.remote, Tasks: crashTasks}})[0].N
-	w.d.Attach(h.session, &h.fakeWorker, crashTasks, 32)
-	w.d.SetCapacity(h.session, 32, 0)
+	w.d.Attach(h.session, &h.fakeWorker, crashTasks, w.slots)
+	w.d.SetCapacity(h.session, w.slots, 0)
 }
 
 // kill ends a process. It restarts after the given time.
@@ -98,6 +102,25 @@ func (w *crashWorld) healthy(n int, task string, takes time.Duration) (jobs []*c
 		jobs = append(jobs, w.add(task, 25, takes, false))
 	}
 	return jobs
+}
+
+// resize gives every worker the number of slots.
+func (w *crashWorld) resize(slots int) {
+	w.slots = slots
+	for _, h := range w.hosts {
+		w.d.SetSlots(h.session, slots)
+		w.d.SetCapacity(h.session, slots, 0)
+	}
+}
+
+func (w *crashWorld) deployFix() {
+	for _, job := range w.jobs {
+		job.fatal = job.fatal && job.last != nil
+	}
+}
+
+func (w *crashWorld) resumeQueue() {
+	w.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: "default"}})
 }
 
 func (w *crashWorld) now() time.Duration { return time.Duration(w.elapsed - noon) }
@@ -172,7 +195,7 @@ func (w *crashWorld) finish(within time.Duration) {
 		case r == nil:
 			w.t.Fatalf("run %v is unfinished after %v, at gate %q; crashes at %v", id, w.now(), w.blockingGate(id), w.crashes)
 		case job.fatal != (r.State == store.Failed) && r.Spec.Retry.Attempts > 1:
-			w.t.Errorf("run of %s (fatal: %t) is %v after %d crashes; crashes at %v", r.Spec.Task, job.fatal, r.State, r.Crashes, w.crashes)
+			w.t.Fatalf("run of %s (fatal: %t) is %v after %d crashes; crashes at %v", r.Spec.Task, job.fatal, r.State, r.Crashes, w.crashes)
 		}
 	}
 }
@@ -217,7 +240,7 @@ func TestCrash_OnlyTheFatalRunFails(t *testing.T) {
 		crashes        int
 	}{
 		{"another task", "resize", 1, 0, 10 * time.Second, time.Second, 4},
-		{"the same task", "report", 1, 0, 10 * time.Second, time.Second, 7},
+		{"the same task", "report", 1, 0, 10 * time.Second, time.Second, 8},
 		{"long neighbors", "resize", 1, 0, 2 * time.Minute, time.Second, 5},
 		{"late crash", "resize", 1, 0, 4 * time.Minute, 90 * time.Second, 5},
 		{"three nodes", "resize", 3, 0, 10 * time.Second, time.Second, 4},
@@ -227,8 +250,9 @@ func TestCrash_OnlyTheFatalRunFails(t *testing.T) {
 			w := newCrashWorld(t, c.nodes, c.remotes)
 			w.healthy(10, "report", c.healthy)
 			w.add(c.task, 25, c.fatal, true)
-			w.finish(time.Hour)
+			w.run(15 * time.Minute)
 			w.wantBlamed(c.task)
+			w.finish(time.Hour)
 			w.wantCrashesAtMost(c.crashes)
 			if pause := w.st.Meta().Crashing[0].Pause; pause != 0 {
 				t.Errorf("one fatal run holds its task for %v", time.Duration(pause))
@@ -264,27 +288,48 @@ func TestCrash_SuspectsNeverCostTheQuorum(t *testing.T) {
 	if len(w.crashes) != 3 {
 		t.Fatalf("crashes at %v, want one on each node", w.crashes)
 	}
+	w.run(7 * time.Second) // a second loss makes them suspects
 	w.quorumLost = 0
 	w.run(3 * time.Minute)
-	if w.quorumLost > 1 || len(w.crashes) < 7 { // one step of the first outage is left
+	w.wantBlamed("resize")
+	if w.quorumLost > 0 || len(w.crashes) < 9 {
 		t.Errorf("no quorum in %d steps, with crashes at %v", w.quorumLost, w.crashes)
 	}
 }
 
-func TestCrash_SuspectWaitsWhileAVoterIsDown(t *testing.T) {
+func TestCrash_GuiltyTaskWaitsForAVoterUntilReleased(t *testing.T) {
 	w := newCrashWorld(t, 3, 0)
-	job := w.add("report", 25, time.Minute, false)
-	for _, down := range []time.Duration{2 * time.Second, 2 * time.Minute} {
-		w.run(5 * time.Second)
-		w.kill(w.hosts[slices.IndexFunc(w.hosts, func(h *crashHost) bool { return len(h.running) > 0 })], down)
+	for range 6 {
+		w.add("resize", 25, time.Second, true)
 	}
-	w.run(time.Minute)
-	gates, _ := w.d.Explain(w.st.LiveRun(w.pending(job)))
-	if i := slices.IndexFunc(gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open }); i < 0 || !strings.Contains(gates[i].Reason, "quorum") {
-		t.Errorf("gates: %+v, want one that names the quorum", gates)
+	for len(w.blamed()) == 0 && w.now() < time.Hour {
+		w.step()
 	}
-	w.finish(3 * time.Minute)
-	w.wantBlamed() // its success clears it
+	w.kill(w.hosts[0], time.Hour)
+	crashes := len(w.crashes)
+	w.run(5 * time.Minute)
+	w.wantCrashesAtMost(crashes)
+	if got := w.d.TasksAwaitingVoter(); !slices.Equal(got, []string{"resize"}) {
+		t.Errorf("TasksAwaitingVoter = %q, want resize", got)
+	}
+
+	w.deployFix()
+	w.resumeQueue()
+	w.finish(time.Minute)
+	if got := w.d.TasksAwaitingVoter(); len(got) > 0 {
+		t.Errorf("TasksAwaitingVoter = %q after the release", got)
+	}
+}
+
+// Handlers of the task keep returning, and no run is lost twice while the backlog lasts.
+func TestLongCrash_SomeFatalInputsInABacklogNameTheirTask(t *testing.T) {
+	w := newCrashWorld(t, 1, 0)
+	w.resize(4)
+	for i := range 1000 {
+		w.add("resize", 25, time.Second, i%10 == 9)
+	}
+	w.run(5 * time.Minute)
+	w.wantBlamed("resize")
 }
 
 func TestCrash_SingleAttemptRunsAvoidSuspects(t *testing.T) {
@@ -310,23 +355,6 @@ func TestCrash_SingleAttemptRunsAvoidSuspects(t *testing.T) {
 	}
 }
 
-func TestCrash_LongSuspectFreesItsWorker(t *testing.T) {
-	w := newCrashWorld(t, 1, 0)
-	w.healthy(2, "report", time.Hour)
-	for range 2 {
-		w.run(5 * time.Second)
-		w.kill(w.hosts[0], time.Second)
-	}
-	w.run(3 * time.Second)
-	payment := w.add("payment", 1, time.Second, false)
-	w.wantGate(w.pending(payment), "isolation")
-
-	w.run(70 * time.Second) // one window for each half
-	if payment.last == nil || len(w.hosts[0].running) != 2 {
-		t.Errorf("the payment started at %v, and %d reports are running", payment.starts, len(w.hosts[0].running))
-	}
-}
-
 func TestCrash_TaskIsHeldUntilAProbeSucceeds(t *testing.T) {
 	for _, attempts := range []uint32{25, 1} {
 		w := newCrashWorld(t, 1, 0)
@@ -347,9 +375,7 @@ func TestCrash_TaskIsHeldUntilAProbeSucceeds(t *testing.T) {
 		last := w.add("resize", attempts, time.Second, false)
 		w.wantGate(w.pending(last), "crash_hold")
 
-		for _, job := range w.jobs { // a fix is deployed
-			job.fatal = job.fatal && job.last != nil
-		}
+		w.deployFix()
 		w.finish(6 * time.Minute)
 		if c := w.st.Meta().Crashing; len(c) > 0 && c[0].Probing() {
 			t.Errorf("attempts %d: the task is still held: %+v", attempts, c)
@@ -358,9 +384,9 @@ func TestCrash_TaskIsHeldUntilAProbeSucceeds(t *testing.T) {
 }
 
 // The first probe's window is too short, so single-attempt runs are beside it when it crashes.
-func TestCrash_LateCrashOfSingleAttemptTaskIsBlamed(t *testing.T) {
+func TestLongCrash_LateCrashOfSingleAttemptTaskIsBlamed(t *testing.T) {
 	w := newCrashWorld(t, 1, 0)
-	for i := range 60 {
+	for i := range 150 {
 		if i%8 == 0 {
 			w.add("resize", 1, 35*time.Second, true)
 		}
@@ -372,17 +398,15 @@ func TestCrash_LateCrashOfSingleAttemptTaskIsBlamed(t *testing.T) {
 
 func TestCrash_ResumingTheQueueReleasesItsTask(t *testing.T) {
 	w := newCrashWorld(t, 1, 0)
-	for range 4 {
+	for len(w.blamed()) == 0 && w.now() < 15*time.Minute {
 		w.add("resize", 1, time.Second, true)
 		w.run(5 * time.Second)
 	}
-	for _, job := range w.jobs {
-		job.fatal = false
-	}
+	w.deployFix()
 	job := w.add("resize", 25, time.Second, false)
 	w.wantGate(w.pending(job), "crash_hold")
 
-	w.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: "default"}})
+	w.resumeQueue()
 	w.finish(3 * time.Second)
 	w.wantBlamed()
 }

@@ -2,156 +2,256 @@ package dispatch
 
 import (
 	"slices"
-	"time"
 
 	"github.com/escapement-go/scheduler/store"
 )
 
+// The number of consecutive losses that makes a suspect.
 const (
-	// maxTrialWindow limits how long (ns) a trial keeps other runs from its worker.
-	maxTrialWindow = int64(time.Hour)
-
-	// maxClosed limits how long (ns) a run's last trial has its worker to itself.
-	maxClosed = int64(10 * time.Minute)
-
-	// confineFor is the duration (ns) of confinement after several nodes were lost with
-	// runs of their task. The cause may be a power failure, so they are not yet suspects.
-	confineFor = int64(time.Minute)
-
-	// maxSharedCrashes ends the restarts of runs that are never separated. Halving a
-	// worker's runs takes far fewer.
-	maxSharedCrashes = 20
+	suspectRunAfter         = 2 // one more while workers are being lost
+	suspectFragileTaskAfter = 3
+	suspectTaskAfter        = 5
+	suspectReturningAfter   = 20 // a task of which some handlers return
 )
 
-// A processLoss describes a worker process that was lost while it held leases.
-type processLoss struct {
-	runs []*store.Run // those that were not waiting, sorted by ID
-	at   int64        // when the process was last in contact, elapsed ns
+const (
+	// trialsToConvict is the least number of lost trials behind any blame.
+	trialsToConvict = 2
 
-	blamed     func(task string) bool // the task has recently crashed a process
-	widespread func(task string) bool // another node was just lost with runs of the task
+	// These end a run that never finishes, although nothing is proven against it.
+	maxTrials = 20
+	maxLosses = 100
+)
+
+// A processLoss describes a worker process that was lost. Crash isolation finds a poison
+// run or task by a controlled experiment:
+//
+//  1. If the process left evidence of the cause, that decides. Otherwise nobody is charged.
+//  2. A run or task that is lost repeatedly is a suspect, and is quarantined for a pause.
+//  3. The pause is the control: it shows whether processes survive without the suspect.
+//  4. Its next attempt is a trial, beside ordinary runs but apart from other suspects.
+//  5. A trial that is lost after a good control reproduces the crash, and clears the other
+//     runs of the process. Suspects that shared the trial are bisected.
+//  6. A suspect is guilty once [coincidence] is implausible at the background rate of losses.
+//
+// Rejected alternative: giving a suspect a worker of its own. That stops healthy work, and
+// proves nothing, because a machine can fail under a single run too.
+type processLoss struct {
+	session uint64
+	at, now int64 // of the loss and of the verdict, elapsed ns
+
+	runs  []*observation // sorted by ID
+	tasks []*observation // sorted by name
+
+	exit        store.ProcessExit
+	unexplained uint64     // [store.LossHistory].Unexplained before this loss
+	recent      int        // see [RecentLosses]
+	frequent    bool       // workers were already being lost
+	probe       *store.Run // of a held task, if it was lost within its window
 }
 
 // A crashVerdict is the effect of a [processLoss] on one of its runs; see [store.EndLease].
+// The zero value charges the run.
 type crashVerdict struct {
-	suspicion *store.Suspicion
-	blame     store.Blame
+	suspicion  *store.Suspicion
+	quarantine *store.Quarantine
+	blame      store.Blame
 }
-
-// A cohortID identifies the suspects that are tried together.
-type cohortID struct {
-	task  string
-	group uint64
-}
-
-func cohortOf(r *store.Run) cohortID { return cohortID{r.Spec.Task, r.Suspicion().Group} }
 
 // fragile reports whether runs with these options fail when their process is lost.
 func fragile(spec *store.Spec) bool { return spec.AtMostOnce || spec.CrashBudget() == 1 }
 
-func onTrial(r *store.Run) bool { return r.Fence != 0 && r.Suspicion().Fence == r.Fence }
+// judge updates the records of p's observations. It returns the verdict for each run, by
+// fencing token, and the command that records the loss.
+func (p *processLoss) judge() (map[uint64]crashVerdict, *store.LoseSession) {
+	lose := &store.LoseSession{ID: p.session, At: p.at, Explained: p.exit.Task != ""}
+	var culprit *store.Run
+	var blame store.Blame
+	if !p.hasKnownCause() {
+		culprit, blame = p.evaluateTrial(lose)
+	}
 
-// onLastTrial reports whether a further crash of its own would fail a suspect.
-func onLastTrial(r *store.Run) bool {
-	return r.Crashes > 0 && r.Spec.LastChance(r.Crashes-r.Suspicion().Shared)
+	verdicts := make(map[uint64]crashVerdict, len(p.runs))
+	for _, o := range p.runs {
+		v := crashVerdict{suspicion: &store.Suspicion{Shared: o.run.Suspicion().Shared + 1}}
+		if o.run == culprit {
+			v.blame = blame
+			v.suspicion.Window = min(2*o.age, maxWindow)
+		}
+		if v.blame == store.BlameRun || p.exhausts(o) {
+			v.suspicion.Shared = 0
+		}
+		if !fragile(o.run.Spec) && (o.record.Losses > 0 || o.record.Suspect) {
+			v.quarantine = &o.record
+		}
+		verdicts[o.run.Fence] = v
+	}
+	return verdicts, lose
 }
 
-// judge returns the verdict for each run, by fencing token. now is in elapsed ns.
-//
-// A first loss is taken for a machine failure. A run that is lost again becomes a suspect,
-// and is charged only if nothing else in the process could have been the cause. Suspects
-// are separated by task, and then by halves.
-func (p *processLoss) judge(now int64) map[uint64]crashVerdict {
-	culprits := p.culprits()
-	groups := p.halve()
-	verdicts, blamed := make(map[uint64]crashVerdict, len(p.runs)), make(map[string]bool)
-	for _, r := range p.runs {
-		var v crashVerdict
-		culprit := slices.Contains(culprits, r)
-		// Another run on the worker may have been new and fatal. So a suspect fails, and a
-		// task is first named, only if there was none or the worker could not stay closed.
-		certain := culprit && (len(culprits) == len(p.runs) || p.at > r.Suspicion().Since+maxClosed)
-		charged := culprit && len(culprits) == 1 && (certain || !onLastTrial(r))
-		named := certain || culprit && p.blamed(r.Spec.Task)
+func (p *processLoss) hasKnownCause() bool {
+	return p.exit.Task != "" || p.exit.Cause == store.ExitReboot
+}
+
+// exhausts reports whether a run fails with this loss although it is not blamed. Its limit of
+// attempts applies if nothing else in the process can have been the cause.
+func (p *processLoss) exhausts(o *observation) bool {
+	r := o.run
+	losses := r.Crashes + 1
+	cleared := p.hasKnownCause() || p.exit.Cause == store.ExitCrash
+	alone := len(p.runs) == 1 && !cleared
+	hopeless := o.record.Trials >= maxTrials || losses >= maxLosses
+	return fragile(r.Spec) || hopeless || alone && losses >= r.Spec.Retry.Attempts
+}
+
+// evaluateTrial records a loss of unknown cause, and returns the run to blame, if any.
+func (p *processLoss) evaluateTrial(lose *store.LoseSession) (*store.Run, store.Blame) {
+	all := slices.Concat(p.runs, p.tasks)
+	tried := slices.DeleteFunc(slices.Clone(all), func(o *observation) bool { return !o.onTrial() })
+	triedRuns := slices.DeleteFunc(slices.Clone(tried), (*observation).ofTask)
+	reproduced := p.reproduces(tried)
+
+	ambiguous := !reproduced
+	for _, o := range all {
 		switch {
-		case blamed[r.Spec.Task]:
-		case named && charged:
-			v.blame = store.BlameRun
-		case named:
-			v.blame = store.BlameTask
-		case fragile(r.Spec):
-			v.blame = store.BlamePossible
+		case !reproduced || o.onTrial():
+			p.count(o, reproduced)
+		case o.ofTask():
+		case o.repeats(): // it may have crashed during another run's trial
+			ambiguous = true
+			p.count(o, false)
+		default:
+			o.record = store.Quarantine{Losses: 1, Longest: o.age}
 		}
-		blamed[r.Spec.Task] = blamed[r.Spec.Task] || v.blame != 0
-
-		switch {
-		case fragile(r.Spec) && onTrial(r): // the run fails, and its task inherits the window
-			v.suspicion = &store.Suspicion{Window: p.suspect(r, 0, true).Window}
-		case fragile(r.Spec):
-		case r.Crashes > 0 || onTrial(r):
-			v.suspicion = p.suspect(r, groups[r.ID], charged)
-		case p.widespread(r.Spec.Task):
-			v.suspicion = &store.Suspicion{Confined: now + confineFor}
-		}
-		verdicts[r.Fence] = v
 	}
-	return verdicts
+	for _, o := range triedRuns {
+		o.record.Alone++
+		if ambiguous || len(triedRuns) > 1 {
+			o.record.Alone = 0
+		}
+	}
+
+	lose.Tasks = p.taskRecords()
+	lose.Explained = reproduced
+	for _, o := range tried {
+		if o.record.Pause > o.record.Longest {
+			lose.Cooldown = max(lose.Cooldown, trialWindow(&o.record))
+		}
+	}
+	if reproduced {
+		bisect(triedRuns)
+	}
+	if ambiguous {
+		return nil, 0
+	}
+
+	guilty := slices.IndexFunc(tried, p.isGuilty)
+	switch {
+	case guilty < 0:
+		return p.probe, store.BlameTask
+	case tried[guilty].record.Alone >= trialsToConvict:
+		return tried[guilty].run, store.BlameRun
+	}
+	return tried[guilty].run, store.BlameTask
 }
 
-// culprits returns the runs of one cohort if only they can have caused the loss. Runs
-// without a history are not considered: each crash would otherwise have new candidates.
-func (p *processLoss) culprits() (tried []*store.Run) {
-	if len(p.runs) == 1 && p.runs[0].Crashes > 0 {
-		return p.runs
+// reproduces reports whether the loss repeats the crash of exactly one task.
+func (p *processLoss) reproduces(tried []*observation) bool {
+	suspect := p.probe
+	if i := slices.IndexFunc(tried, (*observation).controlled); suspect == nil && i >= 0 {
+		suspect = tried[i].run
 	}
-	for _, r := range p.runs {
-		switch {
-		case onTrial(r) && (len(tried) == 0 || cohortOf(r) == cohortOf(tried[0])):
-			tried = append(tried, r)
-		case onTrial(r), r.Crashes > 0, fragile(r.Spec), p.blamed(r.Spec.Task):
-			return nil
-		}
-	}
-	return tried
+	return suspect != nil && !slices.ContainsFunc(tried, func(o *observation) bool { return o.run.Spec.Task != suspect.Spec.Task })
 }
 
-// halve returns each repeatedly lost run's group for its next trial.
-func (p *processLoss) halve() map[store.RunID]uint64 {
-	cohorts := make(map[cohortID][]*store.Run)
-	for _, r := range p.runs {
-		if !fragile(r.Spec) && (r.Crashes > 0 || onTrial(r)) {
-			cohorts[cohortOf(r)] = append(cohorts[cohortOf(r)], r)
-		}
-	}
-
-	groups := make(map[store.RunID]uint64)
-	for id, runs := range cohorts {
-		split := len(runs) > 1 && (len(cohorts) == 1 || slices.ContainsFunc(runs, onTrial))
-		for i, r := range runs {
-			switch half := len(runs) / 2; {
-			case !split:
-				groups[r.ID] = id.group
-			case i < half: // a fencing token is unique
-				groups[r.ID] = runs[0].Fence
-			default:
-				groups[r.ID] = runs[half].Fence
-			}
-		}
-	}
-	return groups
+func (p *processLoss) isGuilty(o *observation) bool {
+	return o.record.Trials >= trialsToConvict && p.coincidence(&o.record) < guiltyBelow
 }
 
-// suspect returns the new record of r, which was lost before or was a probe.
-func (p *processLoss) suspect(r *store.Run, group uint64, charged bool) *store.Suspicion {
-	was := r.Suspicion()
-	next := &store.Suspicion{Shared: was.Shared, Suspect: true, Group: group, Window: was.Window}
-	if !charged && r.Crashes > 0 && was.Shared < maxSharedCrashes {
-		next.Shared++
+// coincidence corrects [coincidence] for multiple comparisons: the more processes are lost,
+// the more runs become suspects, and the more trials each of them gets.
+func (p *processLoss) coincidence(q *store.Quarantine) float64 {
+	others := p.unexplained - min(q.Baseline, p.unexplained)
+	comparisons := float64(1 + max(p.recent-int(q.Losses), int(others)))
+	return coincidence(q, others) * comparisons * comparisons
+}
+
+// count adds the loss to o's record.
+func (p *processLoss) count(o *observation, reproduced bool) {
+	q := &o.record
+	switch {
+	case q.Pause == 0: // no test has begun
+		q.Longest = o.age
+		if q.Suspect || q.Losses+1 >= p.suspectAfter(o) {
+			p.quarantine(o)
+		}
+	case q.Fence == 0: // the attempt predates the quarantine of its task
+	case o.ofTask() && (o.localControl < q.Pause/2 || !o.onTrial()):
+		// A process died without it or survived with it, and withholding a task is costly.
+		*q = store.Quarantine{Task: q.Task}
+		return
+	default:
+		q.Trials++
+		q.Control += o.control
+		q.Shortest, q.Longest = min(q.Shortest, o.age), max(q.Longest, o.age)
+		q.Guard = reproduced || p.coincidence(q) < likelyBelow
+		q.Pause = nextPause(q, reproduced && !p.isGuilty(o))
 	}
-	if onTrial(r) {
-		if next.Struck = p.at <= was.TrialEnd(); !next.Struck { // the next window must cover the crash
-			next.Window = min(2*(p.at-was.Since), maxTrialWindow)
+
+	if q.Suspect && !reproduced { // its own loss is not part of the background
+		q.Baseline++
+	}
+	q.Losses++
+	q.At = p.now
+	q.Fence, q.Since = 0, 0
+}
+
+func (p *processLoss) suspectAfter(o *observation) uint32 {
+	switch {
+	case !o.ofTask() && p.frequent:
+		return suspectRunAfter + 1
+	case !o.ofTask():
+		return suspectRunAfter
+	case o.record.Returned:
+		return suspectReturningAfter
+	case fragile(o.run.Spec):
+		return suspectFragileTaskAfter
+	}
+	return suspectTaskAfter
+}
+
+// quarantine makes o a suspect. Earlier attempts are no guide to the time of a crash, since
+// the first may have made progress for hours.
+func (p *processLoss) quarantine(o *observation) {
+	q := &o.record
+	q.Suspect = true
+	q.Group = p.runs[0].run.Fence // unique to this loss
+	q.Guard = !p.frequent && o.age <= maxFirstWindow
+	q.Pause = minPause
+	q.Baseline = p.unexplained
+	q.Shortest = o.age
+}
+
+// taskRecords returns the records of p's tasks. It staggers the pauses of new suspects,
+// because the trial of a task outlasts the lease that keeps other suspects away.
+func (p *processLoss) taskRecords() (records []store.Quarantine) {
+	var delay int64
+	for _, o := range p.tasks {
+		if o.record.Suspect && o.record.Returned && o.record.Pause == minPause {
+			o.record.Pause = min(minPause+delay, maxTaskPause)
+			delay += 2 * minPause
+		}
+		records = append(records, o.record)
+	}
+	return records
+}
+
+// bisect assigns the halves of the runs to separate trials.
+func bisect(runs []*observation) {
+	half := len(runs) / 2
+	for _, group := range [][]*observation{runs[:half], runs[half:]} {
+		for _, o := range group {
+			o.record.Group = group[0].run.Fence
 		}
 	}
-	return next
 }

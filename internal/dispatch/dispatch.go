@@ -61,7 +61,7 @@ type Dispatcher struct {
 // New returns a dispatcher that is inactive until [Dispatcher.Lead].
 func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
-	d.index = workerIndex{canaries: &d.canaries}
+	d.index = workerIndex{canaries: &d.canaries, trials: &d.trials}
 	d.index.failures.tracker = &d.tracker
 	d.fair = fairShareScheduler{index: &d.index}
 	d.limits = rateAndConcurrencyLimiter{fair: &d.fair}
@@ -69,7 +69,7 @@ func New(cfg Config) *Dispatcher {
 	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
 	d.tracker = leaseTracker{
 		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
-		trials: &d.trials, judge: newCrashJudge(),
+		trials: &d.trials, losses: lossTracker{tracker: &d.tracker, absent: make(map[uint64]*absentWorker)},
 		workers: make(map[uint64]*workerState), deliveries: deliveryQueue{wake: make(chan struct{}, 1)},
 	}
 	d.trials = trialPlanner{ready: &d.ready, tracker: &d.tracker, quorum: quorumGuard{enabled: cfg.Voters != nil}}
@@ -98,7 +98,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
-	d.tracker.judge = newCrashJudge()
+	d.tracker.losses.lead(st, d.cfg.now().elapsed)
 	d.index.failures.byTask = nil
 	d.rebuildLocked(st, leading)
 	if leading {

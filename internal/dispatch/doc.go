@@ -2,6 +2,7 @@
 //
 // Its data is derived: it is built from the replicated state at the start of a
 // leader term, updated from applied entries, and discarded when the term ends.
+// Only [lossTracker] and [failureTracker] hold observations that a new leader lacks.
 // Start reading at [Dispatcher], then prepare.go and applied.go.
 //
 // A schedule's armed tick is the next one to fire, [store.Schedule.Next]. Its

@@ -287,7 +287,7 @@ var gates = [...]runStartCondition{
 	{
 		name:   "crash_hold",
 		rare:   true,
-		blocks: func(l *runStartCandidate) bool { return l.group.hold != nil && l.group.hold.Until > l.elapsed },
+		blocks: func(l *runStartCandidate) bool { return l.group.restriction.until > l.elapsed },
 		reason: (*runStartCandidate).crashHoldReason,
 	},
 	{name: "handler", blocks: lacks("handler"), reason: lackingReason},

@@ -166,7 +166,7 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 		since = queuedSince(r.id, r.spec, since, g.clockReading)
 	}
 	if g.last.spec != r.spec || len(g.index.canaries.byTask) > 0 { // consecutive runs usually share a spec
-		g.input = g.ready.inputFor(r.id, r.spec, r.key, 0, isolationClass{}, g.clockReading)
+		g.input = g.ready.inputFor(r.id, r.spec, r.key, 0, initialIsolation(r.spec), g.clockReading)
 	} else if g.input.queue.Keyed() {
 		g.input.setKey(g.ready.limits, r.key)
 	}
@@ -209,7 +209,7 @@ func (g *schedulingPass) lease(l *runStartCandidate, run store.RunID) {
 		g.fair.served(l.tenant)
 	}
 	g.tracker.reserve(run, l)
-	if l.group.class.kind >= confinedRuns {
+	if l.group.class.needsTrial() {
 		g.tracker.trials.proposed(run, l)
 	}
 	if left := l.left(); left > 0 {

@@ -13,126 +13,122 @@ import (
 // An isolationClass determines which runs may share a process; see [trialPlanner]. Each
 // class has a [workerGroup] of its own, so that its runs never block another class.
 type isolationClass struct {
-	kind   isolationKind
-	cohort cohortID // for suspectRuns and probeRuns
-	struck bool     // for suspectRuns; see [store.Suspicion]
-	until  int64    // for confinedRuns, elapsed ns
+	kind isolationKind
+
+	// Set if the runs need a trial.
+	guard bool // see [store.Quarantine]
+	task  string
+	group uint64
 }
 
 type isolationKind uint8
 
 const (
 	ordinaryRuns isolationKind = iota
-	waryRuns                   // lost before, or of a blamed task: they would obscure a trial's result
-	confinedRuns               // like waryRuns, and kept from endangering the quorum for a while
-	probeRuns                  // of a probing task: each is a trial
+	fragileRuns                // they fail with their process
+	probeRuns                  // of a task that is a suspect or held: they start one at a time
 	suspectRuns
 )
 
 func (c *isolationClass) needsTrial() bool { return c.kind >= probeRuns }
 
-// isolationOf returns the class that follows from the run's own history. The task is
-// added by [crashingTasks.classify].
+// isolationOf returns the class that follows from the run's options and its own history.
 func isolationOf(r *store.Run) isolationClass {
-	if r.Crashes == 0 {
-		return isolationClass{}
+	if r.More != nil && r.More.Quarantine != nil {
+		if q := r.Quarantine(); q.Suspect {
+			return isolationClass{kind: suspectRuns, guard: q.Guard, task: r.Spec.Task, group: q.Group}
+		}
 	}
-	switch s := r.Suspicion(); {
-	case s.Suspect:
-		return isolationClass{kind: suspectRuns, cohort: cohortID{group: s.Group}, struck: s.Struck}
-	case s.Confined != 0:
-		return isolationClass{kind: confinedRuns, until: s.Confined}
-	}
-	return isolationClass{kind: waryRuns}
+	return initialIsolation(r.Spec)
 }
 
-// crashingTasks is the dispatcher's copy of [store.Meta].Crashing.
+// initialIsolation returns the class of a run that has never been lost.
+func initialIsolation(spec *store.Spec) isolationClass {
+	if fragile(spec) && spec.Task != store.Locks {
+		return isolationClass{kind: fragileRuns}
+	}
+	return isolationClass{}
+}
+
+// A taskRestriction is the effect of a task's crashes on its pending runs.
+type taskRestriction struct {
+	probing bool  // each run is a trial
+	until   int64 // no run starts earlier, elapsed ns
+	guard   bool  // see [store.Quarantine]
+
+	guilty bool
+	held   bool
+	queue  string // resuming it clears a guilty task
+}
+
+// crashingTasks derives each task's [taskRestriction] from the state.
 type crashingTasks struct {
-	records []store.TaskCrashes // immutable
-	asOf    int64               // elapsed ns
-	expires int64               // when the next blame ends, elapsed ns
+	byTask map[string]taskRestriction
+
+	blamed  []store.TaskCrashes // immutable
+	losses  *store.LossHistory  // immutable
+	expires int64               // when time alone next changes byTask, elapsed ns
 }
 
-// refresh reports whether the records, or their meaning at this time, have changed.
-func (t *crashingTasks) refresh(records []store.TaskCrashes, elapsed int64) (changed bool) {
-	if len(records) == len(t.records) && (len(records) == 0 || &records[0] == &t.records[0] && elapsed < t.expires) {
-		return false
+// outdated reports whether the records, or their meaning at this time, have changed.
+func (t *crashingTasks) outdated(blamed []store.TaskCrashes, losses *store.LossHistory, elapsed int64) bool {
+	same := len(blamed) == len(t.blamed) && (len(blamed) == 0 || &blamed[0] == &t.blamed[0])
+	return !same || losses != t.losses || elapsed >= t.expires
+}
+
+func newCrashingTasks(blamed []store.TaskCrashes, losses *store.LossHistory, elapsed int64) crashingTasks {
+	t := crashingTasks{byTask: make(map[string]taskRestriction), blamed: blamed, losses: losses, expires: math.MaxInt64}
+	for i := 0; losses != nil && i < len(losses.Tasks); i++ {
+		q := &losses.Tasks[i]
+		switch probed := q.Since + min(trialWindow(q), maxFirstWindow); {
+		case !q.Suspect:
+		case q.Fence == 0:
+			t.byTask[q.Task] = taskRestriction{probing: true, until: q.At + q.Pause, guard: q.Guard}
+		case !q.Returned && elapsed < probed:
+			t.byTask[q.Task] = taskRestriction{probing: true, until: probed, guard: q.Guard}
+			t.expires = min(t.expires, probed)
+		}
 	}
-	*t = crashingTasks{records, elapsed, math.MaxInt64}
-	for i := range records {
-		if until := records[i].BlamedUntil(); until > elapsed {
+
+	for i := range blamed {
+		c := &blamed[i]
+		r := t.byTask[c.Task]
+		if c.Pause > 0 {
+			r = taskRestriction{probing: true, until: c.Until, guard: true, held: true}
+		}
+		if until := c.BlamedUntil(); until > elapsed {
+			r.guilty = true
 			t.expires = min(t.expires, until)
 		}
+		r.queue = c.Queue
+		t.byTask[c.Task] = r
 	}
-	return true
+	return t
 }
 
-func (t *crashingTasks) of(task string) *store.TaskCrashes {
-	for i := range t.records {
-		if t.records[i].Task == task {
-			return &t.records[i]
-		}
-	}
-	return nil
-}
+func (t *crashingTasks) isHeld(task string) bool { return t.byTask[task].held }
 
-func (t *crashingTasks) blames(task string) bool {
-	c := t.of(task)
-	return c != nil && c.BlamedUntil() > t.asOf
-}
-
-// classify combines the class of a run with the evidence against its task. hold is nil
-// unless the task is probing.
-func (t *crashingTasks) classify(task string, own isolationClass) (class isolationClass, hold *store.TaskCrashes) {
-	if c := t.of(task); c != nil && c.Probing() {
-		hold = c
-	}
-	switch {
-	case task == store.Locks:
-		return isolationClass{}, nil
+// classify combines the class of a run with the restriction of its task.
+func (t *crashingTasks) classify(task string, own isolationClass) (isolationClass, taskRestriction) {
+	switch r := t.byTask[task]; {
 	case own.kind == suspectRuns:
-		own.cohort.task = task
-	case hold != nil:
-		own = isolationClass{kind: probeRuns, cohort: cohortID{task: task}}
-	case own.kind == ordinaryRuns && t.blames(task):
-		own.kind = waryRuns
+		return own, r
+	case r.probing:
+		return isolationClass{kind: probeRuns, guard: r.guard, task: task}, r
 	}
-	return own, hold
-}
-
-// workerIsolation restricts the runs that a worker gets. The [trialPlanner] sets it for
-// each pass. The zero value admits every run that needs no trial and is not confined.
-type workerIsolation struct {
-	trial      isolationClass // the runs of the current or next trial on this worker
-	restricted bool           // any of the next four is set
-
-	hosts     bool // it executes a suspect, possibly past the window
-	guarded   bool // no run starts that a crash would fail, or that would obscure the result
-	closed    bool // no other run starts at all, unless it is Critical
-	resources bool // no run starts that needs resources, which the trial awaits
-
-	admitsTrial bool // runs of class trial may start
-	mayCrash    bool // the cluster would keep its quorum
+	return own, taskRestriction{}
 }
 
 // isolated reports whether isolation keeps the run from w.
 func (l *runStartCandidate) isolated(w *workerState) bool {
-	class, is := &l.group.class, &w.isolation
-	switch {
-	case !is.restricted && class.kind <= waryRuns, l.group.locks:
+	switch l.group.class.kind {
+	case ordinaryRuns:
 		return false
-	case class.needsTrial():
-		return !is.admitsTrial || is.trial != *class
-	case class.kind == confinedRuns && l.elapsed < class.until && !is.mayCrash:
-		return true
-	case is.closed && l.class != store.Critical, is.resources && len(l.at.uses()) > 0:
-		return true
-	case class.kind == ordinaryRuns && !l.lastAttempt:
-		return false
+	case fragileRuns:
+		return w.isolation.guarded
+	default:
+		return l.group.trials.obstacle(l, w) != noObstacle
 	}
-	return is.guarded || is.hosts && class.kind != confinedRuns && slices.ContainsFunc(l.group.workers, func(other *workerState) bool {
-		return !other.isolation.restricted && !other.draining()
-	})
 }
 
 // awaitsIsolation reports whether isolation keeps the run from every worker that accepts runs.
@@ -149,30 +145,39 @@ func (l *runStartCandidate) awaitsIsolation() (blocked bool) {
 	return blocked
 }
 
-func (l *runStartCandidate) isolationReason() string {
-	class := &l.group.class
-	safe := slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.isolation.mayCrash })
+// awaitsVoter reports whether only the return of a voter lets the run start.
+func (l *runStartCandidate) awaitsVoter() bool {
+	return l.group.restriction.guilty && l.awaitsIsolation() && !slices.ContainsFunc(l.group.workers, func(w *workerState) bool {
+		return !w.draining() && l.group.trials.obstacle(l, w) != missingVoter
+	})
+}
+
+// crashHarm ranks how much a crash would cost if the run executed on w.
+func (l *runStartCandidate) crashHarm(w *workerState) int {
 	switch {
-	case class.kind >= confinedRuns && !safe:
-		return message.SuspectRisksQuorum
-	case class.kind == suspectRuns:
+	case l.group.class.needsTrial():
+		return l.group.trials.quorum.importance(w.node())
+	case w.isolation.trial.needsTrial():
+		return 1
+	}
+	return 0
+}
+
+func (l *runStartCandidate) isolationReason() string {
+	switch {
+	case l.awaitsVoter():
+		return fmt.Sprintf(message.TaskAwaitsVoter, l.at.task, l.group.restriction.queue)
+	case l.group.class.needsTrial():
 		return message.SuspectAwaitsWorker
-	case class.kind == probeRuns:
-		return fmt.Sprintf(message.ProbeAwaitsWorker, l.at.task)
 	}
-	for _, w := range l.group.workers {
-		if task := w.isolation.trial.cohort.task; task != "" {
-			return fmt.Sprintf(message.WorkerTriesSuspects, task)
-		}
-	}
-	return message.RedactedIsolation
+	return message.FragileAwaitsTrial
 }
 
 func (l *runStartCandidate) crashHoldReason() string {
-	c := l.group.hold
-	wait := time.Duration(c.Until - l.elapsed).Round(time.Millisecond)
-	if c.Pause == 0 {
-		return fmt.Sprintf(message.TaskProbing, c.Task, wait)
+	r := &l.group.restriction
+	wait := time.Duration(r.until - l.elapsed).Round(time.Millisecond)
+	if r.held {
+		return fmt.Sprintf(message.TaskHeld, l.at.task, wait, r.queue)
 	}
-	return fmt.Sprintf(message.TaskHeld, c.Task, wait, c.Queue)
+	return fmt.Sprintf(message.TaskProbing, l.at.task, wait)
 }

@@ -22,7 +22,7 @@ type leaseTracker struct {
 	fair     *fairShareScheduler
 	canaries *canaryTracker
 	trials   *trialPlanner
-	judge    crashJudge
+	losses   lossTracker
 
 	workers   map[uint64]*workerState // by session
 	leases    map[store.RunID]leaseState
@@ -73,6 +73,7 @@ func (r *leaseTracker) reset() {
 	r.silent = make(map[uint64]int64)
 	for _, w := range r.workers {
 		w.held, w.early, w.used, w.claims, w.loadedBytes = 0, nil, nil, nil, 0
+		w.fragile = 0
 	}
 }
 
@@ -134,7 +135,7 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 func (r *leaseTracker) take(run *store.Run) leaseState {
 	l := leaseState{
 		session: run.Session, fence: run.Fence, queue: r.limits.queue(run.Spec.Queue), tenant: r.fair.tenant(run.Spec.Tenant), place: run.Place,
-		uses: run.Spec.Uses, urgent: run.Spec.Priority == store.Critical,
+		uses: run.Spec.Uses, urgent: run.Spec.Priority == store.Critical, fragile: initialIsolation(run.Spec).kind == fragileRuns,
 	}
 	l.probe = l.queue.Shut.Pause > 0 && run.Fence > l.queue.Shut.Fence
 	if l.key = r.limits.keyOf(run); l.key != nil {
@@ -188,7 +189,7 @@ func (r *leaseTracker) attach(w *workerState) {
 	}
 	r.workers[w.session] = w
 	delete(r.silent, w.session)
-	r.judge.forget(w.session)
+	delete(r.losses.absent, w.session)
 }
 
 func (r *leaseTracker) detach(session uint64) {
@@ -196,7 +197,7 @@ func (r *leaseTracker) detach(session uint64) {
 	ses := cmp.Or(r.sessions[session], new(store.Session))
 	due := r.cfg.now().elapsed + r.lostAfter(ses)
 	if ses.ID != 0 {
-		r.judge.detachedAt[session] = r.cfg.now().elapsed
+		r.losses.leave(ses, r.cfg.now().elapsed)
 	}
 	r.trials.stale = true
 	r.orphanAll(session, func(store.RunID) int64 { return due })
@@ -223,6 +224,7 @@ func (r *leaseTracker) sessionsChanged(st *store.State) (changed bool) {
 			changed = true
 		}
 		now := r.cfg.now().elapsed
+		r.losses.leave(&ses, now)
 		r.orphanAll(ses.ID, func(run store.RunID) int64 { return now + r.revokeDelay(st, &ses, st.LiveRun(run)) })
 	}
 	return changed
@@ -282,6 +284,7 @@ func (r *leaseTracker) reserve(run store.RunID, input *runStartCandidate) {
 	w := input.worker
 	l := leaseState{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
 	l.activates, l.cost = input.at.activates, input.cost
+	l.fragile = input.at.isolation().kind == fragileRuns
 	r.limits.start(&l, run)
 	r.leases[run] = l
 	w.count(&l, +1)
@@ -504,6 +507,7 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 // endOrphans revokes the leases of workers that did not reconnect in time. For each
 // [orphanedLease] that is past its deadline, it adds a command to log entry e.
 func (r *leaseTracker) endOrphans(e *logEntryBuilder) {
+	r.losses.judgeDue(e)
 	left := r.orphans[:0]
 	ended := 0
 	for _, o := range r.orphans {
@@ -529,17 +533,17 @@ func (r *leaseTracker) endLease(e *logEntryBuilder, o orphanedLease) {
 	if ses, _ := e.st.Session(o.session); !ses.Stops && run.Place == store.PlaceHeld {
 		r.judgeCanary(run.Spec.Task, o.session, &store.Report{Outcome: store.OutcomeCrashed, Error: "its process was lost"})
 	}
-	v := r.verdictFor(e, run)
-	end := &store.EndLease{Run: o.run, Fence: o.fence, Reason: store.WorkerLost, Suspicion: v.suspicion, Blame: v.blame}
-	if v.suspicion == nil || !v.suspicion.Suspect { // a trial is best held before other runs fill the restarted process
-		end.Backoff = run.Spec.Retry.Delay(run.Crashes+1, r.cfg.Random())
+	v := r.losses.verdicts(e, o.session)[o.fence]
+	end := &store.EndLease{Run: o.run, Fence: o.fence, Reason: store.WorkerLost, Suspicion: v.suspicion, Blame: v.blame, Quarantine: v.quarantine}
+	if v.quarantine == nil || !v.quarantine.Suspect { // a suspect has a pause instead
+		end.Backoff = run.Spec.Retry.Delay(min(run.Crashes+1, run.Spec.CrashBudget()), r.cfg.Random())
 	}
 	e.add(store.Command{Kind: store.KindEndLease, EndLease: end})
 }
 
 func (r *leaseTracker) sessionForgotten(session uint64) {
 	delete(r.dead, session)
-	r.judge.forget(session)
+	delete(r.losses.absent, session)
 	delete(r.sessions, session)
 	delete(r.silent, session)
 }
@@ -573,6 +577,7 @@ func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 		return 0
 	}
 	sleep = r.nextResuming(now.elapsed, sleep)
+	sleep = r.losses.sleep(now.elapsed, sleep)
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)
 	}

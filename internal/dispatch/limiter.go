@@ -169,6 +169,7 @@ type leaseState struct {
 	uses    []store.Use // worker resources
 	probe   bool        // probe for the queue's tripped circuit breaker
 	urgent  bool        // Critical priority
+	fragile bool        // see fragileRuns
 
 	keyProbe  bool   // like probe, for the key
 	activates bool   // see [queueState.activates]

@@ -101,7 +101,7 @@ func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 		switch {
 		case e.st.PausedBy(r) != nil:
 		case r.Step != nil && r.Steps() == nil && e.st.StepNeedsAdmission(r.Step.Parent, r.Spec):
-		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than an uncommittedRun carries
+		case r.Crashes > 0 || r.Quarantine().Suspect || r.UnreadableTo() != 0: // the gates need more than an uncommittedRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
 			if r.Step.Kind == store.StepTask && r.Step.At == 0 {
 				e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})

@@ -3,6 +3,8 @@ package dispatch
 import (
 	"slices"
 	"time"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A Voter is a cluster member that counts toward the quorum.
@@ -16,8 +18,8 @@ type Voter struct {
 const votersValidFor = int64(3 * time.Second)
 
 // A quorumGuard keeps runs that may crash their process from so many voters at once that
-// the cluster would stop. One voter is always allowed while all are reachable, because the
-// runs could otherwise never execute in a cluster of one or two.
+// the cluster would stop. One voter is always allowed, because the runs could otherwise never
+// execute in a cluster of one or two.
 type quorumGuard struct {
 	enabled bool // see Config.Voters
 	wanted  bool // runs are waiting, so voters must be kept current
@@ -35,23 +37,41 @@ func (g *quorumGuard) endanger(node string) {
 	}
 }
 
-// mayLose reports whether node may execute such a run. Unless strict is set, it
-// disregards the voters that are already unreachable.
-func (g *quorumGuard) mayLose(node string, elapsed int64, strict bool) bool {
+// mayLose reports whether node may execute such a run in addition to the endangered nodes.
+// The first is allowed even if voters are unreachable, so that every suspect gets its turn.
+func (g *quorumGuard) mayLose(node string, elapsed int64) bool {
 	if node == "" || !g.enabled {
 		return true
 	}
 	if g.voters == nil || elapsed-g.asOf > votersValidFor {
 		return false
 	}
+	return len(g.endangered) == 0 || g.survives(node, g.endangered)
+}
+
+// lacksMargin reports whether unreachable voters make node essential to the quorum.
+func (g *quorumGuard) lacksMargin(node string) bool { return !g.survives(node, nil) }
+
+// survives reports whether the cluster can lose node, others and the unreachable voters.
+func (g *quorumGuard) survives(node string, others []string) bool {
 	lost := 0
 	for _, v := range g.voters {
-		if v.ID == node || slices.Contains(g.endangered, v.ID) || strict && !v.Reachable {
+		if v.ID == node || slices.Contains(others, v.ID) || !v.Reachable {
 			lost++
 		}
 	}
 	return g.importance(node) == 0 || lost <= max((len(g.voters)-1)/2, 1)
 }
+
+// nodeOf returns the cluster member that opened ses, or "" for a remote worker or nil.
+func nodeOf(ses *store.Session) string {
+	if ses == nil || ses.Worker {
+		return ""
+	}
+	return ses.Node
+}
+
+func (w *workerState) node() string { return nodeOf(w.capabilities) }
 
 // importance ranks the harm of losing a node: 0 unless it votes, and 2 for the leader.
 func (g *quorumGuard) importance(node string) int {

@@ -55,6 +55,10 @@ func (l *runStartCandidate) prefers(w, other *workerState, failures *taskFailure
 		return b
 	}
 
+	if l.group.class.kind != ordinaryRuns && l.crashHarm(w) != l.crashHarm(other) {
+		return l.crashHarm(w) < l.crashHarm(other)
+	}
+
 	switch q := l.queue; {
 	case l.avoidSession&incompatibleCode != 0:
 		// Only some workers may have compatible code, so try them all in turn. The

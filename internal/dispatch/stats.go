@@ -178,7 +178,7 @@ func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
 	}
-	if l.group.hold != nil { // only a probe may start
+	if l.group.restriction.probing { // only a probe may start
 		n = min(n, 1)
 	}
 	if k := l.at.key; k != nil {

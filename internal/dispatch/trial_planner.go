@@ -1,332 +1,331 @@
 package dispatch
 
 import (
-	"cmp"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A trialPlanner decides where the runs that may crash their process execute.
+// Durations are in ns. A guard keeps fragile runs from a worker.
+const (
+	maxGuard    = int64(28 * time.Second) // with replanEvery, below the documented 30 s
+	maxDrain    = int64(8 * time.Second)  // guard before a trial, in which fragile runs finish
+	guardBefore = int64(15 * time.Second) // guard before the expected time of the crash
+	guardAfter  = int64(5 * time.Second)
+
+	// maxTrialDelay is how long a trial waits for a worker without fragile runs.
+	maxTrialDelay = int64(2 * time.Minute)
+
+	replanEvery = int64(time.Second)
+)
+
+// A trialPlanner decides where the runs that may crash their process execute; see
+// [processLoss]. It never delays an ordinary run.
 //
-// Each cohort of suspects gets one worker, which passes through these stages:
-//
-//	guarded   runs that a crash would fail finish, and no more of them start
-//	closed    nothing else starts, and short runs finish; then the suspects start
-//	closed    for the first [store.MinTrialWindow] of their attempts, or longer for a last trial
-//	guarded   for the rest of a longer window
-//
-// The trial ends early when the attempts do. Trials occupy at most half of a task's workers,
-// and never so many voters that the cluster would lose its quorum with them.
-//
-// Rejected alternative: keeping the worker closed for the whole attempt. One long run that
-// met two machine failures would then stop a single node for hours.
+// A worker has one trial at a time, until its window or its attempts end. Trials never
+// occupy so many voters that the cluster would lose its quorum with them.
 type trialPlanner struct {
 	ready   *readyQueue
 	tracker *leaseTracker
-
-	leases  map[store.RunID]isolatedLease
-	waiting map[isolationClass]int64 // when a worker was first set aside, elapsed ns
 	quorum  quorumGuard
 
-	active bool  // some worker's isolation may be set
+	leases      map[store.RunID]trialLease
+	delayed     map[isolationClass]int64 // since when fragile runs have been in the way, elapsed ns
+	probed      map[string]bool          // tasks with a probe in its window
+	awaitsVoter []string                 // guilty tasks
+	unjudged    bool                     // the worker of a trial is absent
+
+	active bool  // there are trials, or runs that need one
 	stale  bool  // the last plan predates a change
 	next   int64 // when to plan again, elapsed ns
 }
 
-// An isolatedLease is the lease of a suspect, a probe or a confined run.
-type isolatedLease struct {
-	class       isolationClass
-	session     uint64
-	closedUntil int64 // elapsed ns
-	until       int64 // the end of the window, elapsed ns
+// A trialLease is the lease of a suspect or a probe. Times are in elapsed ns.
+type trialLease struct {
+	class   isolationClass
+	session uint64
+	crashAt int64 // as expected
+	until   int64 // the end of the window
 }
 
-// maxDrain limits how long (ns) a worker is guarded while a run that the trial must wait
-// for is still executing.
-const maxDrain = int64(30 * time.Minute)
+// workerIsolation is a worker's part in the plan.
+type workerIsolation struct {
+	trial     isolationClass // zero if it has none
+	guarded   bool
+	changedAt int64 // of guarded, elapsed ns
+}
+
+// A trialObstacle is a reason why a trial cannot start on a worker.
+type trialObstacle uint8
+
+const (
+	noObstacle trialObstacle = iota
+	missingVoter
+	otherTrial
+	fragileNeighbors
+)
 
 func (p *trialPlanner) reset() {
-	p.leases, p.waiting = make(map[store.RunID]isolatedLease), make(map[isolationClass]int64)
+	p.leases = make(map[store.RunID]trialLease)
+	p.delayed, p.probed = nil, make(map[string]bool)
+	p.awaitsVoter = nil
 	p.active, p.stale = true, true
 }
 
 // follow takes over the evidence against tasks from st.
 func (p *trialPlanner) follow(st *store.State, elapsed int64) {
 	p.stale = true
-	if p.ready.index.crashing.refresh(st.Meta().Crashing, elapsed) {
+	meta, crashing := st.Meta(), &p.ready.index.crashing
+	if !crashing.outdated(meta.Crashing, meta.Losses, elapsed) {
+		return
+	}
+	before := crashing.byTask
+	*crashing = newCrashingTasks(meta.Crashing, meta.Losses, elapsed)
+	if !maps.Equal(before, crashing.byTask) {
 		p.ready.rankAll()
 	}
 }
 
-// proposed records the lease of a run that is a suspect, a probe or confined.
+// obstacle returns what keeps the trial of l from w.
+func (p *trialPlanner) obstacle(l *runStartCandidate, w *workerState) trialObstacle {
+	class, is := l.group.class, &w.isolation
+	switch {
+	case l.group.restriction.guilty && p.quorum.lacksMargin(w.node()):
+		return missingVoter
+	case class.kind == probeRuns && p.probed[class.task]:
+		return otherTrial
+	case is.trial == class:
+		return noObstacle
+	case is.trial.needsTrial(), p.coolsDown(w, l.elapsed), !p.quorum.mayLose(w.node(), l.elapsed):
+		return otherTrial
+	}
+
+	since, delayed := p.delayed[class]
+	overdue := delayed && l.elapsed-since >= maxTrialDelay
+	if class.guard && !overdue && (w.fragile > 0 || !is.canGuardTrial(l.elapsed)) {
+		return fragileNeighbors
+	}
+	return noObstacle
+}
+
+// coolsDown reports whether w may have replaced a process that a trial killed. It must
+// survive for a while without suspects, or the next trial would have no control.
+func (p *trialPlanner) coolsDown(w *workerState, elapsed int64) bool {
+	opened := w.capabilities.Opened
+	if p.unjudged && elapsed-opened < minPause {
+		return true
+	}
+	h := p.ready.index.crashing.losses
+	return h != nil && elapsed-min(opened, h.CrashedAt) < h.Cooldown
+}
+
+// proposed records the lease of a run that needs a trial.
 func (p *trialPlanner) proposed(id store.RunID, l *runStartCandidate) {
-	class, w := l.group.class, l.worker
-	p.leases[id] = isolatedLease{class, w.session, l.elapsed + store.MinTrialWindow, l.elapsed + store.MinTrialWindow}
-	delete(p.waiting, class)
-	w.isolation.admitsTrial = class.kind == suspectRuns
-	if class.needsTrial() || l.elapsed < class.until {
-		p.quorum.endanger(p.tracker.nodeOf(w.session))
-		p.markSafeWorkers(l.elapsed)
+	t := trialLease{class: l.group.class, session: l.worker.session, crashAt: l.elapsed, until: l.elapsed + minPause}
+	p.leases[id] = t
+	p.occupy(l.worker, t.class)
+	if t.class.guard {
+		l.worker.isolation.setGuard(true, l.elapsed)
 	}
 }
 
-// track records the committed lease of r, if it is isolated.
+// track records the committed lease of r, if it is a trial.
 func (p *trialPlanner) track(r *store.Run) {
-	if r.More == nil || r.More.Suspicion == nil {
+	crashing := &p.ready.index.crashing
+	if len(crashing.byTask) == 0 && (r.More == nil || r.More.Quarantine == nil) {
 		return
 	}
-	s, class := r.Suspicion(), isolationOf(r)
-	switch {
-	case !onTrial(r) && class.kind != confinedRuns:
-		return
-	case onTrial(r) && class.kind != suspectRuns:
-		class = isolationClass{kind: probeRuns, cohort: cohortID{task: r.Spec.Task}}
-	case onTrial(r):
-		class.cohort.task = r.Spec.Task
+	class, _ := crashing.classify(r.Spec.Task, isolationOf(r))
+	q := r.Quarantine()
+	if !q.Suspect {
+		q = crashing.losses.Task(r.Spec.Task)
 	}
-	closedUntil := s.Since + store.MinTrialWindow
-	if onLastTrial(r) {
-		closedUntil = min(s.TrialEnd(), s.Since+maxClosed)
+
+	switch probe := r.Suspicion(); {
+	case !class.needsTrial():
+	case q.Fence == r.Fence:
+		p.leases[r.ID] = trialLease{class, r.Session, q.Since + q.Longest, q.Since + trialWindow(&q)}
+	case probe.Fence == r.Fence:
+		p.leases[r.ID] = trialLease{class, r.Session, probe.Since + probe.Window/2, probe.TrialEnd()}
 	}
-	p.leases[r.ID] = isolatedLease{class, r.Session, closedUntil, s.TrialEnd()}
+}
+
+func (p *trialPlanner) occupy(w *workerState, class isolationClass) {
+	w.isolation.trial = class
+	p.quorum.endanger(w.node())
+	if class.kind == probeRuns {
+		p.probed[class.task] = true
+	}
 }
 
 // plan sets every worker's isolation for the pass that builds e.
 func (p *trialPlanner) plan(e *logEntryBuilder) {
 	p.follow(e.st, e.elapsed)
 	p.stale = false
-	index := p.ready.index
-	if !p.active && len(p.leases)+len(index.isolated) == 0 {
+	if p.idle() {
 		return
 	}
 
-	p.next, p.quorum.wanted = math.MaxInt64, false
-	p.quorum.endangered = nil
+	index := p.ready.index
 	for _, w := range index.workers {
-		w.isolation = workerIsolation{}
+		w.isolation.trial = isolationClass{}
 	}
-	p.continueTrials(e)
-	p.markSafeWorkers(e.elapsed)
+	guards := p.continueTrials(e.elapsed)
+	pending := p.prepareTrials(e, guards)
+	for _, w := range index.workers {
+		w.isolation.setGuard(guards[w], e.elapsed)
+	}
 
-	cohorts, pending := p.pendingCohorts(e)
-	for _, c := range cohorts {
-		p.place(c, e)
-	}
 	if !pending && len(index.isolated) > 0 {
 		p.ready.rankAll() // discards the empty groups
-		clear(p.waiting)
 	}
 	p.active = pending || len(p.leases) > 0
+	p.next = p.nextChange(e.elapsed)
 }
 
-// continueTrials restricts the workers that hold isolated leases.
-func (p *trialPlanner) continueTrials(e *logEntryBuilder) {
+func (p *trialPlanner) idle() bool {
+	return !p.active && len(p.leases)+len(p.ready.index.isolated) == 0
+}
+
+// continueTrials occupies the workers of the trials, and returns those that need a guard.
+func (p *trialPlanner) continueTrials(elapsed int64) map[*workerState]bool {
+	guards := make(map[*workerState]bool)
+	p.quorum.endangered, p.unjudged = nil, false
+	clear(p.probed)
 	for _, id := range slices.SortedFunc(maps.Keys(p.leases), store.RunID.Compare) {
 		t := p.leases[id]
-		inWindow := e.elapsed < t.until
-		if t.class.kind == confinedRuns {
-			inWindow = e.elapsed < t.class.until
-		}
-		if !inWindow && t.class.kind != suspectRuns {
+		w := p.tracker.workers[t.session]
+		switch {
+		case w == nil:
+			p.unjudged = true
+			p.quorum.endanger(nodeOf(p.tracker.sessions[t.session]))
+		case elapsed >= t.until:
 			delete(p.leases, id)
-			continue
-		}
-		if p.tracker.leases[id].place != store.PlaceHeld { // the runs that it waits for need the worker
-			continue
-		}
-		p.quorum.endanger(p.tracker.nodeOf(t.session))
-
-		// A process that has restarted stays reserved until the lost leases are back in line.
-		w := cmp.Or(p.tracker.workers[t.session], p.tracker.successor(t.session))
-		if w == nil || !t.class.needsTrial() {
-			continue
-		}
-		is := &w.isolation
-		is.restricted, is.hosts = true, true
-		if lost := w.session != t.session; lost || inWindow {
-			is.trial, is.guarded, is.closed = t.class, true, is.closed || lost || e.elapsed < t.closedUntil
-			is.admitsTrial = !lost && t.class.kind == suspectRuns
-			p.wakeAt(e, t.closedUntil)
-			p.wakeAt(e, t.until)
-		}
-	}
-}
-
-// successor returns the worker that has replaced the process of an ended session, or nil.
-func (r *leaseTracker) successor(session uint64) *workerState {
-	if old := r.sessions[session]; old != nil {
-		for _, w := range r.ready.index.workers {
-			if w.capabilities.Node == old.Node && w.capabilities.Worker == old.Worker {
-				return w
+		default:
+			p.occupy(w, t.class)
+			if t.class.guard && elapsed >= t.crashAt-guardBefore && elapsed < t.crashAt+guardAfter {
+				guards[w] = true
 			}
 		}
 	}
-	return nil
+	return guards
 }
 
-func (p *trialPlanner) markSafeWorkers(elapsed int64) {
-	for _, w := range p.ready.index.workers {
-		w.isolation.mayCrash = p.quorum.mayLose(p.tracker.nodeOf(w.session), elapsed, true)
-	}
-}
-
-func (p *trialPlanner) wakeAt(e *logEntryBuilder, at int64) {
-	if at > e.elapsed {
-		p.next = min(p.next, at)
-	}
-}
-
-// A pendingCohort is a class of runs of which one could start if it had a worker.
-type pendingCohort struct {
-	first runStartCandidate
-	runSortKey
-}
-
-// pendingCohorts returns the cohorts to place, in order. Those that crashed during their
-// last trial come first, because the process that has just restarted is empty. pending
-// reports whether any isolated run is queued.
-func (p *trialPlanner) pendingCohorts(e *logEntryBuilder) (cohorts []*pendingCohort, pending bool) {
+// prepareTrials adds to guards the workers on which fragile runs must finish before a trial.
+// It reports whether any run that needs a trial is queued.
+func (p *trialPlanner) prepareTrials(e *logEntryBuilder, guards map[*workerState]bool) (pending bool) {
+	delayed := make(map[isolationClass]int64)
+	p.awaitsVoter, p.quorum.wanted = nil, false
 	for _, g := range p.ready.index.isolated {
-		if g.hold != nil {
-			p.wakeAt(e, g.hold.Until)
-		}
+		pending = pending || g.partitions > 0
 		for t := range g.tiers() {
-			w, l, closed := p.ready.front(t, e.st, e.clockReading)
-			for w != nil && !p.ready.isEligible(w, e.st) {
-				p.ready.pop(w)
-				w, l, closed = p.ready.front(t, e.st, e.clockReading)
-			}
-			if w == nil || closed != nil && closed.name != "isolation" && closed.name != "worker" {
-				continue
-			}
-			if g.class.needsTrial() {
-				cohorts = append(cohorts, &pendingCohort{l, p.ready.fair.urgencyOf(w, e.elapsed)})
-			} else if e.elapsed >= g.class.until {
+			l, ok := p.nextTrial(t, e)
+			if !ok {
 				continue
 			}
 			p.quorum.wanted = true
-			p.wakeAt(e, e.elapsed+int64(time.Second)) // leases age, and voters return
-		}
-	}
-	slices.SortFunc(cohorts, func(a, b *pendingCohort) int {
-		if x, y := a.first.group.class.struck, b.first.group.class.struck; x && !y || x == y && a.before(&b.runSortKey) {
-			return -1
-		}
-		return 1
-	})
-	return cohorts, slices.ContainsFunc(p.ready.index.isolated, func(g *workerGroup) bool { return g.partitions > 0 })
-}
-
-// isEligible reports whether the first entry of w refers to a run that may still start.
-func (b *readyQueue) isEligible(w *runHeap, st *store.State) bool {
-	r := st.LiveRun(w.head().id)
-	return w.isCurrent(w.head(), r) && st.PausedBy(r) == nil
-}
-
-// place sets a worker aside for the cohort, unless it has one or none is suitable.
-func (p *trialPlanner) place(c *pendingCohort, e *logEntryBuilder) {
-	l, class := &c.first, c.first.group.class
-	inUse := 0
-	for _, w := range l.group.workers {
-		if w.isolation.trial == class {
-			return
-		}
-		if w.isolation.guarded {
-			inUse++
-		}
-	}
-	if inUse >= max(len(l.group.workers)/2, 1) {
-		return
-	}
-
-	since, waited := p.waiting[class]
-	if !waited {
-		since = e.elapsed
-	}
-	best, found := p.bestSite(l, min(max(e.elapsed-since, store.MinTrialWindow), maxDrain))
-	if best.worker != nil || found {
-		p.waiting[class] = since
-	}
-	if best.worker == nil {
-		return
-	}
-	is := &best.worker.isolation
-	is.trial, is.restricted, is.guarded, is.resources = class, true, true, len(l.at.uses()) > 0
-	is.closed = best.obstacles == 0
-	is.admitsTrial = is.closed && (best.young == 0 || e.elapsed-since >= store.MinTrialWindow)
-	if is.admitsTrial {
-		p.quorum.endanger(p.tracker.nodeOf(best.worker.session))
-		safe := is.mayCrash
-		p.markSafeWorkers(e.elapsed)
-		is.mayCrash = safe
-	}
-}
-
-// A trialSite is a worker that could host a trial, with the leases that are in the way.
-type trialSite struct {
-	worker    *workerState
-	obstacles int   // they must end first: a crash would fail them, or they hold needed resources
-	oldest    int64 // age of the oldest obstacle, ns
-	young     int   // they are likely to end soon
-}
-
-// bestSite returns the worker on which a trial of l does the least harm. It skips workers
-// with an obstacle older than patience (ns), which is unlikely to end soon. found reports
-// whether there was any worker before that.
-func (p *trialPlanner) bestSite(l *runStartCandidate, patience int64) (best trialSite, found bool) {
-	// Two machine failures are too little evidence to stop a task while a voter is down.
-	strict := l.group.class.kind != probeRuns || l.group.hold.Pause > 0
-	sites := make(map[uint64]*trialSite)
-	for _, w := range l.group.workers {
-		if !w.draining() && !w.isolation.guarded && p.quorum.mayLose(p.tracker.nodeOf(w.session), l.elapsed, strict) {
-			sites[w.session] = &trialSite{worker: w}
-		}
-	}
-	if len(sites) == 0 {
-		return best, false
-	}
-
-	for _, has := range p.tracker.leases {
-		s := sites[has.session]
-		if s == nil || has.queue.Name == store.Locks {
-			continue
-		}
-		age := int64(0)
-		if has.fence != 0 {
-			age = l.elapsed - has.since
-		}
-		switch {
-		case has.fence == 0 || fragile(has.spec) || len(has.uses) > 0 && !s.worker.hasFree(l.at.uses()):
-			if has.fence == 0 || has.place == store.PlaceHeld || len(has.uses) > 0 { // a waiting handler may be waiting for the suspect
-				s.obstacles, s.oldest = s.obstacles+1, max(s.oldest, age)
+			if l.awaitsVoter() && !slices.Contains(p.awaitsVoter, g.class.task) {
+				p.awaitsVoter = append(p.awaitsVoter, g.class.task)
 			}
-		case has.place == store.PlaceHeld && age < store.MinTrialWindow:
-			s.young++
+
+			since, known := p.delayed[g.class]
+			if !known {
+				since = e.elapsed
+			}
+			w := p.workerToDrain(&l)
+			if w != nil || e.elapsed-since >= maxTrialDelay {
+				delayed[g.class] = since
+			}
+			if w != nil && e.elapsed-since < maxDrain && w.isolation.canGuardTrial(e.elapsed) {
+				guards[w] = true
+			}
 		}
 	}
+	p.delayed = delayed
+	return pending
+}
 
-	cost := func(s *trialSite) []int {
-		return []int{min(s.obstacles, 1), p.quorum.importance(p.tracker.nodeOf(s.worker.session)), s.obstacles, s.worker.held}
+// nextChange returns when time alone may next change the plan, in elapsed ns.
+func (p *trialPlanner) nextChange(elapsed int64) int64 {
+	next := p.ready.index.crashing.expires
+	for _, g := range p.ready.index.isolated {
+		if g.restriction.until > elapsed {
+			next = min(next, g.restriction.until)
+		}
+	}
+	if p.quorum.wanted || len(p.leases) > 0 {
+		next = min(next, elapsed+replanEvery)
+	}
+	return next
+}
+
+// nextTrial returns the first run of t, if it lacks nothing but a worker.
+func (p *trialPlanner) nextTrial(t *priorityTier, e *logEntryBuilder) (runStartCandidate, bool) {
+	for {
+		w, l, closed := p.ready.front(t, e.st, e.clockReading)
+		if w == nil {
+			return l, false
+		}
+		if r := e.st.LiveRun(w.head().id); w.isCurrent(w.head(), r) && e.st.PausedBy(r) == nil {
+			return l, closed == nil || closed.name == "isolation" || closed.name == "worker"
+		}
+		p.ready.pop(w)
+	}
+}
+
+// workerToDrain returns the worker to keep free of fragile runs for the trial of l, or nil.
+func (p *trialPlanner) workerToDrain(l *runStartCandidate) (best *workerState) {
+	if !l.group.class.guard {
+		return nil
 	}
 	for _, w := range l.group.workers {
-		if s := sites[w.session]; s != nil && s.oldest <= patience && (best.worker == nil || slices.Compare(cost(s), cost(&best)) < 0) {
-			best = *s
+		obstacle := p.obstacle(l, w)
+		suitable := !w.draining() && (obstacle == fragileNeighbors || w.accepts(l))
+		if suitable && (best == nil || w.fragile < best.fragile) {
+			best = w
 		}
 	}
-	return best, true
+	return best
 }
 
 // sleep returns the time until the next plan is due, capped at limit. Both are in ns.
 func (p *trialPlanner) sleep(elapsed, limit int64) int64 {
 	switch {
-	case !p.active && len(p.leases)+len(p.ready.index.isolated) == 0:
+	case p.idle():
 		return limit
 	case p.stale:
 		return 0
 	}
 	return min(limit, p.next-elapsed)
+}
+
+// TasksAwaitingVoter returns the tasks that crash their process, and whose runs wait because
+// a voter is unreachable. It returns nil on a follower.
+func (d *Dispatcher) TasksAwaitingVoter() []string {
+	d.mu.Lock()
+	defer d.unlockQuery()
+	return slices.Clone(d.trials.awaitsVoter)
+}
+
+// setGuard starts or ends the guard. It ends after maxGuard in any case, and the next one
+// starts only after a gap in which the waiting fragile runs can start.
+func (is *workerIsolation) setGuard(wanted bool, elapsed int64) {
+	age := elapsed - is.changedAt
+	allowed := age >= replanEvery
+	if is.guarded {
+		allowed = age < maxGuard
+	}
+	if guarded := wanted && allowed; guarded != is.guarded {
+		is.guarded, is.changedAt = guarded, elapsed
+	}
+}
+
+// canGuardTrial reports whether a guard could cover a trial that starts now.
+func (is *workerIsolation) canGuardTrial(elapsed int64) bool {
+	if is.guarded {
+		return elapsed-is.changedAt <= maxDrain
+	}
+	return elapsed-is.changedAt >= replanEvery
 }

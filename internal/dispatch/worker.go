@@ -23,6 +23,7 @@ type workerState struct {
 	capacity       int
 	reserved       int     // extra capacity for Critical runs
 	held           int     // applied and proposed leases
+	fragile        int     // of held; see fragileRuns
 	loadedBytes    int     // see maxLoadedBytes
 	early          []int64 // due times (elapsed ns) of grants that are not yet due
 

@@ -19,6 +19,7 @@ import (
 // A workerIndex maps tasks and requirements to the workers that can execute them.
 type workerIndex struct {
 	canaries *canaryTracker
+	trials   *trialPlanner
 	crashing crashingTasks
 	failures failureTracker
 
@@ -66,14 +67,14 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	}
 
 	locks := task == store.Locks
-	class, hold := x.crashing.classify(task, (&runPartitionKey{requires: n}).isolation())
+	class, restriction := x.crashing.classify(task, (&runPartitionKey{requires: n}).isolation())
 	i := slices.IndexFunc(x.groups, func(c *workerGroup) bool {
 		return c.locks == locks && c.class == class && slices.Equal(c.workers, workers) && slices.Equal(c.sizeClass, uses)
 	})
 	if i < 0 {
 		i = len(x.groups)
-		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, hold: hold})
-		if class.kind >= confinedRuns {
+		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials})
+		if class.needsTrial() {
 			x.isolated = append(x.isolated, x.groups[i])
 		}
 	}
@@ -133,8 +134,9 @@ type workerGroup struct {
 	locks     bool           // lock runs need no slot, so they must not queue behind runs that do
 	aging     []*priorityAgingGroup
 
-	class isolationClass
-	hold  *store.TaskCrashes // nil unless the runs are of a probing task
+	class       isolationClass
+	restriction taskRestriction // zero unless the runs need a trial
+	trials      *trialPlanner
 
 	partitions int
 	failures   *failureTracker
@@ -178,9 +180,9 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID, class iso
 		return nil
 	}
 
-	name := []byte{byte(of)}
-	if class.kind != ordinaryRuns {
-		name = fmt.Appendf(name, "\x02%v", class)
+	name := []byte{byte(of), byte(class.kind)}
+	if class.needsTrial() {
+		name = append(name, fmt.Sprintf("%v\x02", class)...)
 	}
 	for _, l := range spec.Labels {
 		name = append(append(append(append(name, l.Key...), 0), l.Value...), 0)
@@ -231,6 +233,9 @@ func (w *workerState) hasFree(uses []store.Use) bool {
 
 func (w *workerState) count(l *leaseState, n int) {
 	w.held += n
+	if l.fragile {
+		w.fragile += n
+	}
 	w.loadedBytes += n * int(l.loadedBytes)
 	for _, u := range l.uses {
 		if w.used == nil {

@@ -37,7 +37,7 @@ const (
 // A Resource is the type of thing that a problem concerns.
 type Resource uint8
 
-// For every resource but Self, the subject of a problem is its name or ID.
+// For every resource but Self and Cluster, the subject of a problem is its name or ID.
 const (
 	Self Resource = iota // the reporting node; a subject may tell several such problems apart
 	Peer
@@ -45,6 +45,7 @@ const (
 	Schedule
 	Queue
 	Run
+	Cluster // every node reports it
 )
 
 // A Definition binds a kind of problem to its text.
@@ -93,7 +94,7 @@ func (p Problem) Is(d *Definition) bool { return p.Kind == d.Kind() }
 
 // Blames reports whether p names a schedule or task as the cause of trouble, or as its
 // victim. All nodes report it, and only an alert with the same error can replace it.
-func (p Problem) Blames() bool { return p.Urgent() || slices.ContainsFunc(blaming, p.Is) }
+func (p Problem) Blames() bool { return p.Urgent() && p.Subject != "" || slices.ContainsFunc(blaming, p.Is) }
 
 // Urgent reports whether p's cause may kill the process, so that its alert cannot wait.
 func (p Problem) Urgent() bool { return slices.ContainsFunc(urgent, p.Is) }

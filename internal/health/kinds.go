@@ -96,6 +96,8 @@ var (
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)
 	TaskCrashing             = define("task_crashing", Warning, Task, message.TaskCrashing)
+	TaskAwaitsVoter          = define("task_awaits_voter", Warning, Task, message.TaskAwaitsVoter)
+	WorkersLost              = define("workers_lost", Warning, Cluster, message.WorkersLost)
 	TaskCrashHold            = define("task_held", Warning, Task, message.TaskCrashHold)
 	CanaryStopped            = define("canary_stopped", Warning, Task, message.CanaryStopped)
 	WorkerFailing            = define("worker_failing", Warning, Peer, message.WorkerFailing)
@@ -121,7 +123,7 @@ var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, Slot
 
 // urgent lists the kinds for which [Problem.Urgent] is true. Such a problem must derive
 // from the replicated state, so that it neither flickers nor ends with a restart.
-var urgent = []*Definition{TaskCrashing, TaskCrashHold, WorkflowOversized}
+var urgent = []*Definition{TaskCrashing, TaskCrashHold, WorkersLost, WorkflowOversized}
 
 // The node's other components.
 var (

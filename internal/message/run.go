@@ -39,11 +39,9 @@ const (
 // Reasons why a run waits while the cause of repeated crashes is sought.
 const (
 	TaskHeld            = "task %q is held because its runs keep crashing their process: next probe run in %v; resume queue %q to release it"
-	TaskProbing         = "runs of task %q were lost in repeated crashes, so they start one at a time until one finishes: next probe run in %v"
-	ProbeAwaitsWorker   = "runs of task %q were lost in repeated crashes, so the next one is waiting for a worker of its own"
-	SuspectAwaitsWorker = "run was lost in repeated crashes, and is waiting for a worker on which it can execute apart from others"
-	SuspectRisksQuorum  = "run may crash its process, and the cluster would lose its quorum with one more node; restore any unreachable node or add a remote worker"
-	WorkerTriesSuspects = "the worker is reserved for runs of task %q, to find out whether they crash their process"
+	TaskProbing         = "runs of task %q were lost repeatedly, so the task is quarantined to test whether it is the cause: next run in %v"
+	SuspectAwaitsWorker = "run is suspected of crashing its process, and is waiting for a worker without other suspects or single-attempt runs"
+	FragileAwaitsTrial  = "run would fail with its process, so it waits up to 30 seconds while a run that may crash that process is tested"
 )
 
 // Reasons why a run cannot start, without details that would expose other tenants' runs.

@@ -33,6 +33,7 @@ type dispatchInspector interface {
 	Repairs() dispatch.RepairStatus
 	StalledQueues() []dispatch.StalledQueue
 	StalledSchedules() []dispatch.StalledSchedule
+	TasksAwaitingVoter() []string
 	Unschedulable() []dispatch.UnschedulableRuns
 }
 

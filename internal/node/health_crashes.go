@@ -1,16 +1,19 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 )
 
-// describeCrashingTasks reports the tasks that have recently crashed a process.
+// describeCrashingTasks reports the tasks that have recently crashed a process, and frequent
+// losses that no task explains.
 func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Problem) {
 	_, now := d.replica.Now()
-	for _, c := range d.replica.Meta().Crashing {
+	meta, awaitVoter := d.replica.Meta(), d.dispatch.TasksAwaitingVoter()
+	for _, c := range meta.Crashing {
 		if c.BlamedUntil() <= now {
 			continue
 		}
@@ -22,8 +25,16 @@ func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Proble
 		if c.Pause > 0 { // a problem of its own, so that it is notified too
 			problems = append(problems, health.TaskCrashHold.New(c.Task, c.Task, c.Crashes, time.Duration(c.Pause), c.Queue))
 		}
+		if slices.Contains(awaitVoter, c.Task) {
+			problems = append(problems, health.TaskAwaitsVoter.New(c.Task, c.Task, c.Queue))
+		}
 	}
-	return health.Summarize(problems, health.MoreCrashingTasks)
+	problems = health.Summarize(problems, health.MoreCrashingTasks)
+
+	if lost, frequent := dispatch.RecentLosses(meta.Losses, now); frequent {
+		problems = append(problems, health.WorkersLost.New("", lost, int(dispatch.RecentLossPeriod.Minutes())))
+	}
+	return problems
 }
 
 // voters lists the cluster's voters as the leader sees them.

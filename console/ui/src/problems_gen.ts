@@ -64,6 +64,8 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'input_undecodable': 'InputUndecodable',
   'task_unschedulable': 'TaskUnschedulable',
   'task_crashing': 'TaskCrashing',
+  'task_awaits_voter': 'TaskAwaitsVoter',
+  'workers_lost': 'WorkersLost',
   'task_held': 'TaskCrashHold',
   'canary_stopped': 'CanaryStopped',
   'worker_failing': 'WorkerFailing',

@@ -52,7 +52,7 @@ func (l *nodeProcess) misbehave(ctx context.Context, x *scheduler.Execution, w H
 		return err
 	}
 	select {
-	case bad.killed <- fatalAttempt{l, x.Run().Crashes >= 2}:
+	case bad.killed <- fatalAttempt{l, x.Run().Crashes >= 3}:
 	case <-ctx.Done():
 	}
 	<-ctx.Done()
