@@ -26,23 +26,27 @@ func TestSource_ReadsFormat1(t *testing.T) {
 	})
 }
 
-// The fixture is an encrypted history of release ce73d4f1, with its key. The newest snapshot
-// is incremental and has a history file, and the log adds two runs. Never regenerate it.
-func TestSource_ReadsFormat3(t *testing.T) {
-	withBucket(t, func(t *testing.T, b *memBucket) {
-		var fixture struct {
-			Key     string
-			Objects map[string][]byte
-		}
-		data, err := os.ReadFile("testdata/format3.json")
-		noError(t, err)
-		noError(t, json.Unmarshal(data, &fixture))
-		b.objects = fixture.Objects
-		b.readWith(fixture.Key)
+// Each fixture is an encrypted history of a release, with its key. The newest snapshot
+// is incremental and has a history file, and the log adds two runs. Never regenerate them.
+func TestSource_ReadsIncrementalFormats(t *testing.T) {
+	for release, file := range map[string]string{"ce73d4f1": "testdata/format3.json", "9bc8fd90": "testdata/format4.json"} {
+		t.Run(release, func(t *testing.T) {
+			withBucket(t, func(t *testing.T, b *memBucket) {
+				var fixture struct {
+					Key     string
+					Objects map[string][]byte
+				}
+				data, err := os.ReadFile(file)
+				noError(t, err)
+				noError(t, json.Unmarshal(data, &fixture))
+				b.objects = fixture.Objects
+				b.readWith(fixture.Key)
 
-		b.wantRuns("", latest, 3)
-		b.wantFinished("", 2)
-	})
+				b.wantRuns("", latest, 3)
+				b.wantFinished("", 2)
+			})
+		})
+	}
 }
 
 func TestLongSource_DetectsCorruptObjects(t *testing.T) {

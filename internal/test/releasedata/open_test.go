@@ -21,7 +21,7 @@ import (
 )
 
 // releases maps each release to its format level. The first layout counts as 0.
-var releases = map[string]int{"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2, "ce73d4f1": store.Level3}
+var releases = map[string]int{"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2, "ce73d4f1": store.Level3, "9bc8fd90": store.Level4}
 
 var phases = []string{"first", "second"} // before and after the generator's last flush
 
@@ -163,9 +163,10 @@ func (a *app) options(age time.Duration) []scheduler.Option {
 		return in, nil
 	}
 	did := func(effect string) { a.effects.Add("%s", effect) }
-	return slices.Concat(declarations(), workflows(did), level2Workflows(), level3Workflows(did), []scheduler.Option{
+	return slices.Concat(declarations(), workflows(did), level2Workflows(), level3Workflows(did), level4Workflows(nil), []scheduler.Option{
 		apitest.Quiet, apitest.WithClock(apitest.ClockAt(a.written.Taken.Add(age))),
 		scheduler.WithHandler(echo, handle), scheduler.WithHandler(flaky, handle), scheduler.WithHandler(hold, handle),
+		scheduler.WithHandler(crasher("first"), handle), scheduler.WithHandler(crasher("second"), handle),
 		scheduler.WithHandler(email, func(ctx context.Context, in map[string]string) (string, error) { return handle(ctx, in["To"]) }),
 	})
 }
@@ -210,6 +211,9 @@ func (a *app) checkContent(t *testing.T, s *scheduler.Scheduler) {
 	if a.level >= store.Level3 {
 		checkLevel3Content(t, s)
 	}
+	if a.level >= store.Level4 {
+		checkLevel4Content(t, s)
+	}
 }
 
 // finishWork checks that exactly the pending work is executed, once.
@@ -243,6 +247,9 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 	if a.level >= store.Level3 {
 		finishLevel3Work(ctx, t, s, runs)
 	}
+	if a.level >= store.Level4 {
+		finishLevel4Work(ctx, t, s)
+	}
 	for apitest.Live(t, s) > 0 && ctx.Err() == nil {
 		time.Sleep(time.Second)
 	}
@@ -260,6 +267,9 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 		}
 		if a.level >= store.Level3 {
 			want = append(want, phase+" transfer from halfway", phase+" receipt", phase+" left done", phase+" right done")
+		}
+		if a.level >= store.Level4 {
+			want = append(want, "delayed suspect", "due suspect")
 		}
 
 		// Retention may have dropped the oldest of the three ticks.

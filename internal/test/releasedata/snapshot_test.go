@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -75,6 +76,8 @@ func (s snapshot) flatten(path string, v reflect.Value) {
 	switch t, isTime := v.Interface().(time.Time); {
 	case isTime:
 		s.Fields[path] = t.UTC().Format(time.RFC3339Nano)
+	case v.Kind() == reflect.Pointer && strings.HasSuffix(path, "/Resolution") && !v.IsNil():
+		s.flatten(path, v.Elem())
 	case v.Kind() == reflect.Struct:
 		for field, value := range v.Fields() {
 			if field.IsExported() {

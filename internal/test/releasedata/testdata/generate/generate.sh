@@ -19,7 +19,8 @@ case $release in
 a39920b) shared=(snapshot) ;;
 d5bda56b) shared=(snapshot workflow) ;;
 a098e0ee) shared=(snapshot workflow level2) ;;
-*) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
+ce73d4f1) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
+*) shared=(snapshot workflow level2 level3 level4) kinds+=(encrypted) ;;
 esac
 for name in "${shared[@]}"; do
 	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/shared_$name.go"
