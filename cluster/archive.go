@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/cluster/seglog"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -28,6 +29,9 @@ func (n *Node) Entries(after uint64, bytes int) (entries []store.Entry, err erro
 
 	for index := after + 1; index <= applied && bytes > 0; index++ {
 		e, err := readEntry(inst.guard.inner, index)
+		if err != nil && !errors.Is(err, ErrTruncated) {
+			chansync.Notify(inst.guard.scrubNeeded)
+		}
 		if err != nil {
 			return entries, err
 		}

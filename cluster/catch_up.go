@@ -25,7 +25,7 @@ func extendAppend(log raft.LogStore, req *raft.AppendEntriesRequest) {
 	}
 	for index := req.Entries[len(req.Entries)-1].Index + 1; index <= req.LeaderCommitIndex && size < catchUpBytes && len(req.Entries) < catchUpEntries; index++ {
 		l := new(raft.Log)
-		if log.GetLog(index, l) != nil || checkEntry(index, l) != nil {
+		if err := readVerified(log, index, l); err != nil {
 			return // Raft reports it when it reads the entry
 		}
 		req.Entries, size = append(req.Entries, l), size+entryBytes(l)

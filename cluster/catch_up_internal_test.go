@@ -9,7 +9,7 @@ import (
 func commandEntries(n, size int) (logs []*raft.Log) {
 	data := make([]byte, size)
 	for i := range n {
-		logs = append(logs, &raft.Log{Index: uint64(i + 1), Term: 1, Data: data})
+		logs = append(logs, &raft.Log{Index: uint64(i + 1), Term: 1, Data: data, Extensions: checksum(data)})
 	}
 	return logs
 }

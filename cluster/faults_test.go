@@ -314,35 +314,6 @@ func TestLongNode_SurvivesFailureToSaveTerm(t *testing.T) {
 	})
 }
 
-// A cluster's leader reads its oldest entry every ten seconds, whereas a start does not read it.
-func TestNode_ParksOnlyIfOldEntryStaysUnreadable(t *testing.T) {
-	for name, lasting := range map[string]bool{"lasting": true, "transient": false} {
-		t.Run(name, func(t *testing.T) {
-			runSimulated(t, func(t *testing.T, c *simCluster) {
-				n, log := c.leader(), c.logs["a"]
-				time.Sleep(5 * time.Second) // the entries are flushed
-
-				var failed atomic.Bool
-				get := func(index uint64, _ *raft.Log, get func() error) error {
-					if index == 1 && (!failed.Swap(true) || lasting) {
-						return syscall.EIO
-					}
-					return get()
-				}
-				log.get.Store(&get)
-				time.Sleep(time.Minute)
-
-				if !failed.Load() {
-					t.Fatal("the oldest entry was not read")
-				}
-				if err := n.Status().Parked; errors.Is(err, cluster.ErrDamaged) != lasting {
-					t.Errorf("parked: got %v, want damage = %t", err, lasting)
-				}
-			}, "a")
-		})
-	}
-}
-
 func TestNode_ParksOnUnreadableEntry(t *testing.T) {
 	log := cluster.NewMemLog()
 	cfg := cluster.Setup{Storage: memstore.New(memstore.Options{})}

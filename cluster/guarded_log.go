@@ -28,6 +28,8 @@ import (
 //     (hashicorp/raft#697). If that index is at or past the snapshot's, the wrapper
 //     disables the log to force a restart.
 //   - A hung write also disables the log, or Raft would wait forever as leader.
+//
+// An unreadable entry that is already applied is not a fault; see [logScrubber].
 type failStopLogStore struct {
 	inner LogStore
 	size  *logSizeEstimator
@@ -41,12 +43,14 @@ type failStopLogStore struct {
 	raftStarted atomic.Bool   // Raft is running; until then errors are returned as is
 	term        atomic.Uint64 // Raft's current term
 	writes      writeWatchdog
-	truncating  chansync.Mutex // held by truncate and purge
+	truncating  chansync.Mutex // held by truncate and dropBefore
 	truncateTo  uint64         // truncation target; used only by the flusher
+	scrubNeeded chan struct{}  // signaled when an applied entry is unreadable
 	startupErr  error          // read error during startup, which Raft does not wrap
 
 	idleReadsBlocked atomic.Pointer[chan struct{}]           // see suppressIdleWakeups; nil when inactive
 	awaitsApplyFunc  atomic.Pointer[func(index uint64) bool] // see awaitsApply; set once Raft runs
+	appliedIndexFunc atomic.Pointer[func() uint64]           // see appliedIndex; likewise
 	staleTail        atomic.Uint64                           // old last index if a snapshot at or below it replaced the log, or 0
 }
 
@@ -63,6 +67,7 @@ func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*failStopLogSt
 
 	g := &failStopLogStore{inner: inner, size: newLogSizeEstimator(retainBytes, first, last, inner.Bytes()), faulted: make(chan struct{})}
 	g.truncating = chansync.NewMutex()
+	g.scrubNeeded = make(chan struct{}, 1)
 	g.writes.limit = logWriteTimeout
 	g.writes.onTimeout = func() { g.disable(fmt.Errorf("write log: %w", errHung)) }
 	return g, nil
@@ -207,6 +212,9 @@ func (s *failStopLogStore) LastIndex() (uint64, error) { return s.inner.LastInde
 // GetLog implements [raft.LogStore]. If an entry that should exist is missing or
 // corrupt, GetLog returns an error only during startup. After that it disables the
 // log, and returns a no-op entry for this read and all later ones.
+//
+// An unreadable entry before the last applied one counts as compacted instead, which
+// makes Raft send a snapshot.
 func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	if released := s.idleReadsBlocked.Load(); released != nil && !s.awaitsApply(index) {
 		<-*released
@@ -216,6 +224,10 @@ func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	if s.readFailed.Load() {
 		*log = raft.Log{Index: index, Type: raft.LogNoop}
 		return nil
+	}
+
+	if index < s.appliedIndex() {
+		return s.getApplied(index, log)
 	}
 
 	err := s.inner.GetLog(index, log)
@@ -243,6 +255,25 @@ func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	return nil
 }
 
+func (s *failStopLogStore) getApplied(index uint64, log *raft.Log) error {
+	if err := readVerified(s.inner, index, log); err == nil {
+		return nil
+	}
+	if !s.isOutOfRange(index) {
+		chansync.Notify(s.scrubNeeded)
+	}
+	return raft.ErrLogNotFound
+}
+
+// appliedIndex returns the last entry that the state has and that this Raft instance will
+// not replay. It returns 0 during startup.
+func (s *failStopLogStore) appliedIndex() uint64 {
+	if applied := s.appliedIndexFunc.Load(); applied != nil {
+		return (*applied)()
+	}
+	return 0
+}
+
 // isOutOfRange reports whether index is outside the log; false if that is unknown.
 func (s *failStopLogStore) isOutOfRange(index uint64) bool {
 	first, last, err := logBounds(s.inner)
@@ -254,6 +285,17 @@ func (s *failStopLogStore) isOutOfRange(index uint64) bool {
 func (s *failStopLogStore) awaitsApply(index uint64) bool {
 	awaitsApplyFunc := s.awaitsApplyFunc.Load()
 	return awaitsApplyFunc != nil && (*awaitsApplyFunc)(index)
+}
+
+// readVerified reads an entry, and fails if it would halt a follower that received it.
+func readVerified(from raft.LogStore, index uint64, log *raft.Log) error {
+	if err := from.GetLog(index, log); err != nil {
+		return err
+	}
+	if log.Type == raft.LogCommand && !hasValidChecksum(log) {
+		return errors.New("checksum mismatch")
+	}
+	return checkEntry(index, log)
 }
 
 // checkEntry rejects entries that Raft would panic on or wrongly skip.

@@ -117,6 +117,8 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 	// Replicators may request uncommitted entries that were just truncated.
 	awaitsApply := func(index uint64) bool { return index > r.AppliedIndex() && index <= r.CommitIndex() }
 	g.awaitsApplyFunc.Store(&awaitsApply)
+	appliedIndex := func() uint64 { return min(r.AppliedIndex(), n.Applied()) }
+	g.appliedIndexFunc.Store(&appliedIndex)
 
 	members := r.GetConfiguration().Configuration()
 	if err := checkMembership(members, n.cfg.ID, n.conns != nil); err != nil {

@@ -57,6 +57,7 @@ type Node struct {
 	ackedIndex atomic.Uint64                     // highest index acknowledged for forwarded calls
 
 	health       diskHealth
+	logDamage    atomic.Pointer[logDamageReport]
 	haltState    *nodeHaltState
 	availability *nodeAvailabilityTracker // why the node is unavailable
 	changes      chansync.Broadcast       // role, leader, fault or halt state changed

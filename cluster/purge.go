@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // purgedKey is the Raft stable store key for the argument of the last [Node.PurgeLog].
@@ -24,7 +26,11 @@ func (n *Node) PurgeLog(ctx context.Context, index uint64) error {
 		return errLogDisabled
 	}
 	defer inst.pending.end()
-	return inst.guard.purge(ctx, index)
+	if err := inst.guard.dropBefore(ctx, index); err != nil {
+		chansync.Notify(inst.guard.scrubNeeded) // a compaction cannot copy a damaged entry
+		return err
+	}
+	return inst.guard.write("record purge", func() error { return inst.guard.inner.SetUint64(purgedKey, index) })
 }
 
 // Purged returns the index passed to the last successful [Node.PurgeLog] on this data
@@ -38,9 +44,9 @@ func (n *Node) Purged() uint64 {
 	return index
 }
 
-// purge deletes the entries before index, which Storage must have reached. The log thus
+// dropBefore erases the entries before index, which Storage must have reached. The log thus
 // keeps the entry of any snapshot that it sends, from which the follower continues.
-func (s *failStopLogStore) purge(ctx context.Context, index uint64) error {
+func (s *failStopLogStore) dropBefore(ctx context.Context, index uint64) error {
 	if err := s.truncating.Lock(ctx); err != nil {
 		return err
 	}
@@ -67,5 +73,5 @@ func (s *failStopLogStore) purge(ctx context.Context, index uint64) error {
 			return fmt.Errorf("compact log: %w", err)
 		}
 	}
-	return s.write("record purge", func() error { return s.inner.SetUint64(purgedKey, index) })
+	return nil
 }

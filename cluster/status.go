@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -50,6 +51,10 @@ type Status struct {
 	Parked    error  // why the node stopped permanently, or nil
 
 	WaitsText fmt.Stringer // Waits with the structure that translations need, or nil
+
+	// LogDamage describes applied log entries that were unreadable, or is nil. The node keeps
+	// working and drops them. It is cleared an hour after that.
+	LogDamage error
 }
 
 var awaitingPromotion = health.Plain(message.AwaitingPromotion)
@@ -73,6 +78,9 @@ func (n *Node) Status() Status {
 	}
 	if fault := n.health.fault(); fault != nil { // avoid a typed nil
 		s.Fault = fault
+	}
+	if damage := n.logDamage.Load(); damage != nil && time.Since(damage.at) < logDamageReportedFor {
+		s.LogDamage = damage.err
 	}
 
 	if inst := n.inst.Load(); inst != nil {

@@ -75,7 +75,9 @@ func (s *raftSupervisor) rereadFailedEntry(log LogStore) error {
 func (s *raftSupervisor) run(inst *raftInstance) {
 	n := s.node
 	for inst != nil {
+		stopScrubbing := n.startLogScrubber(inst)
 		s.serve(inst)
+		stopScrubbing()
 
 		fault := inst.guard.failure()
 		diskHealthy := errors.Is(fault, errStaleTail)

@@ -26,6 +26,7 @@ var (
 	DiskUnwritable  = define("disk_unwritable", Error, Self, message.DiskUnwritable)
 	DatabaseCorrupt = define("database_corrupt", Warning, Self, message.DatabaseCorrupt)
 	HistoryCorrupt  = define("history_corrupt", Warning, Self, message.HistoryCorrupt)
+	LogCorrupt      = define("log_corrupt", Warning, Self, message.LogCorrupt)
 	SheddingLow     = define("overloaded/low", Warning, Self, message.SheddingLow)
 	SheddingAll     = define("overloaded/all", Warning, Self, message.SheddingAll)
 )

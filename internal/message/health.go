@@ -43,6 +43,7 @@ const (
 	DatabaseCorrupt     = "part of state.db is unreadable, so replace this node or recover its data directory: %s"
 	HistoryCorrupt      = "the finished runs in %s are unreadable until the file is repaired from another node or a backup: %s"
 	MoreCorruptHistory  = "additional corrupt history files: %d"
+	LogCorrupt          = "part of the Raft log was unreadable, so check this node's disk: %s"
 	BackupFailed        = "the last backup failed: %s"
 	ArchivingFailed     = "log archiving failed, so point-in-time recovery does not cover recent changes: %s"
 	ArchiveCorrupt      = "an archive file is corrupt: %s"

@@ -64,6 +64,9 @@ func (n *Node) Health() Health {
 	h.Problems = append(h.Problems, n.Storage.MissingHistory()...)
 	h.OK = len(h.Problems) == 0
 
+	if st.LogDamage != nil {
+		h.Problems = append(h.Problems, health.LogCorrupt.New("", st.LogDamage.Error()))
+	}
 	if meta.Leap != nil {
 		h.Problems = append(h.Problems, health.ClockUnverified.New(""))
 	}

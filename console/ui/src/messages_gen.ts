@@ -145,6 +145,7 @@ export const patterns = [
   { id: 'ShardWorkerUnreachable', stored: false, pattern: /^this run is assigned to one specific worker, which is unreachable$/ },
   { id: 'CronStarMinute', stored: false, pattern: /^fires every minute of the hour; set the minute to 0 to fire once$/ },
   { id: 'HintRandomRange', stored: false, pattern: /^random ranges are not supported; use H for a stable hashed value$/ },
+  { id: 'LogCorrupt', stored: false, pattern: /^part of the Raft log was unreadable, so check this node's disk: (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'RejectedOverShare', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?), and tenant (?<b>"(?:[^"\\]|\\.)*"|'.+?') has more than twice its fair share of pending runs$/ },
   { id: 'AllSlotsBusy', stored: false, pattern: /^all (?<a>-?\d+) slots for task (?<b>"(?:[^"\\]|\\.)*"|'.+?') are in use; raise the workers' concurrency$/ },
   { id: 'CatchUpQueueFull', stored: false, pattern: /^the queue or tenant is at its MaxWaiting limit \(next check in (?<a>\S+)\)$/ },

@@ -360,6 +360,7 @@ export const messagesZh: Record<MessageID, string> = {
   BackupFailed: '上次备份失败：{a}',
   ArchivingFailed: '日志归档失败，时间点恢复不包含最近的更改：{a}',
   DatabaseCorrupt: 'state.db 的部分内容无法读取，请替换此节点或恢复其数据目录：{a}',
+  LogCorrupt: '部分 Raft 日志无法读取，请检查此节点的磁盘：{a}',
   HistoryCorrupt: '{a} 中的已结束运行无法读取，需要从其他节点或备份修复该文件：{b}',
   MoreCorruptHistory: '另有 {a} 个历史文件已损坏',
   ArchiveCorrupt: '归档文件已损坏：{a}',

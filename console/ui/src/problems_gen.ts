@@ -18,6 +18,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'disk_unwritable': 'DiskUnwritable',
   'database_corrupt': 'DatabaseCorrupt',
   'history_corrupt': 'HistoryCorrupt',
+  'log_corrupt': 'LogCorrupt',
   'overloaded/low': 'SheddingLow',
   'overloaded/all': 'SheddingAll',
   'backup_failed': 'BackupFailed',
