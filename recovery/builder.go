@@ -141,9 +141,12 @@ func (b *dataDirBuilder) openBackup(ctx context.Context, location string) (*back
 // applyBackup restores a backup into db and then verifies db, because a backup of a
 // corrupt database contains the same corrupt rows.
 func (b *dataDirBuilder) applyBackup(ctx context.Context, plan *backup.RestorePlan, db *boltstore.Store) (err error) {
+	reported := len(plan.Warnings)
 	if b.report.Replayed, err = plan.Apply(ctx, db, b.opts.progress); err != nil {
 		return err
 	}
+	b.report.Warnings = append(b.report.Warnings, plan.Warnings[reported:]...)
+
 	b.opts.progress("verifying the restored data", 0, 0)
 	if err = db.Verify(ctx); !nodeerr.IsCorruption(err) {
 		return err

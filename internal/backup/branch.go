@@ -41,6 +41,8 @@ type Branch struct {
 	Continuable bool // a writer that has its log could append to it
 	Busy        bool // another process with this node's ID is writing it
 	Foreign     bool // it is known that this data directory was not its last writer
+
+	Beat time.Time // of the last heartbeat with this node's ID, if Busy
 }
 
 // A Position identifies a point in a log. The timestamp distinguishes logs that have diverged.

@@ -18,11 +18,13 @@ import (
 )
 
 // A claim is a node's right to write its files in one branch of a backup directory. The
-// process holds the lock of the file NODE.writer there, which contains a [claimRecord].
+// process locks the empty file NODE.lock there, and stores a [claimRecord] in NODE.writer.
+// They are separate because nothing else can read a locked file on an SMB share.
 type claim struct {
-	dir    string
-	branch Branch // as admitted
-	file   *os.File
+	dir        string
+	branch     Branch   // as admitted
+	file       *os.File // locked
+	recordPath string
 }
 
 type claimRecord struct {
@@ -40,10 +42,13 @@ type claimReceipt struct {
 
 const (
 	claimSuffix = ".writer"
+	lockSuffix  = ".lock"
 	receiptFile = "backup-writer" // in the data directory
 )
 
 func claimPath(dir, node string) string { return filepath.Join(dir, archive.Escape(node)+claimSuffix) }
+
+func lockPath(dir, node string) string { return filepath.Join(dir, archive.Escape(node)+lockSuffix) }
 
 // acquireClaim locks the branch that the custodian assigns. Errors: see [Custodian.Admit].
 func (a *logArchiver) acquireClaim(ctx context.Context) (*claim, error) {
@@ -111,7 +116,10 @@ func (a *logArchiver) survey() (dirSurvey, error) {
 	s, node, receipt := surveyDir(all), a.replica.ID(), a.loadReceipt()
 	for _, b := range s.byID {
 		record, claimed := b.claims[node]
-		b.Continuable, b.Busy = b.isManaged(), isLocked(claimPath(b.files.Dir, node))
+		b.Continuable, b.Busy = b.isManaged(), isClaimed(b.files.Dir, node)
+		if i := slices.IndexFunc(b.heartbeats, func(h Heartbeat) bool { return h.Node == node }); i >= 0 {
+			b.Beat = b.heartbeats[i].Time
+		}
 		b.Foreign = receipt.Location == a.backupDir && claimed && (receipt.Branch != b.ID || receipt.Began != record.Began)
 	}
 	return s, nil
@@ -132,13 +140,13 @@ func (a *logArchiver) saveReceipt(own *Branch) {
 	_ = disk.WriteFile(filepath.Join(a.dataDir, receiptFile), bytes.NewReader(data)) // at worst, the next start begins a branch
 }
 
-// lock takes the node's claim file and stores record in it. On a file system without locks,
+// lock takes the node's lock and stores record. On a file system without locks,
 // only [archive.Writer.CheckIntact] notices a second writer.
 func (c *claim) lock(node string, record claimRecord) (err error) {
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
 		return err
 	}
-	if c.file, err = os.OpenFile(claimPath(c.dir, node), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
+	if c.file, err = os.OpenFile(lockPath(c.dir, node), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
 		return err
 	}
 	if errors.Is(disk.Lock(c.file), disk.ErrLocked) {
@@ -146,22 +154,38 @@ func (c *claim) lock(node string, record claimRecord) (err error) {
 	}
 
 	data, _ := json.Marshal(record)
-	_, err = c.file.WriteAt(data, 0)
+	c.recordPath = claimPath(c.dir, node)
+	err = overwrite(c.recordPath, data)
 	err = errors.Join(err, removeIfExists(filepath.Join(c.dir, expiresFile))) // it did not cover the writes to come
-	if err = errors.Join(err, c.file.Truncate(int64(len(data))), c.file.Sync(), disk.SyncDir(c.dir)); err != nil {
+	if err = errors.Join(err, disk.SyncDir(c.dir)); err != nil {
 		c.release()
 	}
 	return err
 }
 
-// isIntact reports whether the locked file is still in the directory.
+// overwrite durably replaces the contents of a file, which readers never find empty.
+func overwrite(path string, data []byte) error {
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	return errors.Join(err, f.Truncate(int64(len(data))), f.Sync(), f.Close())
+}
+
+// isIntact reports whether the claim's files are still in the directory.
 func (c *claim) isIntact() bool {
 	locked, err := c.file.Stat()
 	named, otherErr := os.Stat(c.file.Name())
-	return err == nil && otherErr == nil && os.SameFile(locked, named)
+	return err == nil && otherErr == nil && os.SameFile(locked, named) && exists(c.recordPath)
 }
 
-func (c *claim) release() { _ = c.file.Close() } // already synced
+func (c *claim) release() { _ = c.file.Close() } // nothing was written
+
+// isClaimed reports whether a process holds a node's claim. Release 9bc8fd90 locks the record.
+func isClaimed(dir, node string) bool {
+	return isLocked(lockPath(dir, node)) || isLocked(claimPath(dir, node))
+}
 
 func isLocked(path string) bool {
 	f, err := disk.OpenRemovable(path, os.O_RDWR)

@@ -34,6 +34,7 @@ type Location interface {
 //	The node finds                                   It
 //	a branch that ends within its log                continues that branch
 //	the same, but another process is writing it      writes nothing: it is a copy of that node
+//	the same, but it is locked without heartbeats    waits: a file server keeps a lost host's locks
 //	only branches with entries that its log lacks    holds the current ones and starts its own
 //
 // A branch thus has one writer per node and never mixes two logs. Calls to Admit and
@@ -46,6 +47,7 @@ type Custodian struct {
 
 	waitingSince time.Time // zero unless the last call to Admit was undecided
 	blockedBy    string    // ID of the busy branch that it waits for
+	blockerBeat  time.Time // that branch's Beat, once a stopping process would have written its last
 	refusal      error
 
 	mu       sync.Mutex
@@ -69,7 +71,7 @@ const (
 	// CheckInterval is the longest time between a writer's checks of its location.
 	CheckInterval = 5 * time.Minute
 
-	// A process that is stopping, or has crashed, looks busy for less than this.
+	// A process that is stopping writes heartbeats for less than this.
 	fenceAfter = 30 * time.Second
 
 	// A loss of files stays in Health long enough for an alert, although they are written again.
@@ -155,20 +157,30 @@ func (c *Custodian) chooseParent(log RaftLogReader, lineage Survey, a *Admission
 	}
 
 	// A copy stays blocked when the original's next entry makes their logs differ.
-	if a.Parent != nil && a.Parent.Busy {
-		c.blockedBy = a.Parent.ID
+	if a.Parent != nil && a.Parent.Busy && a.Parent.ID != c.blockedBy {
+		c.blockedBy, c.blockerBeat = a.Parent.ID, a.Parent.Beat
 	}
 	if b := lineage.find(c.blockedBy); b != nil && b.Busy {
-		reason := fmt.Errorf("another process with this node's ID is writing backup history %s in %s; if this data directory is a copy, restart it with another backup location", b.ID, c.location)
-		if c.waited() >= fenceAfter {
-			c.refusal = reason
-		}
-		return c.wait(reason)
+		return c.awaitWriter(b)
 	}
 	if b := newest[ahead]; b != nil && newest[contained] == nil {
 		return c.wait(fmt.Errorf("backup history %s in %s has entries up to %d, which this node has not applied", b.ID, c.location, b.Index))
 	}
 	return nil
+}
+
+// awaitWriter returns why the busy branch b blocks this node. It refuses the location only if a
+// new heartbeat shows that the other process is alive, which its lock does not.
+func (c *Custodian) awaitWriter(b *Branch) error {
+	if c.waited() < fenceAfter || c.blockerBeat.IsZero() {
+		c.blockerBeat = b.Beat
+	}
+	if !b.Beat.After(c.blockerBeat) {
+		return c.wait(fmt.Errorf("another process with this node's ID has claimed backup history %s in %s; waiting for that claim to end", b.ID, c.location))
+	}
+
+	c.refusal = fmt.Errorf("another process with this node's ID is writing backup history %s in %s; if this data directory is a copy, restart it with another backup location", b.ID, c.location)
+	return c.refusal
 }
 
 func (c *Custodian) waited() time.Duration {

@@ -37,6 +37,9 @@ type NodeToBackUp struct {
 	WriteSnapshot func(ctx context.Context, w io.Writer) (store.Meta, error) // see [ReplicaToBackUp]
 	Clock         clock.Clock
 	Logger        *slog.Logger
+
+	// UnreadableFiles names the history files of which the node has no intact copy.
+	UnreadableFiles func() []string
 }
 
 // OffsiteUploadStatus is the progress of the leader's uploads. It is zero on other nodes.

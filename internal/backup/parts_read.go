@@ -73,7 +73,8 @@ func (o *Opener) Open(ctx context.Context, from PartStore, index *parts.Index) (
 	return o.open(ctx, from, index, func(parts.Part) bool { return true })
 }
 
-// OpenReadable is like [Opener.Open], but leaves out the history files that are missing or corrupt.
+// OpenReadable is like [Opener.Open], but leaves out the history files that are missing or
+// corrupt; see [SkippedParts].
 func (o *Opener) OpenReadable(ctx context.Context, from PartStore, index *parts.Index) (io.ReadCloser, error) {
 	return o.open(ctx, from, index, func(p parts.Part) bool { return p.File == "" })
 }
@@ -82,9 +83,7 @@ func (o *Opener) open(ctx context.Context, from PartStore, index *parts.Index, r
 	read := func(ctx context.Context, p parts.Part) ([]byte, error) {
 		data, err := readPart(ctx, from, o.Keys, p)
 		if errors.Is(err, store.ErrCorrupt) {
-			if o.corrupt.Store(from.Path(p.Name), err); !required(p) {
-				return nil, nil
-			}
+			o.corrupt.Store(from.Path(p.Name), err)
 		}
 		return data, err
 	}
@@ -97,7 +96,7 @@ func (o *Opener) open(ctx context.Context, from PartStore, index *parts.Index, r
 		}
 	}
 
-	r := &partsReader{all: Prefetch(ctx, index.Parts, partPrefetch, read)}
+	r := &partsReader{all: Prefetch(ctx, index.Parts, partPrefetch, read), unread: index.Parts, required: required}
 	r.Reader = parts.Join(r.nextPart)
 	return r, nil
 }
@@ -135,9 +134,13 @@ func missingPartsError(from PartStore, index *parts.Index, missing []parts.Part)
 // A partsReader joins parts. It starts no goroutine until it is read.
 type partsReader struct {
 	io.Reader
-	all  iter.Seq2[[]byte, error] // nil data is skipped
+	all  iter.Seq2[[]byte, error]
 	next func() ([]byte, error, bool)
 	stop func()
+
+	unread   []parts.Part
+	required func(parts.Part) bool
+	skipped  []SkippedPart
 }
 
 func (r *partsReader) nextPart() ([]byte, error) {
@@ -145,17 +148,37 @@ func (r *partsReader) nextPart() ([]byte, error) {
 		r.next, r.stop = iter.Pull2(r.all)
 	}
 	for {
-		if data, err, more := r.next(); !more {
+		data, err, more := r.next()
+		if !more {
 			return nil, io.EOF
-		} else if data != nil || err != nil {
+		}
+		p := r.unread[0]
+		r.unread = r.unread[1:]
+		if r.required(p) || !errors.Is(err, store.ErrCorrupt) {
 			return data, err
 		}
+		r.skipped = append(r.skipped, SkippedPart{p.File, err})
 	}
 }
 
 func (r *partsReader) Close() error {
 	if r.stop != nil {
 		r.stop()
+	}
+	return nil
+}
+
+// A SkippedPart is a copy of a history file that could not be read.
+type SkippedPart struct {
+	File string
+	Err  error // names the path or object
+}
+
+// SkippedParts returns what a backup from [Opener.OpenReadable] has left out so far. It
+// returns nil for any other backup.
+func SkippedParts(backup io.Reader) []SkippedPart {
+	if r, ok := backup.(*partsReader); ok {
+		return r.skipped
 	}
 	return nil
 }

@@ -15,6 +15,9 @@ type Series struct {
 	Branch    *Branch
 	Snapshots []Snapshot // oldest first
 
+	// Pinned names the snapshots that may have the only copy of a history file.
+	Pinned map[string]bool
+
 	// Parent is an earlier series whose log this one continues after the index Start, or nil.
 	Parent *Series
 	Start  uint64
@@ -64,6 +67,7 @@ func (p Plan) Discard(s *Series) {
 
 // Plan selects the expired files in the series of one lineage. It retains the latest state of
 // each, unless its branch or its departed node has expired, and all that such a state builds on.
+// Unless r.Keep is set, it also retains the pinned snapshots.
 func (r Retention) Plan(all []*Series, now time.Time) Plan {
 	plan, cutoff := make(Plan), now.Add(-r.Window)
 	if r.Keep > 0 {
@@ -95,7 +99,13 @@ func (r Retention) Plan(all []*Series, now time.Time) Plan {
 	}
 
 	for _, s := range all {
-		if base, found := oldestNeeded[s]; !found {
+		base, found := oldestNeeded[s]
+		pinned := slices.IndexFunc(s.Snapshots, func(snapshot Snapshot) bool { return s.Pinned[snapshot.Name] })
+		if pinned >= 0 && (!found || pinned < base) {
+			base, found = pinned, true
+		}
+
+		if !found {
 			plan.Discard(s)
 		} else if base >= 0 {
 			plan[s] = deletion{snapshots: s.Snapshots[:base], logBefore: s.Snapshots[base].Index}

@@ -123,7 +123,7 @@ func (d *dirSeriesStore) Remove(_ context.Context, s *Series) error {
 	}
 
 	var err error
-	for _, pattern := range []string{"*" + claimSuffix, "*" + unfinishedSuffix, "*" + archive.BeginningSuffix, holdFile, releasedFile, expiresFile} {
+	for _, pattern := range []string{"*" + claimSuffix, "*" + lockSuffix, "*" + unfinishedSuffix, "*" + archive.BeginningSuffix, holdFile, releasedFile, expiresFile} {
 		for _, path := range disk.Glob(dir, pattern) {
 			err = errors.Join(err, removeIfExists(path))
 		}

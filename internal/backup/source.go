@@ -112,7 +112,8 @@ func (p *RestorePlan) OpenSnapshot(open func() (io.ReadCloser, error)) error {
 }
 
 // Apply replaces the contents of db with p.Snapshot, then replays the log entries in
-// p.Entries. It closes the snapshot and returns the number of entries replayed.
+// p.Entries. It closes the snapshot and returns the number of entries replayed. It adds
+// the history files that it could not read to p.Warnings.
 func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress ProgressFunc) (replayed uint64, err error) {
 	replayed, loaded, err := p.applyFrom(ctx, p.Snapshot, db, progress)
 	if loaded || !errors.Is(err, store.ErrCorrupt) {
@@ -125,6 +126,7 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 			replayed, loaded, fallbackErr = p.applyFrom(ctx, snapshot, db, progress)
 		}
 		if fallbackErr == nil {
+			p.warnOfSkipped(SkippedParts(snapshot))
 			return replayed, nil
 		}
 		if loaded || !errors.Is(fallbackErr, store.ErrCorrupt) {
@@ -132,6 +134,17 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 		}
 	}
 	return 0, err
+}
+
+func (p *RestorePlan) warnOfSkipped(skipped []SkippedPart) {
+	const maxListed = 10
+	for _, part := range skipped[:min(len(skipped), maxListed)] {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the finished runs in %s were not restored: %v", part.File, part.Err))
+	}
+	if len(skipped) > 0 {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("history files not restored: %d; run `escapement verify` on the backups for details; "+
+			"a node that backs up to the same location keeps their parts, and fetches them once they are readable", len(skipped)))
+	}
 }
 
 // applyFrom loads snapshot into db, closes the snapshot and replays the plan's log

@@ -122,6 +122,7 @@ func (s *Service) inspect() (backupNeeded bool) {
 	// The files in use must look recent too, even if the node is idle.
 	now := s.clock.Now()
 	_ = os.Chtimes(c.file.Name(), now, now)
+	_ = os.Chtimes(c.recordPath, now, now)
 	if segments, _ := archive.List(c.dir, archive.SegmentSuffix); len(archive.OfNode(node, segments)) > 0 {
 		segments = archive.OfNode(node, segments)
 		_ = os.Chtimes(segments[len(segments)-1].Path, now, now)

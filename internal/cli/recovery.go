@@ -139,7 +139,7 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 // checkComplete names the histories whose backups all lack parts. Like an empty location, one
 // without any complete backup is an error.
 func (c *recoveryCommands) checkComplete(histories []recovery.History) error {
-	const lacksParts = "every backup of history %s lacks parts; an incremental backup needs its .parts directory"
+	const lacksParts = "every backup of history %s lacks parts; an incremental backup needs its .parts directory, and objects in an archive storage class must be thawed"
 	var incomplete []string
 	anyComplete := false
 	for _, h := range histories {

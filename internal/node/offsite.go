@@ -19,6 +19,7 @@ func (n *Node) startOffsite(ctx context.Context) {
 	}
 	n.cfg.Offsite.Start(ctx, backup.NodeToBackUp{
 		DataDir: n.cfg.Dir, Raft: n.Replica.Raft(), WriteSnapshot: n.Replica.WriteSnapshot, Clock: n.cfg.Clock, Logger: n.log,
+		UnreadableFiles: n.Storage.UnreadableFiles,
 	})
 }
 

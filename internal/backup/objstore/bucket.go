@@ -39,7 +39,7 @@ type Object struct {
 
 // ErrArchived means that an object cannot be read until it is thawed. It matches
 // [store.ErrCorrupt], so that a restore falls back to other objects.
-var ErrArchived error = &store.CorruptError{Reason: "the object is in an archive storage class; thaw it, as with `aws s3api restore-object`"}
+var ErrArchived error = &store.CorruptError{Reason: "the object is in an archive storage class, so thaw it, as with `aws s3api restore-object`"}
 
 const (
 	maxPageSize    = 1000

@@ -153,13 +153,21 @@ func (s *leaderTermBackup) describeBranch() {
 // A backupCatalog lists a bucket's backups, grouped by leader term, oldest first.
 type backupCatalog []*leaderTermBackup
 
-func loadCatalog(ctx context.Context, b Bucket) (c backupCatalog, err error) {
+// loadCatalog lists the streams and their holds, and reads the streams that are not in known.
+func loadCatalog(ctx context.Context, b Bucket, known backupCatalog) (c backupCatalog, err error) {
 	streams, err := listStreams(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 
-	load := func(ctx context.Context, s *leaderTermBackup) (*leaderTermBackup, error) { return s, s.load(ctx, b) }
+	load := func(ctx context.Context, s *leaderTermBackup) (*leaderTermBackup, error) {
+		if cached := known.find(s.id); cached != nil {
+			reused := *cached
+			reused.branch = s.branch
+			return &reused, nil
+		}
+		return s, s.load(ctx, b)
+	}
 	for s, err := range backup.Prefetch(ctx, streams, maxDownloads, load) {
 		if err != nil {
 			return nil, err

@@ -35,8 +35,11 @@ type memBucket struct {
 	t                *testing.T
 	readKeys         crypt.Keys
 	snapshotInterval time.Duration // overrides that of policy
+	retention        time.Duration // likewise
 
 	hang, loseReplies, rejectSnapshots atomic.Bool
+
+	reads atomic.Int64 // calls to Get and List
 
 	mu       sync.Mutex
 	objects  map[string][]byte
@@ -89,6 +92,7 @@ func (b *memBucket) swap(key string, data []byte) (old []byte) {
 }
 
 func (b *memBucket) Get(_ context.Context, key string, offset int64) (io.ReadCloser, error) {
+	b.reads.Add(1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.objects[key] == nil {
@@ -109,6 +113,7 @@ func (b *memBucket) keys(containing string) []string {
 
 func (b *memBucket) List(ctx context.Context, dir, after string, _ int) iter.Seq2[objstore.Object, error] {
 	return func(yield func(objstore.Object, error) bool) {
+		b.reads.Add(1)
 		if err := b.wait(ctx); err != nil {
 			yield(objstore.Object{}, err)
 			return
@@ -136,6 +141,7 @@ var policy = objstore.UploadPolicy{SyncInterval: time.Second, SnapshotInterval: 
 func (b *memBucket) options(more ...scheduler.Option) []scheduler.Option {
 	policy := policy
 	policy.SnapshotInterval = cmp.Or(b.snapshotInterval, policy.SnapshotInterval)
+	policy.Retention = cmp.Or(b.retention, policy.Retention)
 	return append([]scheduler.Option{
 		apitest.Quiet, apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 		apitest.Root.Offsite(func() backup.OffsiteUploader { return objstore.NewUploader(b, policy) }),

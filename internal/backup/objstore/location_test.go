@@ -17,6 +17,8 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/threshold"
@@ -328,7 +330,7 @@ func TestLongLocation_FilesOfFormerNodeExpire(t *testing.T) {
 	inEachLocation(t, func(t *testing.T, l *location) {
 		o, in := &operator{location: l, random: rand.New(rand.NewPCG(0, 0))}, newInstance(t.TempDir(), nil)
 		o.work(in)
-		former := slices.DeleteFunc(l.files(), func(file string) bool { return strings.HasSuffix(file, ".writer") })
+		former := slices.DeleteFunc(l.files(), func(file string) bool { return strings.HasSuffix(file, ".writer") || strings.HasSuffix(file, ".lock") })
 		o.handOver(in)
 		time.Sleep(policy.SnapshotInterval + time.Minute)
 		r, err := l.restoreAt("", in.acked[0].at)
@@ -472,5 +474,87 @@ func TestLongAutoRestore_WarnsOfPurgedRunsOnly(t *testing.T) {
 
 		apitest.WantState(t, l.start(t.TempDir(), 0), ids[0], scheduler.Succeeded)
 		apitest.WantEqual(t, "warnings", log.CountLines("the cluster purged data"), 1)
+	})
+}
+
+func TestLongLocation_RestoredNodeFetchesPartsThatReturn(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		s := l.start(t.TempDir(), 1)
+		ids := finish(t, s, 5)
+		time.Sleep(2 * policy.Retention) // the log no longer has the runs
+		l.stop(s)
+
+		index, err := parts.DecodeIndex(l.read(l.snapshots()[0].Name))
+		noError(t, err)
+		history := index.Parts[slices.IndexFunc(index.Parts, func(p parts.Part) bool { return p.File != "" })]
+		files := l.files()
+		file := files[slices.IndexFunc(files, func(file string) bool { return strings.Contains(file, history.Name) })]
+		intact := l.read(file)
+		l.remove(file)
+
+		s = l.start(l.wantRuns(1).dir, 0)
+		time.Sleep(2 * policy.Retention)
+		wantReason(t, s, history.Name)
+
+		l.write(file, intact)
+		time.Sleep(15 * time.Minute)
+		wantReason(t, s, "")
+		for _, id := range ids {
+			apitest.WantState(t, s, id, scheduler.Succeeded)
+		}
+	})
+}
+
+// lock locks the location's only file with a suffix.
+func (l *location) lock(suffix string) (*os.File, error) {
+	files := slices.DeleteFunc(l.files(), func(file string) bool { return !strings.HasSuffix(file, suffix) })
+	f, err := os.OpenFile(files[0], os.O_RDWR, 0)
+	noError(l.t, err)
+	l.t.Cleanup(func() { f.Close() })
+	return f, disk.Lock(f)
+}
+
+// An NFS server keeps the locks of a lost host for its lease time.
+func TestLongLocation_ResumesAfterStaleLock(t *testing.T) {
+	for holder, suffix := range map[string]string{"this release": ".lock", "9bc8fd90": ".writer"} {
+		t.Run(holder, func(t *testing.T) {
+			inEachLocation(t, func(t *testing.T, l *location) {
+				if _, isDir := l.source.(backup.DirSource); !isDir {
+					t.Skip("a bucket has no locks")
+				}
+				dir := t.TempDir()
+				l.stopAsIfCrashed(t, l.start(dir, 1))
+				stale, err := l.lock(suffix)
+				noError(t, err)
+
+				s := l.start(dir, 2)
+				time.Sleep(90 * time.Second)
+				wantReason(t, s, "waiting for that claim")
+				l.wantRuns(1)
+
+				noError(t, stale.Close())
+				time.Sleep(2 * time.Second)
+				l.wantRuns(3)
+				time.Sleep(2 * time.Minute)
+				wantReason(t, s, "")
+			})
+		})
+	}
+}
+
+// On an SMB share, a locked file cannot be read.
+func TestLocation_LocksNoFileWithContents(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		if _, isDir := l.source.(backup.DirSource); !isDir {
+			t.Skip("a bucket has no locks")
+		}
+		l.start(t.TempDir(), 1)
+		var lockedSizes []int
+		for _, file := range l.files() {
+			if _, err := l.lock(file); err != nil {
+				lockedSizes = append(lockedSizes, len(l.read(file)))
+			}
+		}
+		apitest.WantEqual(t, "sizes of the locked files", lockedSizes, []int{0})
 	})
 }

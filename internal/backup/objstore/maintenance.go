@@ -106,7 +106,7 @@ func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 	defer spool.Close()           //nolint:errcheck // temporary file
 
 	s := snapshotObject{stream: w.id, created: w.node.Clock.Now().UnixNano()}
-	logBytes := w.logBytes.Load()
+	logBytes, lacked := w.logBytes.Load(), w.node.UnreadableFiles()
 	builder := backup.Builder{
 		Keys: w.Keys, Dir: w.lineage + parts.DirSuffix, Stored: reusable, Put: w.putPart,
 		Compress: func(out io.Writer) io.WriteCloser { return newSnapshotEncoder(out) },
@@ -127,6 +127,7 @@ func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 		return err
 	}
 	w.setBase(s)
+	w.lacked = lacked
 	w.logBytes.Add(-logBytes)
 	w.node.Logger.Info("snapshot uploaded", keyObject, s.key())
 	return nil
@@ -143,10 +144,11 @@ func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pruneTimeout)
 	defer cancel()
 	uploaded := w.headIndex.Load()
-	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage)
+	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage, w.settledStreams())
 	if err != nil {
 		return err
 	}
+	w.catalog = c
 	own := c.find(w.id)
 	if own == nil || own.manifestErr != nil || w.base.Index > 0 && !own.branch.Restorable {
 		w.custodian.ReportLoss("backup history " + w.id + " is missing or has no snapshot")
@@ -173,6 +175,30 @@ func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 	return err
 }
 
+// settledStreams returns the streams that a check need not read again, which keeps its cost
+// independent of Retention. Their writers have stopped, the latest state does not need them,
+// and nothing in them is about to expire. Each new stream begins by reading them all.
+func (w *leaderTermBackupWriter) settledStreams() (settled backupCatalog) {
+	cutoff := w.node.Clock.Now().Add(pruneTimeout - w.policy.Retention)
+	for _, s := range w.catalog {
+		ended := s.branch.Superseded && s.heartbeat != nil && !s.heartbeat.Running
+		unused := s.id != w.base.stream && s.lastWrite() < w.base.created
+		if ended && (s.lineage != w.lineage || unused && utc(s.started).After(cutoff)) {
+			settled = append(settled, s)
+		}
+	}
+	return settled
+}
+
+// unreadableFiles returns the history files that the node lacks, or lacked at any check since
+// its last snapshot. A repaired file is safe only once a snapshot has it.
+func (w *leaderTermBackupWriter) unreadableFiles() []string {
+	w.lacked = append(w.lacked, w.node.UnreadableFiles()...)
+	slices.Sort(w.lacked)
+	w.lacked = slices.Compact(w.lacked)
+	return w.lacked
+}
+
 // prune looks for lost objects of the lineage c, and deletes the expired ones.
 func (w *leaderTermBackupWriter) prune(ctx context.Context, b Bucket, stored *storedParts, c backupCatalog, uploaded uint64) error {
 	files, err := newSeriesStore(b, c)
@@ -192,6 +218,9 @@ func (w *leaderTermBackupWriter) prune(ctx context.Context, b Bucket, stored *st
 	}
 	err = errors.Join(err, w.checkComplete(ctx, c.find(w.id), uploaded))
 
+	if pinErr := files.pinCopiesOf(ctx, w.unreadableFiles()); pinErr != nil {
+		return errors.Join(err, pinErr)
+	}
 	var plan backup.Plan
 	if !w.replaceBase { // otherwise a restore needs the older snapshots
 		plan = backup.Retention{Window: w.policy.Retention}.Plan(files.series, w.node.Clock.Now())

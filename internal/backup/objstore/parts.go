@@ -60,12 +60,12 @@ func listParts(ctx context.Context, b Bucket, dir string) (*storedParts, error) 
 
 // loadPartsAndCatalog lists the parts first. A stream's manifest precedes its parts, so a
 // part's stream is then absent from the catalog only if it was deleted.
-func loadPartsAndCatalog(ctx context.Context, b Bucket, lineage string) (*storedParts, backupCatalog, error) {
+func loadPartsAndCatalog(ctx context.Context, b Bucket, lineage string, known backupCatalog) (*storedParts, backupCatalog, error) {
 	stored, err := listParts(ctx, b, lineage+parts.DirSuffix)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := loadCatalog(ctx, b)
+	c, err := loadCatalog(ctx, b, known)
 	return stored, c, err
 }
 

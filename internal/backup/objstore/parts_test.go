@@ -3,6 +3,7 @@ package objstore_test
 import (
 	"crypto/sha256"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/encryption"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/objstore"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/threshold"
@@ -277,4 +279,52 @@ func TestUploader_SuppliesLostHistoryFiles(t *testing.T) {
 			apitest.WantState(t, s, id, scheduler.Succeeded)
 		}
 	})
+}
+
+func TestLongAutoRestore_NamesArchivedPartsAndKeepsThem(t *testing.T) {
+	for name, later := range map[string]string{"parts": ".parts/", "then their index": ".index"} {
+		t.Run(name, func(t *testing.T) {
+			withSmallParts(t, func(t *testing.T, b *memBucket) {
+				s := b.start(t.TempDir())
+				ids := finish(t, s, 5)
+				time.Sleep(2 * policy.Retention) // the log no longer has the runs
+				apitest.Shutdown(t, s)
+				replaced, archivedLater := b.histories()[0].ID, b.keys(later)
+				var part string
+				for key, file := range b.listedParts() {
+					if file != "" {
+						part = key
+					}
+				}
+				b.archived.Store(part, true)
+
+				var log apitest.LogBuffer
+				dir := t.TempDir()
+				s = b.start(dir, scheduler.WithAutoRestore(), log.Capture(slog.LevelWarn))
+				apitest.WantEqual(t, "warnings with the object and the remedy", log.CountLines(part+": "+objstore.ErrArchived.Error()), 1)
+				time.Sleep(time.Minute)
+				wantReason(t, s, part)
+				wantReason(t, s, "thaw")
+				apitest.WantEqual(t, "claims of a repair", log.CountLines("from another node\""), 0)
+
+				for _, key := range archivedLater {
+					b.archived.Store(key, true)
+				}
+				apitest.Shutdown(t, s)
+				time.Sleep(policy.Retention)
+				s = b.start(dir)
+				time.Sleep(2 * policy.Retention)
+				b.wantObjects(part, 1)
+
+				b.archived.Clear()
+				time.Sleep(3 * policy.Retention)
+				for _, id := range ids {
+					apitest.WantState(t, s, id, scheduler.Succeeded)
+				}
+				wantReason(t, s, "")
+				b.wantFinished("", 5)
+				b.wantObjects(replaced+"/", 0)
+			})
+		})
+	}
 }

@@ -11,7 +11,7 @@ import (
 
 // reusableParts returns the sizes of the stored parts that the next snapshot may list.
 func (w *leaderTermBackupWriter) reusableParts(ctx context.Context) (map[string]int64, error) {
-	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage)
+	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -62,6 +62,37 @@ func (f *seriesStore) addParts(ctx context.Context, stored *storedParts) (snapsh
 	return indexes, nil
 }
 
+// pinCopiesOf pins the newest snapshot that lists each copy of the named history files. It also
+// pins the snapshots whose index is archived, since they may list one.
+func (f *seriesStore) pinCopiesOf(ctx context.Context, files []string) error {
+	if len(files) == 0 {
+		return nil
+	}
+	snapshots := f.catalog.snapshots()
+	indexes, outdated, err := readIndexes(ctx, f.bucket, snapshots)
+	if err != nil {
+		return err
+	}
+
+	pinned, seen := make(map[string]bool), make(map[string]bool)
+	for _, s := range snapshots {
+		if indexes[s] == nil {
+			pinned[s.key()] = s.incremental && outdated
+			continue
+		}
+		for _, p := range backup.HistoryFilesOf(files, indexes[s]).Parts {
+			if !seen[p.Name] {
+				seen[p.Name] = true
+				pinned[s.key()] = true
+			}
+		}
+	}
+	for _, s := range f.series {
+		s.Pinned = pinned
+	}
+	return nil
+}
+
 func (f *seriesStore) Delete(ctx context.Context, keys []string) error {
 	return deleteObjects(ctx, f.bucket, keys)
 }
@@ -96,7 +127,7 @@ func (src RestoreSource) DeleteHistory(ctx context.Context, id string) error {
 	}
 	var stored *storedParts
 	if s := c.find(id); s != nil {
-		if stored, c, err = loadPartsAndCatalog(ctx, src.Bucket, s.lineage); err != nil {
+		if stored, c, err = loadPartsAndCatalog(ctx, src.Bucket, s.lineage, nil); err != nil {
 			return err
 		}
 	}

@@ -29,7 +29,7 @@ type RestoreSource struct {
 func (src RestoreSource) String() string { return src.Bucket.String() }
 
 func (src RestoreSource) catalog(ctx context.Context) (backupCatalog, error) {
-	c, err := loadCatalog(ctx, src.Bucket)
+	c, err := loadCatalog(ctx, src.Bucket, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,7 @@ type leaderTermBackupWriter struct {
 	snapshotFailed bool           // the next attempt reuses the parts that the last one uploaded
 	swept          uint64         // hash of the snapshots and parts at the last sweep
 	incomplete     map[string]int // by key, the parts that each snapshot lacked then
+	catalog        backupCatalog  // as of the last check
 
 	firstAttempt      chan struct{} // closed once a snapshot exists or an attempt has failed
 	logBytes          atomic.Int64  // uploaded since base
@@ -63,7 +64,7 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	if err := u.custodian.Refusal(); err != nil {
 		return nil, err
 	}
-	c, err := loadCatalog(ctx, u.Bucket)
+	c, err := loadCatalog(ctx, u.Bucket, nil)
 	if err != nil || !u.leadsIn(term) {
 		return nil, err
 	}
@@ -73,6 +74,9 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 		h := s.heartbeat
 		isOwn := s.id == u.lastStream || h != nil && h.Directory != "" && h.Directory == u.directory
 		s.branch.Busy = h != nil && h.Node == u.node.Raft.Status().ID && h.Recent(u.node.Clock.Now()) && !isOwn
+		if s.branch.Busy {
+			s.branch.Beat = h.Time
+		}
 	}
 	survey := c.survey()
 	admission, err := u.custodian.Admit(ctx, u.node.Raft, survey)
@@ -81,7 +85,7 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	}
 
 	s := u.newStream(c, admission)
-	w := &leaderTermBackupWriter{Uploader: u, id: s.id, lineage: s.lineage, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
+	w := &leaderTermBackupWriter{Uploader: u, id: s.id, lineage: s.lineage, term: term, encoder: newChunkEncoder(), head: s.Start, catalog: c, firstAttempt: make(chan struct{})}
 	if err := w.putManifest(ctx, s.leaderTermBackupManifest); err != nil {
 		return nil, err
 	}

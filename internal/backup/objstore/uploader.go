@@ -42,6 +42,8 @@ type Uploader struct {
 	writer     *leaderTermBackupWriter // nil unless leading; owned by run
 	lastStream string                  // ID of the latest that it wrote; owned by run
 
+	lacked []string // see unreadableFiles; owned by the writer's maintenance goroutine
+
 	uploaded atomic.Uint64 // see Uploaded
 
 	mu     sync.Mutex

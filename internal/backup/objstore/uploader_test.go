@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
@@ -270,5 +271,27 @@ func TestLongUploader_LimitsVersionsOfHeartbeat(t *testing.T) {
 		b.wantObjects(first, 0)
 		b.wantRuns("", latest, 1)
 		wantReason(t, s, "")
+	})
+}
+
+func TestLongUploader_CheckDoesNotRereadEndedStreams(t *testing.T) {
+	withBucket(t, func(t *testing.T, b *memBucket) {
+		b.snapshotInterval, b.retention = 20*time.Minute, time.Hour
+		dir := t.TempDir()
+		for range 42 {
+			b.runOnce(dir, 1)
+		}
+		b.start(dir)
+		time.Sleep(b.snapshotInterval + time.Minute)
+
+		b.reads.Store(0)
+		time.Sleep(backup.CheckInterval)
+		if got := b.reads.Load(); got == 0 || got > 10 {
+			t.Errorf("a check of 43 streams took %d requests, want 1 to 10", got)
+		}
+
+		time.Sleep(b.retention)
+		b.wantObjects("stream.json", 1)
+		b.wantRuns("", latest, 42)
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -47,7 +48,8 @@ type historyRepairer struct {
 	offsite backup.HistoryFileSource // may be nil
 	log     *slog.Logger
 
-	catchUp *historyCatchUp
+	catchUp          *historyCatchUp
+	unreadableCopies *sync.Map // see [Service]
 
 	searched map[[2]string]bool // backups that lack an intact copy, by path and file name
 	received time.Time          // when a peer last sent a whole range of runs
@@ -78,8 +80,9 @@ func (r *historyRepairer) completeSnapshot(ctx context.Context) {
 	for r.received = time.Now(); ; {
 		mayExist := false
 		for _, f := range r.db.CorruptFiles() {
-			unsettled, err := r.repairFromPeers(ctx, f.Name)
-			if mayExist = mayExist || unsettled; err == nil {
+			repaired, unsettled, _ := r.repairFromPeers(ctx, f.Name) // run logs the failures
+			mayExist = mayExist || unsettled
+			if repaired {
 				r.log.Warn("took a history file that the snapshot lacked from another node", keyFile, f.Name, keyError, f.Reason)
 			}
 		}
@@ -101,12 +104,13 @@ func (r *historyRepairer) run(ctx context.Context) {
 		corrupt := r.db.CorruptFiles()
 		if len(corrupt) == 0 {
 			interval, r.searched = historyRepairInterval, nil
+			r.unreadableCopies.Clear()
 			continue
 		}
 
 		var failures error
 		for _, f := range corrupt {
-			_, err := r.repairFromPeers(ctx, f.Name)
+			_, _, err := r.repairFromPeers(ctx, f.Name)
 			failures = errors.Join(failures, err)
 		}
 		failures = errors.Join(failures, r.repairFromBackups(ctx), r.repairFromOffsite(ctx))
@@ -129,7 +133,7 @@ func (r *historyRepairer) run(ctx context.Context) {
 
 // repairFromPeers tries each peer in turn. If all fail, mayExist is false only if each
 // has answered that its copy is corrupt.
-func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (mayExist bool, failures error) {
+func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (repaired, mayExist bool, failures error) {
 	for _, m := range r.replica.Meta().Nodes {
 		if m.ID == r.replica.ID() {
 			continue
@@ -138,12 +142,12 @@ func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (may
 			return r.fetch(ctx, m.ID, HistoryRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex, ReportCorrupt: true})
 		})
 		if err == nil || errors.Is(err, store.ErrNotFound) {
-			return false, nil
+			return err == nil, false, nil
 		}
 		mayExist = mayExist || !errors.Is(err, errPeerCorrupt)
 		failures = errors.Join(failures, fmt.Errorf("node %q: %w", m.ID, err))
 	}
-	return mayExist, failures
+	return false, mayExist, failures
 }
 
 // fetch yields the runs that a peer has for req, as [boltstore.Store.RepairFile] requires.
@@ -186,8 +190,8 @@ func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *Histo
 	return runs, page.Next, r.replica.AwaitStored(ctx, page.Index)
 }
 
-// repairFromBackups searches the backup history that this node writes, newest first. Only the
-// backups that it wrote are likely to have its files.
+// repairFromBackups searches the backup history that this node writes and those that it was
+// restored from, newest first. Other nodes' backups are unlikely to have its files.
 func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error) {
 	if r.backups == nil || len(r.db.CorruptFiles()) == 0 {
 		return nil
@@ -200,7 +204,12 @@ func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error
 		r.searched = make(map[[2]string]bool)
 	}
 
-	for _, b := range slices.Backward(a.Backups) {
+	backups := a.Backups
+	for earlier := a.Predecessor(); earlier != nil; earlier = earlier.Predecessor() {
+		backups = slices.Concat(earlier.Backups, backups)
+	}
+
+	for _, b := range slices.Backward(backups) {
 		wanted := slices.DeleteFunc(r.db.CorruptFiles(), func(f boltstore.CorruptFile) bool { return r.searched[[2]string{b.Path, f.Name}] })
 		if len(wanted) == 0 {
 			continue
@@ -232,7 +241,14 @@ func (r *historyRepairer) repairFrom(ctx context.Context, source backup.HistoryF
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.db.RepairFromBackup(ctx, files), files.Close())
+	err = errors.Join(r.db.RepairFromBackup(ctx, files), files.Close())
+	for _, part := range backup.SkippedParts(files) {
+		r.unreadableCopies.Store(part.File, part.Err)
+		if err == nil { // not ErrCorrupt, which would end the search: the part may be thawed or put back
+			err = fmt.Errorf("%s: %v", source, part.Err)
+		}
+	}
+	return err
 }
 
 // A HistoryRequest asks for the finished runs of a segment from First to Last, newest first.

@@ -61,6 +61,9 @@ type Service struct {
 	purger    *purger
 	catchUp   historyCatchUp
 	throttle  *throttle.CPUBudget // shared by all work on the archive
+
+	filesChecked     sync.Once
+	unreadableCopies sync.Map // by history file, why its copy in the backups could not be read
 }
 
 // New returns the service for r without starting it.

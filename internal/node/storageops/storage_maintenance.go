@@ -2,6 +2,7 @@ package storageops
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
@@ -22,7 +23,7 @@ func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
 		db.Maintain(ctx, func(err error) { s.log.Warn("storage maintenance failed; retrying later", keyError, err) })
 	})
 
-	repairer := &historyRepairer{db: db, replica: s.replica, peers: s.peers, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log, catchUp: &s.catchUp}
+	repairer := &historyRepairer{db: db, replica: s.replica, peers: s.peers, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log, catchUp: &s.catchUp, unreadableCopies: &s.unreadableCopies}
 	if s.cfg.Backups.Dir != "" {
 		repairer.backups = s.Backups
 	}
@@ -37,6 +38,9 @@ func (s *Service) CorruptHistory() (problems []health.Problem) {
 		return nil
 	}
 	for _, f := range db.CorruptFiles() {
+		if err, ok := s.unreadableCopies.Load(f.Name); ok {
+			f.Reason += fmt.Sprintf(", and its backup is unreadable: %v", err)
+		}
 		problems = append(problems, health.HistoryCorrupt.New(f.Name, f.Name, f.Reason))
 	}
 	problems = health.Summarize(problems, health.MoreCorruptHistory)
@@ -44,6 +48,19 @@ func (s *Service) CorruptHistory() (problems []health.Problem) {
 		problems = append(problems, health.DatabaseCorrupt.New("", err.Error()))
 	}
 	return problems
+}
+
+// UnreadableFiles names the history files that are missing or known to be corrupt.
+func (s *Service) UnreadableFiles() (names []string) {
+	db, onDisk := s.replica.Storage().(*boltstore.Store)
+	if !onDisk {
+		return nil
+	}
+	s.filesChecked.Do(db.CheckFiles) // maintenance may not have looked yet
+	for _, f := range db.CorruptFiles() {
+		names = append(names, f.Name)
+	}
+	return names
 }
 
 // MissingHistory reports, as an error, a history file that a snapshot lacked and that
