@@ -272,6 +272,10 @@ upgrade-test: ## upgrade three nodes and a remote worker from each release in BA
 upgrade-newest: ## like upgrade-test, from the newest release only
 	@$(MAKE) --no-print-directory upgrade-test BASELINE=$(RELEASE)
 
+.PHONY: guide-check
+guide-check: ## upgrade serve and Python setups from the guides of each release in BASELINE (needs Python)
+	@scripts/guide-check/run.sh '$(BASELINE)'
+
 .PHONY: install-check
 install-check: ## install HEAD as a user would and run the README program on released data
 	@scripts/install-check.sh $(PUBLIC_MODULES)

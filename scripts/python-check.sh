@@ -44,7 +44,7 @@ fi
 
 echo 'lint'
 typed=(python/src bench/peers/python examples/remote/worker.py scripts/schemathesis/hooks.py)
-tests=(python/tests internal/test/conformance/testdata)
+tests=(python/tests internal/test/conformance/testdata scripts/guide-check)
 "$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
 "$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python examples/remote scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"

@@ -1,0 +1,63 @@
+"""Setups from docs/python.md. Add new ones; never adapt one, or its programs, to a new build."""
+
+from comparison import taught
+from deployment import stop
+
+
+def upgrade_in_stages(d, program):
+    """Upgrades the node and then the package, and runs the program's client after each."""
+    d.serve()
+    worker = d.start_python(program, "worker")
+    d.await_listed("shop.", "nodes", "workers")
+
+    d.upgrade_node()
+    d.seen["old package"] = d.python(program, "client")
+    assert stop(worker) == 0
+
+    d.upgrade_python()
+    worker = d.start_python(program, "worker")
+    d.seen["new package"] = d.python(program, "client")
+    assert stop(worker) == 0
+
+
+@taught(since="ce73d4f1")
+def test_worker_and_client(d):
+    upgrade_in_stages(d, "basics.py")
+    d.observe("runs", "list")
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_forked_child_enqueues(d):
+    upgrade_in_stages(d, "forking.py")
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_retry_loop_outlasts_an_outage(d):
+    d.serve()
+    d.start_python("basics.py", "worker")
+    d.await_listed("shop.", "nodes", "workers")
+    d.upgrade_node()
+    d.upgrade_python()
+
+    d.stop_node()
+    client = d.start_python("outage.py", "retry")
+    d.until("a failed call", lambda: d.read("unconfirmed") or client.poll() is not None)
+    d.serve()
+    assert client.wait(60) == 0, d.read("log")
+    d.observe("runs", "wait", d.read("unconfirmed"))
+    d.observe("runs", "list")
+
+
+@taught(since="9bc8fd90")
+def test_outage_has_a_code(d):
+    d.serve()
+    d.stop_node()
+    d.upgrade_python()
+    d.seen["code"] = d.python("outage.py", "report")
+    assert d.seen["code"] == "unavailable"
+
+
+@taught(since="9bc8fd90")
+def test_types_schedules_and_isolation(d):
+    upgrade_in_stages(d, "billing.py")
+    d.observe("schedules", "list")

@@ -1,0 +1,257 @@
+"""Setups from docs/serve.md and docs/cli.md. Add new ones; never adapt one to a new build."""
+
+import email
+import http.server
+import json
+import socketserver
+
+from comparison import taught
+from deployment import USER, free_address, stop
+
+FILES = ("--commands", "commands.conf", "--schedules", "schedules.yaml")
+YEARLY = {"id": "yearly", "task": "greet", "cron": "0 3 1 1 *", "zone": "Europe/Berlin"}
+REPORT = {"id": "report", "task": "greet", "cron": "0 3 1 2 *"}
+GREET = {"task": "greet", "shell": "echo hello", "timeout": "1h"}
+FAIL = {"task": "fail", "shell": "echo $((6 * 7)) rows are bad >&2; exit 3", "attempts": 1}
+
+
+def write_list(d, file, key, entries):
+    d.write(file, f"{key}:\n" + "".join(f"  - {json.dumps(entry)}\n" for entry in entries))
+
+
+def write_commands(d, *commands):
+    write_list(d, "commands.conf", "commands", [{"user": USER, **c} for c in commands])
+
+
+def write_schedules(d, *schedules):
+    write_list(d, "schedules.yaml", "schedules", schedules)
+
+
+def run(d, task, *flags, code=0):
+    run_id = d.query("runs", "enqueue", task, *flags)["id"]
+    d.observe("runs", "wait", run_id, code=code)
+    return run_id
+
+
+def start_mail_server(d):
+    messages = []
+
+    class Session(socketserver.StreamRequestHandler):
+        def handle(self):
+            self.wfile.write(b"220 ready\r\n")
+            text = None
+            for line in self.rfile:
+                if text is None:
+                    text = b"" if line == b"DATA\r\n" else None
+                    code = {b"DATA": 354, b"QUIT": 221}.get(line[:4], 250)
+                    self.wfile.write(b"%d ok\r\n" % code)
+                elif line == b".\r\n":
+                    messages.append(email.message_from_bytes(text))
+                    text = None
+                    self.wfile.write(b"250 queued\r\n")
+                else:
+                    text += line
+
+    return d.listen(Session), messages
+
+
+def start_webhook(d):
+    bodies = []
+
+    class Request(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            bodies.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response(204)
+            self.end_headers()
+
+    return f"http://{d.listen(Request)}", bodies
+
+
+@taught(since="ce73d4f1")
+def test_commands_and_scripts(d):
+    d.write("password", "from a file")
+    secrets = {"PGPASSWORD": {"file": str(d.dir / "password")}}
+    dump = {"task": "dump", "shell": 'test "$PGPASSWORD" = "from a file"', "secrets": secrets}
+    write_commands(d, GREET, FAIL, dump)
+    write_schedules(d, YEARLY, REPORT)
+    d.serve(*FILES)
+    finished = run(d, "greet")
+    d.query("schedules", "pause", "report")
+    d.query("queues", "pause", "default")
+    pending = d.query("runs", "enqueue", "dump", "--unique", "today")["id"]
+
+    d.upgrade_node()
+    d.observe("runs", "show", finished)
+    d.observe("runs", "enqueue", "dump", "--unique", "today", code=4)
+    d.query("queues", "resume", "default")
+    d.observe("runs", "wait", pending)
+    d.observe("health", "--strict")
+    d.observe("schedules", "list")
+    d.observe("lint", "schedules.yaml")
+    assert "hello" in d.cli("runs", "logs", finished).stdout
+
+    assert "42 rows" in d.cli("runs", "logs", run(d, "fail", code=1)).stdout
+    d.query("health")
+    d.observe("runs", "list")
+    d.observe("schedules", "show", "unknown", code=3)
+    d.observe("schedules", "delete", "report", code=2)
+    d.env["ESCAPEMENT_PASSWORD"] = "wrong"
+    d.observe("runs", "list", code=5)
+    d.stop_node()
+    d.observe("health", code=6)
+    d.query("verify", "data")
+
+
+@taught(since="ce73d4f1")
+def test_schedule_keeps_firing_and_reloading(d):
+    write_commands(d, GREET, {"task": "tick", "shell": f"echo >> '{d.dir}/ticks'"})
+    ticking = {"id": "ticking", "task": "tick", "cron": "* * * * * *"}
+    write_schedules(d, ticking)
+    d.serve(*FILES)
+    d.until("a tick", lambda: d.read("ticks"))
+
+    d.upgrade_node()
+    before = len(d.read("ticks"))
+    d.until("more ticks", lambda: len(d.read("ticks")) > before + 1)
+    write_schedules(d, ticking, YEARLY)
+    d.await_listed("yearly", "schedules", "list")
+    d.observe("schedules", "show", "yearly")
+
+
+@taught(since="ce73d4f1")
+def test_imported_crontab(d):
+    crontab = 'GREETING=hello\n0 3 1 1 * test "$GREETING" = hello\n'
+    imported = d.cli("import", "-", "--zone", "Europe/Berlin", "--user", USER, stdin=crontab)
+    assert imported.returncode == 0, imported.stderr
+    d.serve(*FILES)
+
+    d.upgrade_node()
+    (schedule,) = d.observe("schedules", "list")["schedules"]
+    d.observe("runs", "wait", d.observe("schedules", "run", schedule["id"])["id"])
+
+
+@taught(since="ce73d4f1")
+def test_commands_on_a_worker(d):
+    write_commands(d, GREET)
+    d.serve()
+    args = [
+        "serve",
+        "--mode",
+        "worker",
+        "--nodes",
+        d.env["SCHEDULER"],
+        "--commands",
+        "commands.conf",
+        "--http-addr",
+        free_address(),
+    ]
+    worker = d.start(*args)
+    d.await_listed("greet", "nodes", "workers")
+
+    d.upgrade_node()
+    run(d, "greet")
+    assert stop(worker) == 0
+    d.start(*args)
+    run(d, "greet")
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_schedule_moved_from_file_to_cli(d):
+    write_commands(d, GREET)
+    write_schedules(d, REPORT)
+    d.serve(*FILES)
+    d.await_listed("report", "schedules", "list")
+    d.stop_node()
+    write_schedules(d, YEARLY)
+    d.serve()
+    d.await_listed("yearly", "schedules", "list")
+    d.query("schedules", "set", "report", "--task", "greet", "--cron", "0 5 1 2 *")
+
+    d.upgrade_node()
+    write_schedules(d, YEARLY, {**YEARLY, "id": "added"})
+    d.await_listed("added", "schedules", "list")  # the start's pruning is over
+    d.observe("schedules", "show", "report")
+
+
+def check_job_variables(d, variables):
+    d.env.update(variables)
+    script = " && ".join(f'test "${name}" = "{value}"' for name, value in variables.items())
+    write_commands(
+        d, {"task": "job", "shell": script, "secrets": {name: {"env": name} for name in variables}}
+    )
+    d.serve("--commands", "commands.conf")
+    d.upgrade_node()
+    run(d, "job")
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_smtp_url_meant_for_a_job(d):
+    address, _ = start_mail_server(d)
+    check_job_variables(d, {"SMTP_URL": f"submission://{address}", "MAIL_TO": "a@example.com"})
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_mail_to_meant_for_a_job(d):
+    address, _ = start_mail_server(d)
+    check_job_variables(d, {"SMTP_URL": f"smtp://{address}", "MAIL_TO": "postmaster"})
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_max_payload_meant_for_a_job(d):
+    check_job_variables(d, {"MAX_PAYLOAD": "20 tons"})
+
+
+@taught(since="ce73d4f1", broken_in="9bc8fd90")
+def test_missing_schedule_file(d):
+    write_commands(d, GREET)
+    write_schedules(d, YEARLY)
+    d.serve(*FILES)
+    d.await_listed("yearly", "schedules", "list")
+    (d.dir / "schedules.yaml").unlink()
+
+    d.upgrade_node()
+    run(d, "greet")
+    d.observe("schedules", "show", "yearly")
+
+
+@taught(since="9bc8fd90")
+def test_edited_jobs_and_placement(d):
+    write_commands(d, GREET)
+    write_schedules(d, YEARLY, REPORT)
+    d.env.update(WORKER_LABELS="role=database", WORKER_RESOURCES="disk=2")
+    d.serve(*FILES)
+    d.await_listed("report", "schedules", "list")
+
+    d.upgrade_node()
+    write_commands(
+        d, GREET, {**GREET, "task": "vacuum", "requires": {"role": "database"}, "uses": {"disk": 1}}
+    )
+    write_schedules(d, YEARLY)
+    d.observe("lint", "commands.conf", "schedules.yaml")
+    d.await_listed("vacuum", "nodes", "workers")
+    run(d, "vacuum")
+    d.until("the removal", lambda: d.cli("schedules", "show", "report").returncode == 3)
+    d.observe("schedules", "list")
+
+
+@taught(since="9bc8fd90")
+def test_failure_mail_and_webhook(d):
+    address, messages = start_mail_server(d)
+    d.env["WEBHOOK_URL"], bodies = start_webhook(d)
+    d.env.update(
+        SMTP_URL=f"smtp://{address}?tls=none",
+        MAIL_TO="ops@example.com",
+        MAIL_FROM="cron@example.com",
+    )
+    write_commands(d, FAIL)
+    write_schedules(d, {**YEARLY, "task": "fail"})
+    d.serve(*FILES)
+
+    d.upgrade_node()
+    d.query("schedules", "run", "yearly")
+    d.until("a mail and a webhook", lambda: messages and bodies)
+    assert b"42 rows" in messages[0].get_payload(decode=True)
+    assert "42 rows" in json.dumps(bodies[0])
+    d.seen["mail"] = {header: messages[0][header] for header in ("From", "To")}
+    d.seen["webhook"] = bodies[0]
+    d.until("a strict failure", lambda: d.cli("health", "--strict").returncode == 6)
