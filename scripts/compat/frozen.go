@@ -33,6 +33,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "ce73d4f1", path: "recovery/testdata/incremental3.zip"},
 	{commit: "ce73d4f1", path: "store/boltstore/testdata/format3"},
 	{commit: "ce73d4f1", path: "store/testdata/format3"},
+	{commit: "9bc8fd90", path: "store/boltstore/testdata/format4"},
+	{commit: "9bc8fd90", path: "store/testdata/format4"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
@@ -40,6 +42,9 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "bb671825", path: "internal/backup/objstore/testdata/format3.json"},
 	{commit: "bb671825", path: "internal/test/releasedata/testdata/ce73d4f1"},
 	{commit: "bb671825", path: "schedulertest/testdata/night-ce73d4f1.log"},
+	{commit: "c8322b05", path: "internal/backup/objstore/testdata/format4.json"},
+	{commit: "c8322b05", path: "internal/test/releasedata/testdata/9bc8fd90"},
+	{commit: "c8322b05", path: "schedulertest/testdata/night-9bc8fd90.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
