@@ -180,9 +180,9 @@ func (b *commandBatcher) release(p *pendingProposal) {
 // addsWork reports whether a kind of command is treated as new work, which must wait
 // when writes to [Storage] fall behind.
 func addsWork(kind store.Kind) bool {
-	// KindComplete reduces the backlog. Delaying KindYield would stall the running
+	// Results reduce the backlog. Delaying KindYield would stall the running
 	// handler that sent it. KindStopSession comes from a worker that may soon be killed.
-	return kind != store.KindComplete && kind != store.KindYield && kind != store.KindStopSession
+	return kind != store.KindComplete && kind != store.KindLateResult && kind != store.KindYield && kind != store.KindStopSession
 }
 
 // estimateSize estimates the encoded size of a command.

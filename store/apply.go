@@ -93,6 +93,8 @@ func (s *State) execute(c *Command) Result {
 		return s.attempts.lease(c.Lease)
 	case KindComplete:
 		return s.attempts.complete(c.Complete)
+	case KindLateResult:
+		return s.attempts.lateResult(c.LateResult)
 	case KindEndLease:
 		return s.attempts.endLease(c.EndLease)
 	case KindCheckpoint:
@@ -179,6 +181,10 @@ func (s *State) prune(p *Prune) Result {
 			}
 			s.historySegmentTable.drop(seg, needed)
 		}
+	}
+
+	if len(p.Segments) > 0 {
+		s.chains.prune(s.historySegmentTable.segments)
 	}
 
 	for _, id := range p.Schedules {

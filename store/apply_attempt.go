@@ -117,7 +117,11 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 		}
 	}
 
-	n := *r
+	return h.endAttempt(r, *r, rep)
+}
+
+// endAttempt finishes or reschedules run r according to rep. n is the copy of r to update.
+func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 	n.Started = rep.Started
 	if rep.Outcome.handlerReturned() {
 		h.recordSurvival(&n, rep.Outcome)
@@ -134,13 +138,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 			h.reschedule(r, &n, OutcomeWaits, 0)
 			break
 		}
-		n.State = Succeeded
-		if len(rep.Result) > 0 || n.More != nil {
-			n.More = n.cloneMore()
-			n.More.Result = nilIfEmpty(rep.Result)
-			n.More.Checkpoint, n.More.Progress, n.More.Error, n.More.Panicked = nil, nil, "", false
-			n.More.Typed = nil
-		}
+		n.setSucceeded(rep.Result)
 		h.finalizer.finishAt(r, &n, rep.Outcome, h.finishTime(r, rep))
 		h.finalizer.cancelIfOrphaned(n.ID) // still live if it has pending steps
 	case OutcomeSnoozed:
@@ -184,27 +182,8 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 // the run if final is true or an at-most-once handler may have started. Otherwise it
 // schedules a retry.
 func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
-	n.More = n.cloneMore()
-	h.recordEffects(n, r.effectsOf(rep))
-	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
-		n.More.Error, n.More.Panicked, n.More.Typed = rep.Error, rep.Panicked, rep.Typed
-	}
-	if r.Spec.AtMostOnce && rep.Outcome != OutcomeUnreadable { // the handler may have started
-		if final = true; rep.Outcome.abandoned() {
-			n.More.Error, n.More.Typed = outcomeUnknown, nil
-		}
-	}
-	if h.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
-		n.More.FailedAttempts++
-	}
-
-	finished := h.finishTime(r, rep)
-	n.More.addAttempt(Attempt{
-		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Worker: r.Worker, Started: rep.Started,
-		Finished: finished, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
-	})
-
-	if final {
+	finished := h.recordFailure(r, n, rep)
+	if final || r.Spec.AtMostOnce && rep.Outcome != OutcomeUnreadable { // the handler may have started
 		if !h.finalizer.pauseOnFailure(r, n, rep.Outcome) {
 			n.State = Failed
 			h.finalizer.finishAt(r, n, rep.Outcome, finished)
@@ -233,6 +212,40 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 		delay = min(delay, sc.Trigger.Every)
 	}
 	h.reschedule(r, n, rep.Outcome, delay)
+}
+
+// recordFailure adds an unsuccessful attempt to n, the updated copy of run r, and returns
+// when the attempt finished, in ns wall.
+func (h *attemptCommandHandler) recordFailure(r, n *Run, rep *Report) int64 {
+	n.More = n.cloneMore()
+	h.recordEffects(n, r.effectsOf(rep))
+	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
+		n.More.Error, n.More.Panicked, n.More.Typed = rep.Error, rep.Panicked, rep.Typed
+	}
+	if r.Spec.AtMostOnce && rep.Outcome.abandoned() {
+		n.More.Error, n.More.Typed = outcomeUnknown, nil
+	}
+	if h.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
+		n.More.FailedAttempts++
+	}
+
+	finished := h.finishTime(r, rep)
+	n.More.addAttempt(Attempt{
+		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Worker: r.Worker, Started: rep.Started,
+		Finished: finished, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
+	})
+	return finished
+}
+
+// setSucceeded gives r the state and result of a success. It modifies r in place.
+func (r *Run) setSucceeded(result []byte) {
+	r.State = Succeeded
+	if len(result) > 0 || r.More != nil {
+		r.More = r.cloneMore()
+		r.More.Result = nilIfEmpty(result)
+		r.More.Checkpoint, r.More.Progress, r.More.Error, r.More.Panicked = nil, nil, "", false
+		r.More.Typed = nil
+	}
 }
 
 func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int64) {
@@ -276,6 +289,7 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 		return Result{Code: CodeStale, Run: e.Run}
 	}
 	n := *r
+	h.markLost(&n)
 	rep := Report{Outcome: OutcomeCrashed, Error: e.Reason, Backoff: e.Backoff}
 
 	// The run is not charged a crash if its worker was stopping or its handler was

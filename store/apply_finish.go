@@ -216,6 +216,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome, at int64) {
 	}
 	f.runs.streams.finish(n)
 	f.recordKeyOutcome(n)
+	f.history.chains.forget(n.ID)
 	next := f.buildSuccessor(n)
 	seg := f.history.addRun(n, f.runs.retentionOf(n))
 	f.runs.archive(r, n, seg)

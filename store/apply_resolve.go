@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // Resolution returns the record of how an operator made r succeed, or nil.
 func (r *Run) Resolution() *Resolution {
@@ -18,33 +22,54 @@ func (r *Run) Resolvable() bool {
 }
 
 // resolve replaces the history row of an unsuccessful run with a successful one. The run
-// does not finish again: it keeps its finish time and log index, by which a replay orders
-// steps, and its schedule and keys are not affected.
+// does not finish again: it keeps its finish time and log index, and its schedule and keys
+// are not affected.
 func (f *runFinalizer) resolve(c *Resolve, by *Author) Result {
 	if res := f.checkResolve(c); res.Code != OK {
 		return res
 	}
-	old, from := c.Run.Row, c.Run.Segment
+	old := c.Run.Row
 
 	n := old.mutableCopy()
-	n.Spec, n.State = f.specs.internSpec(n.Spec), Succeeded
+	n.State = Succeeded
 	m := n.More
-	m.Result, m.Home = nilIfEmpty(c.Result), from.Part+1
+	m.Result = nilIfEmpty(c.Result)
 	m.Error, m.Typed, m.Panicked, m.TimedOut, m.EndedWithParent, m.Failing = "", nil, false, false, false, 0
 	m.Resolution = &Resolution{At: f.meta.Wall, Was: old.State, Generation: c.Generation}
 	if by != nil {
 		m.Resolution.By, m.Resolution.Note = by.Name, by.Note
 	}
-
-	retention := f.runs.retentionOf(&n)
-	if n.Step != nil { // it depends on the workflow's options, which may be on disk
-		retention = f.history.segments[from].retention()
+	if format.ResolutionTurn.Open(f) {
+		m.Resolution.Index = f.meta.Index
 	}
+
 	f.uniques.outcomes.resolve(old)
-	f.history.removeRun(from, old)
-	f.runs.rearchive(&n, f.history.addRun(&n, retention))
+	f.replaceRow(&c.Run, &n)
 	f.emit(Event{Kind: EventSteps, Run: &n})
 	return Result{}
+}
+
+// replaceRow stores n, a mutable copy of c.Row, in place of that history row.
+func (f *runFinalizer) replaceRow(c *RunCommand, n *Run) {
+	n.Spec = f.specs.internSpec(n.Spec)
+	n.More.Home = c.Segment.Part + 1
+	retention := f.runs.retentionOf(n)
+	if n.Step != nil { // it depends on the workflow's options, which may be on disk
+		retention = f.history.segments[c.Segment].retention()
+	}
+	f.history.removeRun(c.Segment, c.Row)
+	f.runs.rearchive(n, f.history.addRun(n, retention))
+}
+
+// rowOutdated reports whether c.Row may have changed or moved since it was read.
+func (f *runFinalizer) rowOutdated(c *RunCommand) bool {
+	seg := f.history.segments[c.Segment]
+	return seg == nil || seg.Opened > c.AsOf || c.AsOf < f.meta.Forgotten || f.changedSince(c.ID, c.AsOf)
+}
+
+// changedSince reports whether a run that was finished at a log index has changed since.
+func (f *runFinalizer) changedSince(id RunID, index uint64) bool {
+	return f.runs.LiveRun(id) != nil || f.runs.recent.addedAfter(id, index)
 }
 
 func (f *runFinalizer) checkResolve(c *Resolve) Result {
@@ -54,11 +79,8 @@ func (f *runFinalizer) checkResolve(c *Resolve) Result {
 	}
 
 	outdated := Result{Code: CodeOutdated, Run: id}
-	changed := func(id RunID) bool { return f.runs.LiveRun(id) != nil || f.runs.recent.addedAfter(id, c.Run.AsOf) }
-	if seg := f.history.segments[c.Run.Segment]; seg == nil || seg.Opened > c.Run.AsOf || c.Run.AsOf < f.meta.Forgotten || changed(id) {
-		return outdated
-	}
-	if slices.ContainsFunc(c.Finished, changed) {
+	changed := func(id RunID) bool { return f.changedSince(id, c.Run.AsOf) }
+	if f.rowOutdated(&c.Run) || slices.ContainsFunc(c.Finished, changed) {
 		return outdated
 	}
 	if !c.Paused.IsZero() {

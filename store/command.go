@@ -81,6 +81,7 @@ const (
 	KindAppendItems
 	KindResolve
 	KindLoseSession
+	KindLateResult
 	kindEnd
 )
 
@@ -134,6 +135,7 @@ type Command struct {
 	Append     *AppendItems    `msg:"ai,omitempty"`
 	Resolve    *Resolve        `msg:"rv,omitempty"`
 	Lose       *LoseSession    `msg:"ls,omitempty"`
+	LateResult *LateResult     `msg:"lr,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -278,6 +280,13 @@ type Report struct {
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; requires format level 3
 
 	Logged uint32 `msg:"lg,omitempty"` // OutcomeWaits: see [Steps]; ignored below format level 3
+}
+
+// LateResult replaces a lost attempt with the outcome that its worker delivered afterward;
+// see [Run.AcceptsLateResult]. It requires format level 5.
+type LateResult struct {
+	Run    RunCommand `msg:"r"` // Row is required even for a pending run, whose attempts may be evicted
+	Report Report     `msg:"p"`
 }
 
 // EndLease revokes the lease of a lost worker. The attempt counts as a crash, or as
@@ -641,8 +650,8 @@ func (c *Command) hasBody() bool {
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
-		KindAppendItems: c.Append != nil,
-		KindRefused:     c.Refused != nil && c.By != nil,
+		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil,
+		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]
 }

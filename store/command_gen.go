@@ -434,8 +434,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(41)
-	var zb0001Mask uint64 /* 41 bits */
+	zb0001Len := uint32(42)
+	var zb0001Mask uint64 /* 42 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -596,6 +596,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Lose == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
+	}
+	if z.LateResult == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1246,6 +1250,29 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Lose.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Lose")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+			// string "lr"
+			o = append(o, 0xa2, 0x6c, 0x72)
+			if z.LateResult == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "r"
+				o = append(o, 0x82, 0xa1, 0x72)
+				o, err = z.LateResult.Run.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "LateResult", "Run")
+					return
+				}
+				// string "p"
+				o = append(o, 0xa1, 0x70)
+				o, err = z.LateResult.Report.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "LateResult", "Report")
 					return
 				}
 			}
@@ -2317,6 +2344,52 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "lr":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.LateResult = nil
+			} else {
+				if z.LateResult == nil {
+					z.LateResult = new(LateResult)
+				}
+				var zb0020 uint32
+				zb0020, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "LateResult")
+					return
+				}
+				for zb0020 > 0 {
+					zb0020--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "LateResult")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "r":
+						bts, err = z.LateResult.Run.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "LateResult", "Run")
+							return
+						}
+					case "p":
+						bts, err = z.LateResult.Report.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "LateResult", "Report")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "LateResult")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2553,6 +2626,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Lose.Msgsize()
+	}
+	s += 3
+	if z.LateResult == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + z.LateResult.Run.Msgsize() + 2 + z.LateResult.Report.Msgsize()
 	}
 	return
 }
@@ -3840,6 +3919,75 @@ func (z *Kind) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Kind) Msgsize() (s int) {
 	s = msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *LateResult) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "r"
+	o = append(o, 0x82, 0xa1, 0x72)
+	o, err = z.Run.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Run")
+		return
+	}
+	// string "p"
+	o = append(o, 0xa1, 0x70)
+	o, err = z.Report.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Report")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LateResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "r":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "p":
+			bts, err = z.Report.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Report")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LateResult) Msgsize() (s int) {
+	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Report.Msgsize()
 	return
 }
 

@@ -99,6 +99,7 @@ var features = append([]versionGatedFeature{
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"Resolve", format.Resolve.Level(), func(c *Command) bool { return c.Kind == KindResolve }},
+	{"recording a late result", format.LateResults.Level(), func(c *Command) bool { return c.Kind == KindLateResult }},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
 	{"redacting the audit log", format.AuditRedaction.Level(), func(c *Command) bool { return c.Prune != nil && c.Prune.RedactThrough != 0 }},

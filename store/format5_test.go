@@ -27,6 +27,12 @@ func format5Records() map[string]record {
 	records["loss-meta"] = &store.Meta{Losses: &store.LossHistory{Unexplained: 1, Recent: []int64{2}, Tasks: tasks, CrashedAt: 3, Cooldown: 4}}
 	records["lost-session"] = &store.Session{Lost: true, Exit: &store.ProcessExit{Cause: store.ExitCrash, Report: "panic", Lived: 1, Run: id(2), Fence: 3, Task: "t"}}
 	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindLoseSession, Lose: &store.LoseSession{ID: 1, At: 2, Explained: true, Cooldown: 3, Tasks: tasks}})
+	lost := &store.Run{ID: store.RunID{1}, Spec: &store.Spec{Task: "pay"}, Fence: 7, More: &store.RunMore{LostFence: 7}}
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindLateResult, LateResult: &store.LateResult{
+		Run:    store.RunCommand{ID: lost.ID, Row: lost},
+		Report: store.Report{Run: lost.ID, Fence: 7, Outcome: store.OutcomeSucceeded, Started: 1},
+	}})
+	records["resolution-index"] = &store.Resolution{At: 1, Was: store.Failed, Index: 9}
 
 	return records
 }

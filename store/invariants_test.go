@@ -225,6 +225,12 @@ func (ic *invariantChecker) ended(e store.Event) {
 	if l == nil {
 		return
 	}
+	lost := l.run.State == store.Failed && l.run.More.LostFence != 0 && l.run.More.LostFence == e.Run.Fence
+	if lost && e.Outcome == store.OutcomeSucceeded { // a late result, which takes no key or permit
+		l.run = e.Run
+		return
+	}
+
 	retried := uint32(0)
 	if e.Run.More != nil {
 		retried = e.Run.More.Revived

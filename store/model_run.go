@@ -167,6 +167,8 @@ type RunMore struct {
 	Quarantine *Quarantine `msg:"qu,omitempty"` // level 5; see [Run.Quarantine]
 	Resolution *Resolution `msg:"rv,omitempty"` // level 4
 
+	LostFence uint64 `msg:"lf,omitempty"` // of the last lease that a remote worker lost; level 5
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
 	Streams  *Streams  `msg:"sm,omitempty"` // level 3; see [Run.Streams]
@@ -189,6 +191,7 @@ type Resolution struct {
 	Was  RunState `msg:"s"` // the state that it replaced
 
 	Generation uint32 `msg:"n,omitempty"` // of a step: its parent's [RunMore].Revived at the time
+	Index      uint64 `msg:"i,omitempty"` // of the log entry; level 5
 }
 
 // Effects specifies whether the side effects of an at-most-once run's last started

@@ -492,8 +492,8 @@ func (z Outcome) Msgsize() (s int) {
 func (z *Resolution) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -506,6 +506,10 @@ func (z *Resolution) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Generation == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Index == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -532,6 +536,11 @@ func (z *Resolution) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendUint32(o, z.Generation)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendUint64(o, z.Index)
 		}
 	}
 	return
@@ -589,6 +598,12 @@ func (z *Resolution) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Generation")
 				return
 			}
+		case "i":
+			z.Index, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Index")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -603,7 +618,7 @@ func (z *Resolution) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Resolution) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.Int64Size + 2 + msgp.Uint8Size + 2 + msgp.Uint32Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.Int64Size + 2 + msgp.Uint8Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size
 	return
 }
 
@@ -1074,8 +1089,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(37)
-	var zb0001Mask uint64 /* 37 bits */
+	zb0001Len := uint32(38)
+	var zb0001Mask uint64 /* 38 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1213,17 +1228,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Attempts == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1476,6 +1495,11 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+			// string "lf"
+			o = append(o, 0xa2, 0x6c, 0x66)
+			o = msgp.AppendUint64(o, z.LostFence)
+		}
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1487,7 +1511,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1500,7 +1524,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -1864,6 +1888,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "lf":
+			z.LostFence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LostFence")
+				return
+			}
 		case "a":
 			var zb0006 uint32
 			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1975,7 +2005,7 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Resolution.Msgsize()
 	}
-	s += 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
 	for za0003 := range z.Attempts {
 		s += z.Attempts[za0003].Msgsize()
 	}

@@ -105,6 +105,8 @@ func (s *State) Load(img *Image) error {
 				return s.queueTable.loadKeyBreaker(r)
 			case keyOutcomeSpace:
 				return s.uniqueKeyTable.outcomes.load(r)
+			case finishedChainSpace:
+				return s.chains.load(r)
 			case StreamsSpace:
 				return s.streams.load(r)
 			case TaskDefaultsSpace:

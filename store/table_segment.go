@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/chainid"
 	"github.com/escapement-go/scheduler/internal/format"
 )
 
@@ -25,6 +26,8 @@ type historySegmentTable struct {
 	elements map[SegmentKey]*list.Element // elements of order
 	rows     [2]int64                     // totals of [Segment.Records], by kind
 	bytes    int64                        // total
+
+	chains finishedChainTable
 }
 
 type historyTimeBucketKey struct {
@@ -36,6 +39,7 @@ func newHistorySegmentTable(shared *stateMachineContext) *historySegmentTable {
 	return &historySegmentTable{
 		stateMachineContext: shared, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey][]*Segment), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
+		chains: finishedChainTable{shared, make(map[chainid.Tag]chainEnd)},
 	}
 }
 
@@ -145,6 +149,7 @@ func (t *historySegmentTable) addRun(r *Run, retention segmentRetention) Segment
 	case r.stepRows() > 0 && t.outlivesSteps(seg):
 		seg.Workflows = seg.Workflows.with(r.ID, r.stepRows(), uint32(r.Streams().pages()))
 	}
+	t.chains.archived(r, seg.Key())
 	return seg.Key()
 }
 

@@ -97,6 +97,10 @@ const KeyOutcomes Gate = 4
 // IDs of a finished chain addressed any later chain that began with the same ID.
 const ChainLowestID Gate = 4
 
+// FinishedChains records the last run of each finished continue-as-new chain while that run
+// is retained. Before, the IDs of deleted runs addressed only an unfinished chain.
+const FinishedChains Gate = 5
+
 // ConcurrentWorkflows lets a workflow record that its handler has goroutines. Its steps
 // then record their position when they finish, so that a replay can keep the goroutines
 // in order. Before, such a handler could not be suspended safely.
@@ -142,6 +146,14 @@ const StrictRetry Gate = 3
 // Resolve adds the command that records the result of an unsuccessful run by hand, and the
 // run's mark of that. Before, only a handler could make a run succeed.
 const Resolve Gate = 4
+
+// ResolutionTurn stores the log index at which a step was resolved, which gives its success
+// a new place in the order of its workflow's waits. Before, it took that of its failure.
+const ResolutionTurn Gate = 5
+
+// LateResults marks the leases that remote workers lose, and adds the command that replaces
+// such an attempt with its real outcome. Before, that outcome was discarded.
+const LateResults Gate = 5
 
 // Updates adds signals that expect a reply, the steps that hold the replies, and a run's
 // record of both. Before, a sender could only poll the run's published state.

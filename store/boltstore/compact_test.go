@@ -57,13 +57,19 @@ func (m *mirror) advance(entries int) {
 		m.index++
 		b := m.generator.Next(m.state)
 		for _, c := range b.Commands {
-			if c.Resolve == nil {
+			var run *store.RunCommand
+			switch {
+			case c.Resolve != nil:
+				run = &c.Resolve.Run
+			case c.LateResult != nil && c.LateResult.Run.Row.State.Final():
+				run = &c.LateResult.Run
+			default:
 				continue
 			}
 			// The generator guesses the segment of a row. A node reads it from storage.
-			row, segment, err := m.ref.FinalRun(c.Resolve.Run.ID)
+			row, segment, err := m.ref.FinalRun(run.ID)
 			noError(m.t, err)
-			c.Resolve.Run.Row, c.Resolve.Run.Segment, c.Resolve.Run.AsOf = row, segment, flushed
+			run.Row, run.Segment, run.AsOf = row, segment, flushed
 		}
 		_, events := m.state.Apply(m.index, 1, b)
 		m.generator.Observe(m.index, events)

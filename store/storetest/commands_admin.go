@@ -288,8 +288,9 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 }
 
 func (g *Generator) openSession() store.Command {
+	n := g.rng.IntN(3)
 	return store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{
-		Node: fmt.Sprintf("node-%d", g.rng.IntN(3)), Tasks: tasks[:len(tasks)-1],
+		Node: fmt.Sprintf("node-%d", n), Worker: n > 0 && g.Level >= format.LateResults.Level(), Tasks: tasks[:len(tasks)-1],
 		Labels: []store.Pair{{Key: "zone", Value: "eu"}}, Resources: []store.Use{{Name: "gpu", N: 2}},
 	}}
 }

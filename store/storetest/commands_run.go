@@ -243,6 +243,18 @@ func (g *Generator) endLease(s *store.State) store.Command {
 	return store.Command{Kind: store.KindEndLease, EndLease: e}
 }
 
+// lateResult generates the outcome of the oldest lost attempt, whose run may have moved on.
+func (g *Generator) lateResult() store.Command {
+	r, asOf := g.lost[0].run, g.lost[0].asOf
+	g.lost = g.lost[1:]
+	outcome := pickOf(g.rng, store.OutcomeSucceeded, store.OutcomeSucceeded, store.OutcomeFailed, store.OutcomePermanent, store.OutcomeSnoozed)
+	segment := store.SegmentKey{Time: uint32(r.ID.Time().UnixMilli() / 3_600_000)}
+	return store.Command{Kind: store.KindLateResult, LateResult: &store.LateResult{
+		Run:    store.RunCommand{ID: r.ID, Row: cloneRun(r), Segment: segment, AsOf: asOf},
+		Report: store.Report{Run: r.ID, Fence: r.Fence, Outcome: outcome, Started: g.wall - 1000, Finished: g.wall},
+	}}
+}
+
 func (g *Generator) checkpoint(s *store.State) store.Command {
 	id, r := g.pickRunInState(s, store.Running)
 	c := &store.Checkpoint{Run: id, Data: fmt.Append(nil, g.rng.IntN(1000))}

@@ -36,6 +36,7 @@ type Generator struct {
 
 	ids          []store.RunID // recent IDs, oldest first
 	rows         map[store.RunID]finishedRunRow
+	lost         []finishedRunRow // runs, pending or not, that remote workers have lost
 	schedules    []string
 	sessions     []*clientSession
 	clockSetBack bool // the wall clock was set back for this batch
@@ -112,8 +113,11 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	g.index = index
 	for i := range events {
 		e := &events[i]
-		if e.Kind == store.EventFinished || e.Kind == store.EventSteps && e.Run.Resolution() != nil {
+		if e.Kind == store.EventFinished || e.Kind == store.EventSteps && (e.Run.Resolution() != nil || e.Run.State == store.Failed) {
 			g.rows[e.Run.ID] = finishedRunRow{e.Run, index}
+		}
+		if e.Fence != 0 && e.Run.More != nil && e.Run.More.LostFence == e.Fence && !e.Run.Evicted() {
+			g.lost = append(g.lost, finishedRunRow{e.Run, index})
 		}
 		if e.Kind == store.EventScheduleSet && !slices.Contains(g.schedules, e.Schedule.ID) {
 			g.schedules = append(g.schedules, e.Schedule.ID)
@@ -211,6 +215,9 @@ func (g *Generator) command(s *store.State) store.Command {
 	}
 	if format.Resolve.Open(s) && g.oneIn(40) {
 		return g.resolve()
+	}
+	if format.LateResults.Open(s) && len(g.lost) > 0 && g.oneIn(10) {
+		return g.lateResult()
 	}
 	if format.Streams.Open(s) && g.oneIn(30) {
 		return g.appendItems(s)
