@@ -19,6 +19,7 @@ type stepHistory struct {
 
 	planner       retryplan.Planner
 	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
+	onReplaced    func(*store.Run)              // called for each step whose failure a retry or Resolve has replaced
 	scratch       []*store.Run                  // backs the result of records
 
 	replayProgress
@@ -63,7 +64,12 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 	}
 
 	latest := records[len(records)-1]
-	if decision := h.planner.Decide(records, policy); decision.Action != retryplan.Keep {
+	decision := h.planner.Decide(records, policy)
+	failed := latest.State != store.Succeeded || decision.Reason == retryplan.Failed // the latter for a marker
+	if failed && decision.Action != retryplan.Keep || resolvedAt(latest) != 0 {
+		h.onReplaced(latest)
+	}
+	if decision.Action != retryplan.Keep {
 		return stepLookupResult{id: id, previous: latest, rerun: decision}, nil
 	}
 	return stepLookupResult{id: latest.ID, record: latest}, nil

@@ -25,15 +25,21 @@ type releaseLog struct {
 	saved     int              // length of the prefix of released that the run has
 	retracted bool             // the run has outcomes that were removed from released
 	version   uint32
+
+	firstReplaced int // position of the first failure known to have been replaced, or unlisted
 }
+
+// resolvedVersion is added to the version of an outcome that Resolve has replaced.
+const resolvedVersion = 1 << 31
 
 // outcomeKey identifies an outcome of step id in a releaseLog. It is 0 for a zero id,
 // and is a storage format.
-func outcomeKey(id store.RunID, resumed uint32) uint32 {
-	return binary.BigEndian.Uint32(id[len(id)-4:]) + resumed
+func outcomeKey(id store.RunID, version uint32) uint32 {
+	return binary.BigEndian.Uint32(id[len(id)-4:]) + version
 }
 
 func (l *releaseLog) init(order *store.ReleaseOrder) {
+	l.firstReplaced = unlisted
 	if order == nil {
 		return
 	}
@@ -53,6 +59,12 @@ func (l *releaseLog) claim(key uint32) int {
 		}
 	}
 	return unlisted
+}
+
+func (l *releaseLog) noteReplaced(key uint32) {
+	if positions := l.positions[key]; len(positions) > 0 {
+		l.firstReplaced = min(l.firstReplaced, positions[0])
+	}
 }
 
 // overtakes reports whether the stored order has other outcomes due before position.

@@ -81,6 +81,9 @@ type turn struct {
 	id   store.RunID // of the step; zero if a replay would not repeat the wait
 	// mayOvertake is set if the log is not expected to list the wait, or all before it.
 	mayOvertake bool
+	// followsLog keeps an unlisted wait behind the listed ones. After a retry, only an
+	// inline step, which a code change may have inserted, can lead to a listed wait.
+	followsLog bool
 	// refuse is called when the turn has come. Its error replaces the outcome.
 	refuse func(overtakes bool) error
 
@@ -181,6 +184,11 @@ func (o *releaseOrder) noteDeclared(r *store.Run) {
 	}
 }
 
+// noteReplaced records that no wait will return the failure of step r again.
+func (o *releaseOrder) noteReplaced(r *store.Run) {
+	o.update(func() { o.log.noteReplaced(outcomeKey(r.ID, resumedIn(r))) })
+}
+
 func (o *releaseOrder) hasQueued() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -265,10 +273,11 @@ func (o *releaseOrder) enqueueLocked(t *turn) {
 }
 
 // nextLocked returns the turn that returns next, unless another joins the queue. If the
-// one that the log expects is missing, an unlisted wait may be what leads to it.
+// one that the log expects is missing, an unlisted wait may be what leads to it. From
+// the first replaced failure on, missing waits are expected, and all listed ones go first.
 func (o *releaseOrder) nextLocked() *turn {
-	if o.log.overtakes(o.queue[0].position) {
-		if i := slices.IndexFunc(o.queue, func(t *turn) bool { return t.position == unlisted }); i >= 0 {
+	if o.log.overtakes(o.queue[0].position) && o.log.next < o.log.firstReplaced {
+		if i := slices.IndexFunc(o.queue, func(t *turn) bool { return t.position == unlisted && !t.followsLog }); i >= 0 {
 			return o.queue[i]
 		}
 	}
@@ -343,12 +352,34 @@ func (o *releaseOrder) withLog(use func(*releaseLog)) {
 	use(&o.log)
 }
 
-// key identifies the outcome. A child workflow that a retry resumes has a second one.
+// key identifies the outcome. A step gets another one when it is resolved, and a child
+// workflow when a retry resumes it.
 func (t *turn) key() uint32 {
-	if more := t.step.Step.More; more != nil && !t.id.IsZero() {
-		return outcomeKey(t.id, more.Resumed)
+	if t.id.IsZero() {
+		return 0
 	}
-	return outcomeKey(t.id, 0)
+	version := resumedIn(t.step)
+	if resolvedAt(t.step) != 0 {
+		version += resolvedVersion
+	}
+	return outcomeKey(t.id, version)
+}
+
+// resumedIn returns the generation in which step r last resumed, or 0.
+func resumedIn(r *store.Run) uint32 {
+	if r.Step.More == nil {
+		return 0
+	}
+	return r.Step.More.Resumed
+}
+
+// resolvedAt returns the log index at which step r was resolved. It is 0 for other steps,
+// and below format level 5, where the stored order has the success under the failure's key.
+func resolvedAt(r *store.Run) uint64 {
+	if r.Resolution() == nil || r.Step.Marker {
+		return 0
+	}
+	return r.Resolution().Index
 }
 
 func (t *turn) precedes(other *turn) bool {
@@ -360,7 +391,11 @@ func (t *turn) precedes(other *turn) bool {
 
 // finishedBefore reports whether a finished before b. A signal counts from when it was
 // sent, because a handler that had stayed in memory would have received it then.
+// A resolved step counts from its resolution.
 func finishedBefore(a, b *store.Run) bool {
+	if resolvedAt(a) != resolvedAt(b) {
+		return max(a.Index, resolvedAt(a)) < max(b.Index, resolvedAt(b))
+	}
 	if (a.Answer() != nil || b.Answer() != nil) && finishTime(a) != finishTime(b) {
 		return finishTime(a) < finishTime(b)
 	}

@@ -90,6 +90,7 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 	f.usesInline = waits.Inline
 	f.goroutines.concurrent.Store(waits.Concurrent)
 	f.order.init(run, attempt.OnOwnGoroutine)
+	f.history.onReplaced = f.order.noteReplaced
 	return f
 }
 

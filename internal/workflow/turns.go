@@ -28,6 +28,7 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 	w := &turn{step: r, mayOvertake: nested || inserted || t.history.generation > 0}
 	if !nested {
 		w.id = r.ID
+		w.followsLog = t.history.generation > 0 && r.Step.Kind != store.StepValue
 	}
 	w.refuse = func(overtakes bool) error {
 		switch {

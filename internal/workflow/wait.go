@@ -73,6 +73,7 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 		won := runs[winner]
 		outcome = *won
 		outcome.ID, outcome.Step = race.id, new(*won.Step)
+		outcome.Step.Marker = true
 		if outcome.Step.More != nil {
 			outcome.Step.More = &store.StepMore{FinishedAfter: won.Step.More.FinishedAfter}
 		}
