@@ -32,6 +32,9 @@ func (s *Scheduler) Enqueue(ctx context.Context, call Call) (RunID, error) {
 // A batch is limited to 4 MiB, counting inputs, keys, metadata and about 30 bytes
 // per call. Errors are as for [Scheduler.Enqueue].
 func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error) {
+	if id, ok, err := deliverStart(ctx, calls); ok {
+		return []RunID{id}, err
+	}
 	runs, res, err := s.submit(ctx, calls, false)
 	if runs == nil {
 		return nil, err

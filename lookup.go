@@ -166,15 +166,21 @@ func nextStateYielding(ctx context.Context, next func(context.Context, workflowo
 // client that it wraps has them.
 func extensionsOf(c Client) (none bridge.Extensions[SignalRequest, RunID, Run]) {
 	for layer := range bridge.Layers(c) {
-		if local, ok := layer.(interface{ embedded() *Scheduler }); ok {
-			s := local.embedded()
-			return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendUpdate: s.sendUpdate}
-		}
-		if e, ok := bridge.ExtensionsOf[SignalRequest, RunID, Run](layer); ok {
+		if e, ok := ownExtensions(layer); ok {
 			return e
 		}
 	}
 	return none
+}
+
+// ownExtensions is [extensionsOf] without unwrapping c.
+func ownExtensions(c Client) (_ bridge.Extensions[SignalRequest, RunID, Run], ok bool) {
+	local, ok := c.(interface{ embedded() *Scheduler })
+	if !ok {
+		return bridge.ExtensionsOf[SignalRequest, RunID, Run](c)
+	}
+	s := local.embedded()
+	return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendRequest: s.sendRequest, AwaitReply: s.awaitReply}, true
 }
 
 // unsupportedError reports that neither c nor a client that it wraps has a feature.

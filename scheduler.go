@@ -309,10 +309,15 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		return newReschedule(RunID(id), opts.([]RunOption))
 	},
 	SendRequest: func(ctx context.Context, s *Scheduler, req any) (store.RunID, error) {
-		return s.sendRequest(ctx, req.(SignalRequest))
+		id, err := s.sendRequest(ctx, req.(SignalRequest))
+		return store.RunID(id), err
+	},
+	DeliverStart: func(ctx context.Context, calls []Call) (store.RunID, bool, error) {
+		id, handled, err := deliverStart(ctx, calls)
+		return store.RunID(id), handled, err
 	},
 	SendUpdate: func(ctx context.Context, s *Scheduler, req any) (store.RunID, Run, error) {
-		id, reply, err := s.sendUpdate(ctx, req.(SignalRequest))
+		id, reply, err := sendUpdate(ctx, s, req.(SignalRequest), extensionsOf(s).SendRequest)
 		return store.RunID(id), reply, err
 	},
 	WithRawInput: withRawInput,

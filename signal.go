@@ -192,19 +192,37 @@ func marshalSignal[T any](ctx context.Context, c Client, v T) ([]byte, error) {
 	return value, nil
 }
 
-func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
+func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (RunID, error) {
 	ctx = callerContext(ctx, c)
 	sender, ok := bridge.As[SignalSender](c)
-	if ok {
-		err = req.seal(ctx, c)
-	} else {
-		err = unsupportedError(c, "SignalSender")
-	}
-	if err != nil {
-		return RunID{}, opError(err, "signal %q", sig.name)
+	if !ok {
+		return RunID{}, opError(unsupportedError(c, "SignalSender"), "signal %q", sig.name)
 	}
 	req.Name, req.Key = sig.name, sig.key
-	return sender.SendSignal(ctx, req)
+	send := sealingSender(c, "signal", sender.SendSignal)
+	if sendsOwnSignals(c) {
+		return send(ctx, req)
+	}
+	return sendThrough(ctx, c, req, send)
+}
+
+// sendsOwnSignals reports whether SendOrStart goes straight to an application's
+// [SignalSender]: c is one, or wraps no client that could deliver a [startRequest].
+func sendsOwnSignals(c Client) bool {
+	_, isSender := c.(SignalSender)
+	_, builtIn := ownExtensions(c)
+	return isSender && !builtIn || extensionsOf(c).SendRequest == nil
+}
+
+// sealingSender makes send encode the value first. That must follow the wrappers of c,
+// since the codec may select its key by a tenant that they set.
+func sealingSender(c Client, kind string, send requestSender) requestSender {
+	return func(ctx context.Context, req SignalRequest) (RunID, error) {
+		if err := req.seal(ctx, c); err != nil {
+			return RunID{}, opError(err, "%s %q", kind, req.Name)
+		}
+		return send(ctx, req)
+	}
 }
 
 // seal encodes req.Value with the client's codec.

@@ -128,6 +128,7 @@ type Call struct {
 	settings *runSettings
 	key      string          // overrides the key in settings if not empty
 	debounce *store.Debounce // overrides the debounce settings if not nil
+	start    *startRequest   // set while SendOrStart or CallOrStart passes it through wrappers
 	input    []byte
 	err      error
 }
@@ -174,6 +175,8 @@ func (c Call) check(maxPayload int) error {
 	switch {
 	case c.err != nil:
 		return c.err
+	case c.start != nil:
+		return &divertedStartError{c}
 	case c.settings == nil:
 		return fmt.Errorf("uninitialized Call; use Task.With: %w", ErrInvalid)
 	}
@@ -214,11 +217,12 @@ func hasMarshaler(t reflect.Type) bool {
 //
 //	Unwrap() scheduler.Client
 //
-// [Task.Find], [Watch], [Stream.Read], [Update.Call], [Update.CallOrStart] and
-// [SignalSender] need more than this interface, and use Unwrap to reach a client that
-// has it. They bypass the wrapper's methods, except that a wrapper may implement
-// SignalSender. One that adds options in Enqueue therefore does not add them to Find or
-// CallOrStart.
+// [Signal.SendOrStart] and [Update.CallOrStart] pass their [Call] to Enqueue, which must
+// pass it on or return an error. It then returns the ID of the recipient, which may be an
+// existing run. A wrapper that implements [SignalSender] gets SendOrStart there instead.
+//
+// [Task.Find], [Watch], [Stream.Read], [Update.Call] and signals with a key need more than
+// this interface. They use Unwrap to reach a client that has it, and bypass the wrapper.
 type Client interface {
 	Enqueue(ctx context.Context, call Call) (RunID, error)
 	EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error)

@@ -115,21 +115,19 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 	ctx = callerContext(ctx, c)
 	req.Name, req.Key = u.name, u.key
 	req.Value, err = marshalSignal(ctx, c, in)
-	sender := extensionsOf(c).SendUpdate
+	sender := extensionsOf(c).SendRequest
 	switch x := worker.Current(ctx); {
 	case err != nil:
 	case sender == nil:
 		err = unsupportedError(c, "updates")
 	case x != nil && RunID(x.ID()) == req.Run:
 		err = fmt.Errorf("a handler cannot wait for its own reply: %w", ErrInvalid)
-	default:
-		err = req.seal(ctx, c)
 	}
 	if err != nil {
 		return out, id, opError(err, "update %q", u.name)
 	}
 
-	id, reply, err := sendUpdateYielding(ctx, sender, req)
+	id, reply, err := sendUpdateYielding(ctx, c, req, sealingSender(c, "update", sender))
 	if err != nil {
 		return out, id, err
 	}
@@ -141,44 +139,48 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 
 // sendUpdateYielding releases a calling handler's worker slot during the call, since the
 // recipient may need it to reply.
-func sendUpdateYielding(ctx context.Context, send updateSender, req SignalRequest) (RunID, Run, error) {
+func sendUpdateYielding(ctx context.Context, c Client, req SignalRequest, send requestSender) (RunID, Run, error) {
 	x := worker.Current(ctx)
 	if x == nil {
-		return send(ctx, req)
+		return sendUpdate(ctx, c, req, send)
 	}
 	resume := x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
-	id, reply, err := send(ctx, req)
+	id, reply, err := sendUpdate(ctx, c, req, send)
 	if resumeErr := resume(ctx); err == nil && resumeErr != nil {
 		err = opError(fmt.Errorf("%w: %w", ErrOutcomeUnknown, resumeErr), "update %q of run %v", req.Name, id)
 	}
 	return id, reply, err
 }
 
-type updateSender = func(context.Context, SignalRequest) (recipient RunID, reply Run, err error)
-
-// sendUpdate is the [updateSender] of a scheduler's own node.
-func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error) {
-	ctx = callerContext(ctx, s)
+// sendUpdate sends a request and waits for its reply. If it may start a run, it starts
+// over when the recipient leaves the request unread.
+func sendUpdate(ctx context.Context, c Client, req SignalRequest, send requestSender) (recipient RunID, reply Run, err error) {
 	if req.Key == "" {
 		req.Key = rand.Text()
 	}
 	for {
-		id, err := s.sendRequest(ctx, req)
-		if err != nil {
-			return RunID(id), Run{}, err
+		if recipient, err = sendThrough(ctx, c, req, send); err != nil {
+			return recipient, Run{}, err
 		}
-		step, err := componentsOf(s).node.Workflows.AwaitReply(ctx, id, req.Name, workflowops.RequestID(req.Name, req.Key))
-		if err == nil {
-			return RunID(id), s.view(step), nil
-		}
+		reply, err = extensionsOf(c).AwaitReply(ctx, recipient, req)
 		if req.Start == nil || !errors.Is(err, workflowops.ErrUnread) {
-			return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
+			return recipient, reply, err
 		}
 	}
 }
 
-// sendRequest is the first half of [Scheduler.sendUpdate]. req.Key must be set.
-func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id store.RunID, err error) {
+// awaitReply waits for the step that holds recipient's reply to req.
+func (s *Scheduler) awaitReply(ctx context.Context, recipient RunID, req SignalRequest) (Run, error) {
+	step, err := componentsOf(s).node.Workflows.AwaitReply(callerContext(ctx, s), store.RunID(recipient), req.Name, workflowops.RequestID(req.Name, req.Key))
+	if err != nil {
+		return Run{}, opError(err, "update %q of run %v", req.Name, recipient)
+	}
+	return s.view(step), nil
+}
+
+// sendRequest sends an update's request, and returns its recipient. req.Key must be set.
+func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id RunID, err error) {
+	ctx = callerContext(ctx, s)
 	var task string
 	if req.Start == nil {
 		defer annotate(&err, "update %q of run %v", req.Name, req.Run)
@@ -195,11 +197,11 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id stor
 	}
 
 	request := store.Signal{Name: req.Name, Value: req.Value, Request: workflowops.RequestID(req.Name, req.Key)}
-	id, err = componentsOf(s).node.Workflows.Request(ctx, store.RunID(req.Run), task, start, request)
+	recipient, err := componentsOf(s).node.Workflows.Request(ctx, store.RunID(req.Run), task, start, request)
 	if err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrRunEnded) {
-		id = store.RunID{}
+		return id, err
 	}
-	return id, err
+	return RunID(recipient), err
 }
 
 // A Request is one call of an [Update], as the workflow's handler receives it. Only Value

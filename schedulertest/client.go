@@ -1,9 +1,7 @@
 package schedulertest
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -64,7 +62,7 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	anyTask := slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithTasks" && o.Usual })
 	c := &Client{tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
-		Lookup: recordedLookup{internals.Lookup(s), s}, SendUpdate: c.sendUpdate,
+		Lookup: recordedLookup{internals.Lookup(s), s}, SendRequest: c.sendRequest, AwaitReply: refuseReply,
 	})
 	return c
 }
@@ -166,19 +164,21 @@ func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (s
 	return id, err
 }
 
-// sendUpdate is the client's [bridge.Extensions].SendUpdate. It adds the request to a recorded run's
-// UnreadSignals, and returns [scheduler.ErrInvalid] instead of waiting forever for a reply.
-func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
+// sendRequest adds an update's request to a recorded run's UnreadSignals.
+func (c *Client) sendRequest(ctx context.Context, req scheduler.SignalRequest) (scheduler.RunID, error) {
 	if req.Start != nil {
 		c.declareTasks(ctx, *req.Start)
 	}
-	req.Key = cmp.Or(req.Key, rand.Text())
 	id, err := internals.SendRequest(ctx, c.sched, req)
-	if recipient = scheduler.RunID(id); err != nil {
-		return recipient, reply, err
+	if err == nil {
+		c.record(scheduler.RunID(id))
 	}
-	c.record(recipient)
-	return recipient, reply, fmt.Errorf("schedulertest: wait for the reply to update %q: a Client executes nothing; use schedulertest.Run: %w", req.Name, scheduler.ErrInvalid)
+	return scheduler.RunID(id), err
+}
+
+// refuseReply returns [scheduler.ErrInvalid] instead of waiting forever for a reply.
+func refuseReply(_ context.Context, _ scheduler.RunID, req scheduler.SignalRequest) (scheduler.Run, error) {
+	return scheduler.Run{}, fmt.Errorf("schedulertest: wait for the reply to update %q: a Client executes nothing; use schedulertest.Run: %w", req.Name, scheduler.ErrInvalid)
 }
 
 // Codec returns the codec from the options, or nil.

@@ -69,6 +69,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
 
+	// DeliverStart takes the place of EnqueueMany for the call of a SendOrStart or CallOrStart.
+	DeliverStart func(ctx context.Context, calls []Call) (recipient store.RunID, handled bool, err error)
+
 	// RunOption converts runspec.OptionValues to a scheduler.RunOption.
 	RunOption func(values map[string]any) any
 
@@ -78,7 +81,7 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// SendRequest sends the scheduler.SignalRequest of an update, which must have a key,
 	// and returns its recipient without waiting for the reply.
 	SendRequest func(ctx context.Context, s Scheduler, req any) (store.RunID, error)
-	// SendUpdate is the [Extensions].SendUpdate of s.
+	// SendUpdate sends an untyped request of an update, and waits for its reply.
 	SendUpdate func(ctx context.Context, s Scheduler, req any) (recipient store.RunID, reply Run, err error)
 
 	Query func(Scheduler, *Filter) *store.Query

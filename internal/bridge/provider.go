@@ -19,9 +19,12 @@ type Extensions[Request, RunID, Run any] struct {
 	// applying the codec, and errors in their public form.
 	ReadStream func(ctx context.Context, run store.RunID, name string, offset int64) iter.Seq2[store.StoredItem, error]
 
-	// SendUpdate sends an untyped request of an update, and waits for the step that holds
-	// the reply. A rejection is not an error: the step is marked as Rejected.
-	SendUpdate func(ctx context.Context, req Request) (recipient RunID, reply Run, err error)
+	// SendRequest sends an untyped request of an update, which must have a key.
+	SendRequest func(ctx context.Context, req Request) (recipient RunID, err error)
+
+	// AwaitReply waits for the step that holds the reply to a request that recipient has
+	// accepted. A rejection is not an error: the step is marked as Rejected.
+	AwaitReply func(ctx context.Context, recipient RunID, req Request) (reply Run, err error)
 }
 
 // A RunLookup serves Task.Find and Watch for one client. Run is scheduler.Run.

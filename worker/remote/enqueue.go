@@ -31,6 +31,9 @@ func (c *Client) Enqueue(ctx context.Context, call scheduler.Call) (scheduler.Ru
 
 // EnqueueMany atomically enqueues one run per call; see [scheduler.Scheduler.EnqueueMany].
 func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) (ids []scheduler.RunID, err error) {
+	if id, ok, err := root.DeliverStart(ctx, calls); ok {
+		return []scheduler.RunID{scheduler.RunID(id)}, err
+	}
 	results, err := c.enqueue(ctx, calls, false)
 	ids = slices.Grow(ids, len(results))
 	for _, r := range results {

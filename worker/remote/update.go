@@ -3,7 +3,6 @@ package remote
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,33 +15,23 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// sendUpdate is the client's [bridge.Extensions].SendUpdate.
-// It retries on other nodes without delivering the request twice, even if req.Key is
-// empty. With req.Start, it returns [scheduler.ErrOutcomeUnknown] rather than repeat a
-// try that may have taken effect.
-func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
-	req.Key = cmp.Or(req.Key, rand.Text())
+// sendUpdate is the client's [bridge.Extensions].SendRequest. It retries on other nodes
+// without delivering the request twice. With req.Start, it returns
+// [scheduler.ErrOutcomeUnknown] rather than repeat a try that may have taken effect.
+func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, _ error) {
 	q, err := c.signalRequest(ctx, &req)
 	if err != nil {
-		return recipient, reply, callError(err, "update %q", req.Name)
+		return recipient, callError(err, "update %q", req.Name)
 	}
-
-	for {
-		recipient, reply, err = c.requestReply(ctx, &req, q)
-		if req.Start == nil || !errors.Is(err, workflowops.ErrUnread) {
-			return recipient, reply, err
-		}
-	}
-}
-
-// requestReply sends q, the encoding of req, and waits for its recipient's reply.
-func (c *Client) requestReply(ctx context.Context, req *scheduler.SignalRequest, q *pb.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
 	res, err := c.sendRequest(ctx, q)
 	if err != nil {
-		return recipient, reply, callError(err, "update %q", req.Name)
+		return recipient, callError(err, "update %q", req.Name)
 	}
-	recipient = scheduler.RunID(runID(res.Run))
+	return scheduler.RunID(runID(res.Run)), nil
+}
 
+// awaitReply is the client's [bridge.Extensions].AwaitReply.
+func (c *Client) awaitReply(ctx context.Context, recipient scheduler.RunID, req scheduler.SignalRequest) (reply scheduler.Run, _ error) {
 	poll := &pb.AwaitReplyRequest{Run: recipient[:], Name: req.Name, Key: req.Key}
 	polled := new(pb.AwaitReplyResponse)
 	for len(polled.Reply) == 0 {
@@ -50,11 +39,10 @@ func (c *Client) requestReply(ctx context.Context, req *scheduler.SignalRequest,
 			if !errors.Is(err, scheduler.ErrRunEnded) && !errors.Is(err, scheduler.ErrInvalid) && !errors.Is(err, scheduler.ErrNotFound) {
 				err = fmt.Errorf("%w: %w", workflowops.ErrNoReplyYet, cmp.Or(context.Cause(ctx), err))
 			}
-			return recipient, reply, callError(err, "update %q of run %v", req.Name, recipient)
+			return reply, callError(err, "update %q of run %v", req.Name, recipient)
 		}
 	}
-	reply, err = runOf(polled.Reply)
-	return recipient, reply, err
+	return runOf(polled.Reply)
 }
 
 // sendRequest repeats the Update call until a run has accepted the request.

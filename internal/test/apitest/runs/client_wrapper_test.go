@@ -2,11 +2,15 @@ package runs_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+	"github.com/escapement-go/scheduler/schedulertest"
 )
 
 type tenantWrapper struct {
@@ -70,4 +74,104 @@ func TestCall_WithLeavesTheOriginal(t *testing.T) {
 		}
 		apitest.WantErr(t, "zero Call", apitest.ErrOf(s.Enqueue(t.Context(), scheduler.Call{}.With(scheduler.ForTenant("acme")))), scheduler.ErrInvalid)
 	})
+}
+
+// An enqueueWrapper overrides Enqueue with a function.
+type enqueueWrapper struct {
+	*scheduler.Scheduler
+	enqueue func(context.Context, scheduler.Call) (scheduler.RunID, error)
+}
+
+func (c enqueueWrapper) Enqueue(ctx context.Context, call scheduler.Call) (scheduler.RunID, error) {
+	return c.enqueue(ctx, call)
+}
+
+var (
+	kiosk      = scheduler.NewJob[int]("kiosk")
+	kioskBell  = scheduler.NewSignal[int]("bell")
+	kioskOwner = scheduler.NewUpdate[int, string]("owner")
+)
+
+// startKiosk starts a scheduler on which kiosk takes a minute to reply with its tenant.
+func startKiosk(t *testing.T) *scheduler.Scheduler {
+	t.Helper()
+	return apitest.Start(t, scheduler.WithFunc(kiosk, func(ctx context.Context, _ int) error {
+		req, err := kioskOwner.Receive(ctx, "owner").Wait(ctx)
+		if err != nil {
+			return err
+		}
+		time.Sleep(time.Minute)
+		x := scheduler.Current(ctx)
+		run, err := x.Client().Get(ctx, x.ID())
+		return req.Reply(ctx, run.Tenant, err)
+	}))
+}
+
+func TestClient_WrapperSeesEveryStart(t *testing.T) {
+	for _, inner := range []string{"scheduler", "remote", "recorder"} {
+		t.Run(inner, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, s := t.Context(), startKiosk(t)
+				c := tenantWrapper{s, "acme"}
+				switch inner {
+				case "remote":
+					c.Client, _ = remotetest.NewClient(t, s)
+				case "recorder":
+					c.Client = schedulertest.NewClient(t)
+				}
+
+				signaled, err := kioskBell.SendOrStart(ctx, c, kiosk.With(0, scheduler.Unique("a")), 1)
+				apitest.NoError(t, err)
+				owner, called, err := kioskOwner.CallOrStart(ctx, c, kiosk.With(0, scheduler.Unique("b")), 1)
+				if inner != "recorder" && (owner != "acme" || err != nil) {
+					t.Errorf("CallOrStart() = %q, %v; want acme", owner, err)
+				}
+				for _, id := range []scheduler.RunID{signaled, called} {
+					run, err := c.Get(ctx, id)
+					apitest.NoError(t, err)
+					apitest.WantEqual(t, "tenant", run.Tenant, "acme")
+				}
+			})
+		})
+	}
+}
+
+func TestClient_WrapperNeitherLosesNorRepeatsAStartingMessage(t *testing.T) {
+	denied := errors.New("denied")
+	for behavior, wantErr := range map[string]error{"deadline": nil, "repeat": nil, "batch": nil, "deny": denied, "drop": scheduler.ErrInvalid} {
+		t.Run(behavior, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := startKiosk(t)
+				c := enqueueWrapper{s, func(ctx context.Context, call scheduler.Call) (id scheduler.RunID, _ error) {
+					ctx, cancel := context.WithTimeout(ctx, time.Second) // shorter than the wait for the reply
+					defer cancel()
+					call = call.With(scheduler.ForTenant("acme"))
+					switch behavior {
+					case "repeat":
+						apitest.NoError(t, apitest.ErrOf(s.Enqueue(ctx, call)))
+					case "batch":
+						return id, apitest.ErrOf(s.EnqueueEach(ctx, []scheduler.Call{call}))
+					case "deny":
+						return id, denied
+					case "drop":
+						return id, nil
+					}
+					return s.Enqueue(ctx, call)
+				}}
+
+				call := kiosk.With(0, scheduler.Unique("k"))
+				id, sendErr := kioskBell.SendOrStart(t.Context(), c, call, 1)
+				owner, _, callErr := kioskOwner.CallOrStart(t.Context(), c, call, 1)
+				if !errors.Is(sendErr, wantErr) || !errors.Is(callErr, wantErr) {
+					t.Fatalf("errors = %v and %v, want %v", sendErr, callErr, wantErr)
+				}
+				if wantErr != nil {
+					apitest.WantEqual(t, "runs", apitest.Live(t, s), 0)
+					return
+				}
+				apitest.WantEqual(t, "tenant", owner, "acme")
+				apitest.WantEqual(t, "signals", len(apitest.Get(t, s, id).UnreadSignals), 1)
+			})
+		})
+	}
 }
