@@ -30,6 +30,10 @@ type ClientConfig struct {
 	// pool would otherwise release that run on every delivery.
 	DeferLateRuns bool
 
+	// ReportFirst makes the worker offer no capacity after an outage until it has delivered
+	// the results of its expired leases. The leader would otherwise assign those runs again.
+	ReportFirst bool
+
 	// OnClockSample, if set, receives the leader's wall clock minus the local one
 	// after each pong, accurate to half the round trip. It must not block.
 	OnClockSample func(offset, roundTrip time.Duration)
@@ -70,16 +74,18 @@ var errRedial = errors.New("leader changed")
 // leases. So each request that the leader acknowledges lets the worker start attempts
 // for only cfg.TTL, measured from when the request was sent.
 type Client struct {
-	cfg      ClientConfig
-	cutoff   *time.Timer    // cancels exclusive attempts; set by Run
-	clock    monotonicClock // set by Run
-	cutoffAt int64          // when cutoff is due on clock; owned by Run
-	wake     chan struct{}  // capacity 1; signals a pending update for the leader
-	retired  chan struct{}  // closed once no more runs will be assigned
+	cfg       ClientConfig
+	cutoff    *time.Timer    // cancels exclusive attempts; set by Run
+	clock     monotonicClock // set by Run
+	cutoffAt  int64          // when cutoff is due on clock; owned by Run
+	expiresAt int64          // when TTL has passed on clock, after which leases may be lost; owned by Run
+	wake      chan struct{}  // capacity 1; signals a pending update for the leader
+	retired   chan struct{}  // closed once no more runs will be assigned
 
 	mu             sync.Mutex
 	redial         context.CancelCauseFunc // cancels the current connection; nil before the first
 	paused         bool
+	reporting      bool // see ReportFirst
 	retiring       bool
 	isRetired      bool      // retired is closed
 	term           uint64    // highest leader term seen
@@ -178,7 +184,8 @@ func (c *Client) connect(ctx context.Context) (attached bool, err error) {
 		attached = true
 		c.setDisconnected(time.Time{})
 		wg.Go(func() { fail(k.write(ctx)) }) // exits with ctx or the connection
-		err = k.read()                       //nolint:contextcheck // attempts use the pool's context
+		wg.Go(func() { k.awaitLateResults(ctx) })
+		err = k.read() //nolint:contextcheck // attempts use the pool's context
 	}
 
 	fail(err)
@@ -221,6 +228,13 @@ func (c *Client) SetPaused(paused bool) {
 	c.NotifyCapacity()
 }
 
+func (c *Client) setReporting(reporting bool) {
+	c.mu.Lock()
+	c.reporting = reporting
+	c.mu.Unlock()
+	c.NotifyCapacity()
+}
+
 // Retire permanently stops the leader from assigning runs to this worker. It returns
 // nil once the last assignment has arrived, or an error that wraps the cause of ctx if
 // ctx is done first. [Client.Run] must be running.
@@ -242,7 +256,7 @@ func (c *Client) Retire(ctx context.Context) error {
 // [Client.Retire] was called. A paused or retiring worker advertises zero capacity.
 func (c *Client) credit() (want WorkerCapacityUpdate, retiring bool) {
 	c.mu.Lock()
-	paused, retiring := c.paused, c.retiring
+	paused, retiring := c.paused || c.reporting, c.retiring
 	c.mu.Unlock()
 
 	if paused || retiring {

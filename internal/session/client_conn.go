@@ -3,10 +3,13 @@ package session
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -19,6 +22,7 @@ type clientConn struct {
 	offset     clockOffset           // owned by read
 	renewed    int64                 // send time of the last acknowledged request; owned by read
 	deferred   []*RunAssignmentFrame // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
+	ended      []RevokedLease        // as of the handshake
 
 	idle    atomic.Bool   // pinging at the idle interval
 	pingNow chan struct{} // capacity 1; requests an immediate ping
@@ -35,6 +39,9 @@ func (k *clientConn) attach() error {
 		hello.Held = append(hello.Held, Lease(h))
 	}
 
+	if k.cfg.ReportFirst && len(held) > 0 && k.clock.now() >= k.expiresAt {
+		k.setReporting(true)
+	}
 	k.sentCredit, _ = k.credit()
 	hello.Capacity, hello.Reserved = k.sentCredit.Capacity, k.sentCredit.Reserved
 	if k.sentCredit.Slots > 0 {
@@ -56,6 +63,7 @@ func (k *clientConn) attach() error {
 			return fmt.Errorf("%w: stale leader term %d", ErrProtocol, f.Term)
 		}
 		k.cancelLeases(f.Ended) // before starts are allowed again
+		k.ended = f.Ended
 		k.extendDeadlines(sent)
 		k.cfg.Logger.Info("worker connected to the leader", keySession, k.session, keyTerm, f.Term,
 			keyHeld, len(held), keyEnded, len(f.Ended))
@@ -65,6 +73,29 @@ func (k *clientConn) attach() error {
 	default:
 		return fmt.Errorf("%w: unexpected frame type %d during handshake", ErrProtocol, f.kind())
 	}
+}
+
+// lateResultPoll is how often a reconnected worker checks for undelivered results.
+const lateResultPoll = 20 * time.Millisecond
+
+// awaitLateResults restores the worker's capacity once the results of the leases that had
+// ended at the handshake are acknowledged; see [ClientConfig].ReportFirst.
+func (k *clientConn) awaitLateResults(ctx context.Context) {
+	if !k.cfg.ReportFirst {
+		return
+	}
+	ended := make(map[uint64]bool, len(k.ended))
+	for _, l := range k.ended {
+		ended[l.Fence] = true
+	}
+
+	for pending := len(ended) > 0; pending; {
+		if !clock.Sleep(ctx, lateResultPoll) {
+			return
+		}
+		pending = slices.ContainsFunc(k.cfg.Pool.Unreported(), func(r store.Report) bool { return ended[r.Fence] })
+	}
+	k.setReporting(false)
 }
 
 // write sends pings and capacity updates until ctx is done.
@@ -235,6 +266,7 @@ func (k *clientConn) pong(f *Pong) error {
 //   - [cutoffDelay] after sent, it cancels runs whose attempts must never overlap.
 func (k *clientConn) extendDeadlines(sent int64) {
 	k.renewed = sent
+	k.expiresAt = sent + int64(k.cfg.TTL)
 	ago := time.Duration(k.clock.now() - sent)
 	k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))
 	k.cutoff.Reset(cutoffDelay(k.cfg.TTL) - ago)

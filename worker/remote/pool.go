@@ -112,7 +112,7 @@ func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 		w.spool.save(w.session.Load(), w.pool.Unreported())
 		return err
 	}
-	w.spool.clear()
+	w.spool.acknowledge(len(reports))
 	return nil
 }
 
@@ -143,7 +143,7 @@ func (w *Worker) deliver(ctx context.Context) error {
 				return fmt.Errorf("deliver results saved on disk: %w", err)
 			}
 		}
-		w.spool.clear()
+		w.spool.acknowledge(len(left.Reports))
 	}
 	return nil
 }

@@ -15,14 +15,19 @@ import (
 // A runResultSpool persists attempt results until a node acknowledges them.
 // Each file holds one encoded Complete command.
 //
-// Resending is harmless, because only the current lease holder's report is applied.
+// Resending is harmless, because a lease's report is applied at most once.
 // So it needs no file locks and tolerates failed deletions.
 type runResultSpool struct {
 	dir     string // "" disables the spool
 	log     *slog.Logger
-	files   []string
+	files   []spoolFile
 	n       int    // number of reports in files
 	session uint64 // session they were saved under
+}
+
+type spoolFile struct {
+	name string
+	end  int // number of unacknowledged reports up to its last one
 }
 
 const spoolPattern = "*.reports"
@@ -48,7 +53,7 @@ func (s *runResultSpool) save(session uint64, reports []store.Report) {
 		s.log.Warn("cannot save undelivered results to disk; keeping them in memory only", keyError, err)
 		return
 	}
-	s.files, s.n = append(s.files, file), len(reports)
+	s.files, s.n = append(s.files, spoolFile{file, len(reports)}), len(reports)
 }
 
 func encodeReports(session uint64, reports []store.Report) ([]byte, error) {
@@ -107,18 +112,22 @@ func (s *runResultSpool) write(data []byte) (name string, err error) {
 	return name, err
 }
 
-// clear deletes all attempt results saved on disk. Call it after a node acknowledges a
-// batch. The files may also hold unsent results, but the worker pool still has those in
-// memory. They are saved to disk again if a later send is slow or fails.
-func (s *runResultSpool) clear() {
+// acknowledge notes that a node has the first n unacknowledged reports, and deletes the
+// files that hold no others.
+func (s *runResultSpool) acknowledge(n int) {
+	kept := s.files[:0]
 	for _, file := range s.files {
-		_ = os.Remove(file)
+		if file.end > n {
+			kept = append(kept, spoolFile{file.name, file.end - n})
+		} else {
+			_ = os.Remove(file.name)
+		}
 	}
-	s.files, s.n = nil, 0
+	s.files, s.n = kept, max(s.n-n, 0)
 }
 
 // recovered yields the batches of attempt results that earlier processes left on
-// disk. Call [runResultSpool.clear] to delete the batch last yielded.
+// disk. Call [runResultSpool.acknowledge] to delete the batch last yielded.
 func (s *runResultSpool) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {
@@ -136,7 +145,7 @@ func (s *runResultSpool) recovered() iter.Seq[*store.Complete] {
 				continue
 			}
 
-			s.files = []string{file}
+			s.files = []spoolFile{{file, len(reports.Reports)}}
 			if !yield(reports) {
 				return
 			}

@@ -26,8 +26,25 @@ func TestSpool_RewritesOnSessionChange(t *testing.T) {
 	if !found {
 		t.Error("no result spooled under the new session")
 	}
-	s.clear()
+	s.acknowledge(2)
 	for left := range s.recovered() {
-		t.Errorf("after clear: got %d results of session %d, want none", len(left.Reports), left.Session)
+		t.Errorf("after the acknowledgment: got %d results of session %d, want none", len(left.Reports), left.Session)
+	}
+}
+
+func TestSpool_KeepsResultsBehindAnAcknowledgedBatch(t *testing.T) {
+	s := &runResultSpool{dir: t.TempDir(), log: slog.New(slog.DiscardHandler)}
+	reports := []store.Report{{Fence: 1}, {Fence: 2}, {Fence: 3}}
+	s.save(1, reports[:1])
+	s.save(1, reports)
+	for i, want := range []int{2, 2, 0} {
+		s.acknowledge(1)
+		got := 0
+		for left := range (&runResultSpool{dir: s.dir, log: s.log}).recovered() {
+			got += len(left.Reports)
+		}
+		if got != want {
+			t.Errorf("after %d acknowledgments: %d results on disk, want %d", i+1, got, want)
+		}
 	}
 }

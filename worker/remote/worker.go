@@ -151,8 +151,8 @@ func (w *Worker) Client() *Client { return w.client }
 //
 // Run waits for a reachable node and fails over as needed. Meanwhile, handlers continue
 // and results are buffered. If the worker stays disconnected for the [Config].Patience
-// timeout, its runs are reassigned. When it reconnects, it cancels their handlers with
-// [scheduler.ErrLeaseLost].
+// timeout, its runs may be reassigned. When it reconnects, it cancels their handlers with
+// [scheduler.ErrLeaseLost]. A buffered result still counts unless its run was reassigned.
 //
 // Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
 // reports a node's rejection of the worker or its declarations, or lists stuck handlers
@@ -226,7 +226,7 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	w.pool = pool
 
 	w.sessionClient.Store(session.NewClient(session.ClientConfig{
-		Dial: w.dial, Session: w.attachableSession, Pool: pool, ReportProgress: true, DeferLateRuns: true, Now: w.opts.Clock.Now, Logger: w.log,
+		Dial: w.dial, Session: w.attachableSession, Pool: pool, ReportProgress: true, DeferLateRuns: true, ReportFirst: true, Now: w.opts.Clock.Now, Logger: w.log,
 		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval,
 		OnClockSample: func(offset, roundTrip time.Duration) {
 			if roundTrip < streamTimeout { // a pong that queued behind inputs would skew the clock

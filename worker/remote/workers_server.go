@@ -145,7 +145,7 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 }
 
 func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.ReportResponse, error) {
-	_, err := w.admitWorker(ctx, q.Session)
+	ses, err := w.admitWorker(ctx, q.Session)
 	unknown := errors.Is(err, scheduler.ErrNotFound)
 	if err != nil && !unknown {
 		return nil, statusOf(err)
@@ -154,41 +154,21 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	if unknown { // every report is late
-		resp := new(pb.ReportResponse)
-		for i := range reports {
-			resp.Late = append(resp.Late, uint32(i))
-		}
-		return resp, nil
-	}
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	late, err := w.node.Replica.Report(ctx, q.Session, reports)
+	var late []bool
+	if unknown {
+		late = slices.Repeat([]bool{true}, len(reports))
+	} else if late, err = w.node.Replica.Report(ctx, q.Session, reports); err != nil {
+		return nil, statusOf(err)
+	}
+
+	discarded, err := w.recordLateResults(ctx, ses.Node, reports, late)
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	resp := new(pb.ReportResponse)
-	for i := range late {
-		if late[i] && !w.alreadyApplied(ctx, q.Session, &reports[i]) {
-			resp.Late = append(resp.Late, uint32(i))
-		}
-	}
-	return resp, nil
-}
-
-// alreadyApplied reports whether a rejected attempt result duplicates a recorded one.
-func (w workersServer) alreadyApplied(ctx context.Context, session uint64, r *store.Report) bool {
-	run, err := w.node.Runs.Get(ctx, r.Run)
-	if err != nil || r.Started == 0 {
-		return false
-	}
-	if run.Session == session && run.Fence == r.Fence {
-		return run.Started == r.Started
-	}
-	return run.More != nil && slices.ContainsFunc(run.More.Attempts, func(a store.Attempt) bool {
-		return a.Session == session && a.Fence == r.Fence && a.Started == r.Started
-	})
+	return &pb.ReportResponse{Late: discarded}, nil
 }
 
 func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {

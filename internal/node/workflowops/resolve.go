@@ -21,25 +21,35 @@ func (r *Service) Resolve(ctx context.Context, id store.RunID, encode func(*stor
 		return false, err
 	}
 	ctx = replica.Linearizable(ctx)
+	if run, err := r.runs.Latest(ctx, id); err == nil { // otherwise storeResolution reports why
+		id = run.ID
+	}
+	run, workflow, err := r.storeResolution(ctx, id, encode)
+	if err != nil || workflow == nil || run.Step.When != store.StepNow {
+		return false, err
+	}
+
+	if continued, err = r.continueAfter(ctx, workflow, id); err != nil {
+		err = fmt.Errorf("the result is stored, but workflow %v may still need a retry: %w", workflow.ID, err)
+	}
+	return continued, err
+}
+
+// storeResolution is [Service.Resolve] without the retry. It returns the run's previous
+// record and, for a step, the workflow to retry.
+func (r *Service) storeResolution(ctx context.Context, id store.RunID, encode func(*store.Run) ([]byte, error)) (run, workflow *store.Run, _ error) {
 	for {
 		c, workflow, err := r.resolveCommand(ctx, id)
 		if err == nil {
-			c.Result, err = encode(c.Run.Row)
+			run = c.Run.Row
+			c.Result, err = encode(run)
 		}
 		if err == nil {
 			err = r.replica.Call(ctx, store.Command{Kind: store.KindResolve, Resolve: c})
 		}
-		if errors.Is(err, nodeerr.ErrOutdated) {
-			continue
+		if !errors.Is(err, nodeerr.ErrOutdated) {
+			return run, workflow, err
 		}
-		if err != nil || workflow == nil || c.Run.Row.Step.When != store.StepNow {
-			return false, err
-		}
-
-		if continued, err = r.continueAfter(ctx, workflow, id); err != nil {
-			err = fmt.Errorf("the result is stored, but workflow %v may still need a retry: %w", workflow.ID, err)
-		}
-		return continued, err
 	}
 }
 

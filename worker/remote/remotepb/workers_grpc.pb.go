@@ -31,6 +31,10 @@
 //  6. Reports. Repeat a Report, unchanged, until it succeeds. If it fails with
 //     INVALID_ARGUMENT because of its result, report PERMANENT instead. RELEASED and UNREADABLE
 //     promise that the handler was never called; even an at-most-once run is assigned again.
+//     Keep the report of a handler that returned before its lease was LOST: it counts unless
+//     the run was assigned again. After a silence of half the patience, therefore, offer no
+//     capacity until the reports for Attached.ended are recorded. Send reports that an earlier
+//     process saved before Open, under their own session.
 //  7. Shutdown. Send Retire on the current stream and any later one, and report unstarted runs
 //     as RELEASED. Keep pinging until Retired has arrived and every lease is reported, and then
 //     call Close. If a handler does not return, exit without reporting it or calling Close.

@@ -1,0 +1,58 @@
+package workflowops
+
+import (
+	"context"
+	"errors"
+
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// RecordLateResult stores the outcome of an attempt whose lease has expired, and reports
+// whether its run accepted it; see [store.Run.AcceptsLateResult]. After an error, the
+// worker should send it again.
+func (r *Service) RecordLateResult(ctx context.Context, rep *store.Report) (recorded bool, _ error) {
+	ctx = replica.Linearizable(ctx)
+	for {
+		switch err := r.proposeLateResult(ctx, rep); {
+		case errors.Is(err, nodeerr.ErrOutdated):
+		case errors.Is(err, store.ErrConflict), errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrInvalid):
+			return false, nil
+		default:
+			return err == nil, err
+		}
+	}
+}
+
+func (r *Service) proposeLateResult(ctx context.Context, rep *store.Report) error {
+	run, err := r.runs.Get(ctx, rep.Run)
+	if err != nil {
+		return err
+	}
+
+	c := store.RunCommand{ID: run.ID, Row: run}
+	switch {
+	case !run.AcceptsLateResult(rep):
+		return store.ErrConflict
+	case run.State.Final() && run.Step != nil:
+		return r.resolveLateStep(replica.WithAuthor(ctx, run.Worker, "result delivered after its lease expired", ""), rep)
+	case run.State.Final():
+		if c, err = r.finishedRunCommand(ctx, run.ID); err != nil {
+			return err
+		}
+	}
+	return r.replica.Call(ctx, store.Command{Kind: store.KindLateResult, LateResult: &store.LateResult{Run: c, Report: *rep}})
+}
+
+// resolveLateStep records the success of a step that has failed. Its workflow may have
+// seen the failure, so the rules of [Service.Resolve] apply, and an operator decides on the retry.
+func (r *Service) resolveLateStep(ctx context.Context, rep *store.Report) error {
+	_, _, err := r.storeResolution(ctx, rep.Run, func(step *store.Run) ([]byte, error) {
+		if rep.Outcome != store.OutcomeSucceeded || !step.AcceptsLateResult(rep) {
+			return nil, store.ErrConflict
+		}
+		return rep.Result, nil
+	})
+	return err
+}
