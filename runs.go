@@ -241,7 +241,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	if err != nil {
 		return RunID{}, opError(err, "repeat run %v", id)
 	}
-	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
+	r, err := componentsOf(s).node.Runs.Resolve(ctx, store.RunID(id))
 	if err == nil && r.InputLost() {
 		err = nodeerr.ErrPayloadLost
 	}
@@ -279,8 +279,8 @@ func callFromStored(spec *store.Spec, n *store.NewRun) Call {
 }
 
 // Get returns a run's current state. It returns [ErrNotFound] for an unknown or
-// deleted run and [ErrCorrupt] for an unreadable record. For a deleted run whose
-// [Task.ContinueAsNew] chain is unfinished, it returns the chain's current run.
+// deleted run and [ErrCorrupt] for an unreadable record. For a deleted run of a
+// [Task.ContinueAsNew] chain, it returns the chain's last run while that is retained.
 func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	err := s.checkAndSyncRun(ctx, id)
 	var r *store.Run

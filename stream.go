@@ -141,15 +141,32 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 // one. c must be, or wrap, a [*Scheduler] or a remote client. A remote client fails over
 // automatically.
 //
+// For a deleted run of a chain, offset 0 reads the run that [Scheduler.Get] returns.
+//
 // Errors: [ErrNotFound]; [ErrInvalid] if run is a step, or an item does not decode as T.
 func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
 	return func(yield func(StreamItem[T], error) bool) {
-		for item, err := range s.read(ctx, c, run, offset) {
-			if !yield(item.StreamItem, err) {
-				return
+		s.readRetained(ctx, c, run, offset, false, func(item FollowedItem[T], err error) bool { return yield(item.StreamItem, err) })
+	}
+}
+
+// readRetained yields the items of run or, if it was deleted, those of the run that its ID
+// now addresses. That run's offsets start over, so a reader that is past offset 0 moves on
+// only if follow is set. It returns the run whose stream it read to the end, or zero.
+func (s Stream[T]) readRetained(ctx context.Context, c Client, run RunID, offset int64, follow bool, yield func(FollowedItem[T], error) bool) RunID {
+	for item, err := range s.read(ctx, c, run, offset) {
+		if errors.Is(err, ErrNotFound) && (follow || offset == 0) {
+			last, getErr := c.Get(Linearizable(ctx), run)
+			if getErr == nil && last.ID != run {
+				return s.readRetained(ctx, c, last.ID, 0, follow, yield)
 			}
 		}
+		if !yield(item, err) || err != nil {
+			return RunID{}
+		}
+		offset = item.Offset + 1
 	}
+	return run
 }
 
 func (s Stream[T]) read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[FollowedItem[T], error] {
@@ -192,22 +209,26 @@ func (s Stream[T]) read(ctx context.Context, c Client, run RunID, offset int64) 
 // Follow is like [Stream.Read], but if the run continues as new ([Task.ContinueAsNew]),
 // it goes on with the next run's stream, whose offsets start at 0. To resume, pass the
 // last item's Owner, and its Offset plus one. Its items also show whether a retry resumes
-// from a checkpoint or starts over.
+// from a checkpoint or starts over. At a deleted run, it skips to the chain's last run.
 func (s Stream[T]) Follow(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[FollowedItem[T], error] {
 	return func(yield func(FollowedItem[T], error) bool) {
 		for run, offset := run, offset; ; offset = 0 {
-			for item, err := range s.read(ctx, c, run, offset) {
-				if !yield(item, err) || err != nil {
-					return
-				}
+			run = s.readRetained(ctx, c, run, offset, true, yield)
+			if run.IsZero() {
+				return
 			}
 			ended, err := c.Get(Linearizable(ctx), run) // another node may have served the stream
 			if err != nil {
 				yield(FollowedItem[T]{}, err)
 				return
 			}
-			if run = ended.ContinuedAs; run.IsZero() {
+			switch {
+			case ended.ID != run: // deleted since
+				run = ended.ID
+			case ended.ContinuedAs.IsZero():
 				return
+			default:
+				run = ended.ContinuedAs
 			}
 		}
 	}

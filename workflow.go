@@ -332,9 +332,9 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 // signal idempotency keys. Its [TotalTimeout] starts over. [Run].ContinuedAs links
 // the runs.
 //
-// While this chain is unfinished, each of its IDs addresses it. Signals, [Future.Wait],
-// Cancel, PauseRun, ResumeRun, RetryNow and Reschedule apply to the current run. Get,
-// Await and Explain describe the given run until it is deleted, and then the current one.
+// Each ID of this chain addresses it for as long as its last run is retained. Signals,
+// updates, [Future.Wait] and changes such as Cancel apply to the last run. Queries such as
+// Get describe the given run until it is deleted, and then the last one.
 //
 // In a workflow step or a scheduled run, ContinueAsNew returns a [Permanent]
 // [ErrInvalid] instead. If some node does not support the feature yet, it returns

@@ -23,7 +23,7 @@ func (h *runStreamHTTPHandler) list(_ *apiRequest, in runPathParams) (out runStr
 	if !in.run.Parent.IsZero() {
 		return out, nil
 	}
-	all, err := internals.Node(h.sched).Workflows.Streams(store.RunID(in.ID))
+	all, err := internals.Node(h.sched).Workflows.Streams(store.RunID(in.run.ID))
 	for i := range all {
 		out.Streams = append(out.Streams, runStream{all[i].Name, int64(all[i].Length)})
 	}
@@ -41,6 +41,10 @@ func (h *runStreamHTTPHandler) read(q *apiRequest, in runStreamQuery) (*streamRe
 			return nil, invalid("header Last-Event-ID must be the offset of an item, got %.40q", header)
 		}
 		offset = int64(last) + 1
+	}
+
+	if offset == 0 { // any other is a position in the named run, even if that was deleted
+		in.ID = in.run.ID
 	}
 
 	// Read the first items while an error can still set the status.

@@ -27,7 +27,7 @@ func (p *workflowPathParams) target(v *apiHandlers, q *apiRequest) (Target, erro
 
 func (h *workflowHTTPHandler) get(q *apiRequest, in workflowPathParams) (Workflow, error) {
 	f := q.scopeMatcher() // steps may be in out-of-scope queues
-	f.Parent = in.ID
+	f.Parent = in.run.ID
 	steps := make(map[string]scheduler.Run) // the latest execution of each step
 	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {

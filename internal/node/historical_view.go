@@ -116,10 +116,12 @@ func (noopWorker) Preempt(*store.Run, uint64)   {}
 // historicalLogs yields the log lines that a run had at the viewed point in time.
 func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
 	return func(yield func(runlog.AttemptLogLine, error) bool) {
-		if _, err := n.Runs.Get(ctx, id); err != nil {
+		run, err := n.Runs.Resolve(ctx, id)
+		if err != nil {
 			yield(runlog.AttemptLogLine{}, err)
 			return
 		}
+		id := run.ID
 		if n.live == nil { // a replay has no logs
 			return
 		}

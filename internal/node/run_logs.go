@@ -118,10 +118,12 @@ type LogFilter struct {
 
 func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
 	return func(yield func(runlog.AttemptLogLine, error) bool) {
-		if _, err := l.runs.Get(ctx, id); err != nil {
+		run, err := l.runs.Resolve(ctx, id)
+		if err != nil {
 			yield(runlog.AttemptLogLine{}, err)
 			return
 		}
+		id := run.ID
 
 		r := &runLogReader{
 			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.ChunkPosition),

@@ -60,11 +60,10 @@ func (r *RunService) Await(ctx context.Context, id store.RunID) (*store.Run, err
 		if !errors.Is(err, store.ErrNotFound) {
 			return run, err
 		}
-		next := r.LiveSuccessor(id)
-		if next == nil || next.ID == id {
+		if run, err = r.Resolve(ctx, id); err != nil {
 			return nil, err
 		}
-		id = next.ID
+		id = run.ID
 	}
 }
 

@@ -11,10 +11,11 @@ import (
 
 // A continue-as-new chain is a series of runs, of which at most the last is unfinished.
 // Changes go to the last run, whichever ID of the chain they name. Queries return the
-// run that they name for as long as it is retained, and then the unfinished run.
+// run that they name for as long as it is retained, and then the last run. Only this file
+// maps one ID of a chain to another.
 
-// Latest returns the last run of the chain that id belongs to. While the chain is
-// unfinished, id works even after retention has deleted its run.
+// Latest returns the last run of the chain that id belongs to. It works even after
+// retention has deleted the earlier runs.
 func (r *RunReader) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
@@ -27,12 +28,13 @@ func (r *RunReader) FindLatest(id store.RunID) (*store.Run, error) {
 	if run := r.LiveSuccessor(id); run != nil {
 		return r.Load(run)
 	}
-	run, err := r.Find(id)
+	run, err := r.findOrLast(id)
 	for err == nil && !run.Waits().ContinuedAs.IsZero() {
 		// Once its run is deleted, any ID of the chain may have been used for another run.
 		next, origin := run.Waits().ContinuedAs, cmp.Or(run.Waits().Origin, run.ID)
-		if live := r.LiveSuccessor(origin); live != nil && live.Waits().Origin == origin && next.Compare(live.Waits().LowestID) >= 0 {
-			return r.Load(live)
+		if last, err := r.findLast(origin); err == nil && last.Waits().Origin == origin && next.Compare(last.Waits().LowestID) >= 0 {
+			run = last
+			continue
 		}
 		if run, err = r.Find(next); err == nil && run.Waits().Origin != origin {
 			return nil, fmt.Errorf("run %v, which continued it, is no longer retained: %w", next, store.ErrNotFound)
@@ -42,15 +44,40 @@ func (r *RunReader) FindLatest(id store.RunID) (*store.Run, error) {
 }
 
 // Resolve is like [RunReader.Get], but if retention has deleted the run, it returns
-// the unfinished run of its chain.
+// the last run of its chain.
 func (r *RunReader) Resolve(ctx context.Context, id store.RunID) (*store.Run, error) {
-	run, err := r.Get(ctx, id)
+	if err := r.replica.Read(ctx); err != nil {
+		return nil, err
+	}
+	return r.findOrLast(id)
+}
+
+func (r *RunReader) findOrLast(id store.RunID) (*store.Run, error) {
+	run, err := r.Find(id)
 	if errors.Is(err, store.ErrNotFound) {
-		if next := r.LiveSuccessor(id); next != nil {
-			return r.Load(next)
-		}
+		return r.findLast(id)
 	}
 	return run, err
+}
+
+// findLast returns the last run of the chain that id belongs to, without reading the others.
+func (r *RunReader) findLast(id store.RunID) (*store.Run, error) {
+	var last store.RunID
+	r.replica.View(func(st *store.State) { last = st.ChainEnd(id) })
+	if last.IsZero() {
+		return nil, store.ErrNotFound
+	}
+	run, err := r.Find(last)
+	if err != nil {
+		return nil, err
+	}
+
+	// Another run may have the last ID by now, or another chain the first.
+	w := run.Waits()
+	if w.Origin.IsZero() || id != w.Origin && id.Compare(w.LowestID) < 0 {
+		return nil, store.ErrNotFound
+	}
+	return run, nil
 }
 
 // ChangeLatest calls change for run id. If that run has finished or is gone, it calls

@@ -51,10 +51,7 @@ func (r *Service) PlanRetry(ctx context.Context, id store.RunID, steps []store.R
 }
 
 func (r *Service) planRetryNow(ctx context.Context, id store.RunID) (plan RetryPlan, err error) {
-	if plan.Run, err = r.runs.Get(ctx, id); errors.Is(err, store.ErrNotFound) {
-		plan.Run, err = r.runs.Latest(ctx, id)
-	}
-	if err != nil {
+	if plan.Run, err = r.runs.Resolve(ctx, id); err != nil {
 		return plan, err
 	}
 	run := plan.Run

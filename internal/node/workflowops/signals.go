@@ -176,7 +176,7 @@ func (r *Service) SignalOrStart(ctx context.Context, task string, e *store.Enque
 
 	var finished store.RunID
 	for lookup := ctx; ; lookup = replica.Linearizable(ctx) {
-		id, err := r.findExisting(lookup, specs[e.Runs[0].Spec], &e.Runs[0])
+		id, err := r.findExisting(lookup, specs[e.Runs[0].Spec], &e.Runs[0], e.Signal)
 		if errors.Is(err, store.ErrNotFound) {
 			start := *e // the log may still read the previous command
 			start.Runs = slices.Clone(e.Runs)
@@ -215,7 +215,7 @@ func (r *Service) SignalOrStart(ctx context.Context, task string, e *store.Enque
 }
 
 // findExisting returns the ID of the run that n duplicates, by unique key or by run ID.
-func (r *Service) findExisting(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
+func (r *Service) findExisting(ctx context.Context, spec *store.Spec, n *store.NewRun, signal *store.Signal) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err
 	}
@@ -227,6 +227,15 @@ func (r *Service) findExisting(ctx context.Context, spec *store.Spec, n *store.N
 	if n.ID.IsZero() {
 		return id, store.ErrNotFound
 	}
-	_, err = r.runs.Resolve(ctx, n.ID) // as in an enqueue, whether or not later runs of its chain are retained
-	return n.ID, err
+	run, err := r.runs.Resolve(ctx, n.ID)
+	if err != nil || run.ID == n.ID || !run.State.Final() {
+		return n.ID, err
+	}
+
+	// As in an enqueue, the ID of a finished chain's deleted run is free. A repeated call
+	// must still not take effect twice.
+	if run.HasReceived(signal) && (signal.Request == 0 || !leftUnread(run, signal.Request)) {
+		return n.ID, nil
+	}
+	return n.ID, store.ErrNotFound
 }

@@ -52,7 +52,7 @@ func (s workflowStepStore) Step(ctx context.Context, id store.RunID) (*store.Run
 }
 
 func (s workflowStepStore) Dependency(ctx context.Context, id store.RunID) (*store.Run, error) {
-	return s.runs.Get(ctx, id)
+	return s.runs.Resolve(ctx, id)
 }
 
 func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {

@@ -108,11 +108,7 @@ func testChainID(t *testing.T, deleted, remote bool, position int) {
 	apitest.NoError(t, err)
 	apitest.WantEqual(t, "sum", sum, -7)
 
-	want := scheduler.ErrConflict
-	if deleted {
-		want = scheduler.ErrNotFound
-	}
-	apitest.WantErr(t, "PauseRun after the chain finished", s.PauseRun(ctx, id), want)
+	apitest.WantErr(t, "PauseRun after the chain finished", s.PauseRun(ctx, id), scheduler.ErrConflict)
 }
 
 func TestContinueAsNew_PauseWhileRunningCanBeResumed(t *testing.T) {

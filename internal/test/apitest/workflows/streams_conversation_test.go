@@ -141,7 +141,7 @@ func TestConversation_SurvivesReplayAndContinueAsNew(t *testing.T) {
 
 		apitest.WantErr(t, "late deposit", apitest.ErrOf(deposit.Call(ctx, c, first, 1)), scheduler.ErrRunEnded)
 		apitest.NoError(t, s.DeleteRun(ctx, first))
-		apitest.WantErr(t, "deleted stream", readError(t, c, first, 0), scheduler.ErrNotFound)
+		apitest.WantErr(t, "offset in a deleted stream", readError(t, c, first, 1), scheduler.ErrNotFound)
 		last, err := account.Find(ctx, c, "savings")
 		apitest.NoError(t, err)
 		apitest.Wait(t, last)
