@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import queue
+import socket
 import threading
 
 import grpc
@@ -125,6 +126,14 @@ def node():
     node = Node()
     yield node
     node.server.stop(None).wait()
+
+
+@pytest.fixture
+def refusing():
+    """An address that refuses connections."""
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{unused.getsockname()[1]}"
 
 
 @pytest.fixture

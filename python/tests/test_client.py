@@ -4,7 +4,7 @@ import asyncio
 import concurrent.futures
 import json
 import os
-import socket
+import pickle
 import subprocess
 import sys
 import threading
@@ -159,20 +159,21 @@ def test_invalid_batch_sends_nothing(node, client):
     assert node.requests["Enqueue"].empty()
 
 
-@pytest.fixture
-def refusing():
-    """An address that refuses connections."""
-    with socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))
-        yield f"127.0.0.1:{unused.getsockname()[1]}"
-
-
 def test_refused_connection_is_definite(refusing):
     with escapement.Client(refusing, enqueue_timeout=0.1) as client:
         for call in (client.enqueue, client.get, client.cancel):
             with pytest.raises(escapement.Error, match="no node is available") as error:
                 call(ID)
             assert error.value.code == "unavailable"
+
+
+def test_enqueue_during_outage_can_be_repeated_with_its_run_id(client, refusing):
+    offline = escapement.Client(refusing, enqueue_timeout=0.1)
+    with offline, pytest.raises(escapement.OutcomeUnknownError) as caught:
+        offline.enqueue("task")
+    error = pickle.loads(pickle.dumps(caught.value))
+    assert error.code == "unavailable"
+    assert client.enqueue("task", run_id=error.run_id) == error.run_id
 
 
 def test_rejection_after_refused_connection_is_definite(node, refusing, monkeypatch):
@@ -266,7 +267,7 @@ os._exit(0)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="forks")
-def test_fork_reconnects_or_fails_at_once(node, monkeypatch):
+def test_fork_reconnects_even_during_a_call(node, monkeypatch):
     released, answer = threading.Event(), node._answer
 
     def hold_await(method, *args):
@@ -279,6 +280,6 @@ def test_fork_reconnects_or_fails_at_once(node, monkeypatch):
         output = run_script(FORKING_CLIENT, node.address)
     finally:
         released.set()
-    assert output == b"enqueued enqueued forked forked "
-    tasks = [node.next("Enqueue").runs[0].task for _ in range(4)]
-    assert tasks == ["parent", "child", "child", "parent"]
+    assert output == b"enqueued " * 4
+    tasks = [node.next("Enqueue").runs[0].task for _ in range(6)]
+    assert tasks == ["parent", *["child"] * 4, "parent"]

@@ -3,6 +3,8 @@
 import contextlib
 import itertools
 import json
+import os
+import select
 import signal
 import subprocess
 import sys
@@ -36,6 +38,10 @@ class Program:
     def assign(self, task, value=None, **fields):
         self._stream = self._stream or self.node.next("Work")
         self._stream.assign(next(self._fences), task, input=json.dumps(value).encode(), **fields)
+
+    def revoke(self, fence, why):
+        ended = pb.Ended(run=bytes([fence]) * 16, fence=fence, why=why)
+        self._stream.send(cancel=pb.Cancel(ended=[ended]))
 
     def call(self, task, value=None, **fields):
         self.assign(task, value, **fields)
@@ -133,6 +139,64 @@ def test_long_child_that_holds_gil_is_killed(program):
     p.wait_for("holding")
     p.process.kill()
     p.output()
+
+
+STOPS_WHEN_ASKED = """
+    worker = make(isolation="process")
+    worker.task("pid")(lambda _: os.getpid())
+
+    @worker.task("shell")
+    def shell(command):
+        subprocess.run(command, shell=True)
+        os.write(1, b"waiting\\n")
+        escapement.current().sleep(600)
+
+    worker.run()
+"""
+
+
+@pytest.mark.parametrize("why", [None, pb.Ended.CANCELED], ids=["timeout", "cancel"])
+def test_stopped_attempt_leaves_no_process(node, program, tmp_path, why):
+    os.mkfifo(tmp_path / "pipe")
+    p = program(STOPS_WHEN_ASKED)
+    p.assign("shell", "exec >pipe; sleep 600 &", timeout=0 if why else 2 * 10**8)
+    with open(tmp_path / "pipe") as pipe:  # it ends when the shell's orphan does
+        if why:
+            p.revoke(1, why)
+        assert node.report().outcome == (pb.Report.CANCELED if why else pb.Report.FAILED)
+        assert select.select([pipe], [], [], HANG)[0]
+    assert p.result("pid")
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+def test_stopped_attempt_without_subprocesses_keeps_its_child(node, program):
+    p = program(STOPS_WHEN_ASKED)
+    child = p.result("pid")
+    p.assign("shell", "true")
+    p.wait_for("waiting")
+    p.revoke(2, pb.Ended.CANCELED)
+    assert node.report().outcome == pb.Report.CANCELED
+    assert p.result("pid") == child
+
+
+def test_fork_of_a_handler_enqueues(node, program):
+    p = program("""
+        worker = make()
+
+        @worker.task("fork")
+        def fork(_):
+            if pid := os.fork():
+                return os.waitpid(pid, 0)[1]
+            client = escapement.Client(sys.argv[1])
+            client.enqueue("next")
+            os._exit(0)
+
+        worker.run()
+    """)
+    assert p.result("fork") == 0
+    assert node.next("Enqueue").runs[0].task == "next"
+    p.process.kill()
+    p.output()  # the relay of the unclosed client has exited too
 
 
 def test_ways_to_declare_handlers(node, program):

@@ -22,6 +22,7 @@ from __future__ import annotations
 
 import contextlib
 import pickle
+import select
 import socket
 from typing import Any
 
@@ -70,6 +71,13 @@ class Channel:
         message: Message = pickle.loads(buffer[_HEADER:end])
         del buffer[:end]
         return message
+
+    def check_open(self) -> None:
+        """Raise EOFError if the other end, which has nothing more to send, is closed."""
+        poller = select.poll()
+        poller.register(self._socket, select.POLLIN)
+        if poller.poll(0):
+            raise EOFError
 
     def hang_up(self) -> None:
         """End the conversation, even if a fork has a copy of the socket."""

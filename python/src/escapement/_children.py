@@ -215,7 +215,7 @@ class _Child:
     def invoke(self, attempt: Attempt, plain: bytes, log: Log, checkpoints: Checkpoints) -> Outcome:
         self.task, self.units = attempt.assignment.task, attempt.units
         try:
-            return self._converse(attempt, plain, log, checkpoints)
+            outcome = self._converse(attempt, plain, log, checkpoints)
         except _Overdue:
             self.end(0)
             text = "the handler did not stop in time, so its process was killed"
@@ -223,6 +223,12 @@ class _Child:
         except EOFError:
             text = f"the handler's process {self.end(_EXIT_TIMEOUT)}"
             return Failure(text, text + self._trace(), panicked=True)
+
+        # The child goes with its subprocesses, because it may have cached handles to them.
+        if attempt.poll() and _has_subprocesses(self.process.pid):
+            self.channel.hang_up()
+            self.end(_KILL_AFTER)
+        return outcome
 
     def end(self, patience: float) -> str:
         """Kill the process group once the child has had time to exit, and say how it ended."""
@@ -301,6 +307,17 @@ class _Child:
             return f"\n{self._faults.recv(64 << 10).decode(errors='replace')}".rstrip()
         except OSError:
             return ""
+
+
+def _has_subprocesses(leader: int) -> bool:
+    """Report whether a process group has other members. Without Linux's /proc, assume so."""
+    if not os.path.exists(f"/proc/{leader}/stat"):
+        return True
+    for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+        with contextlib.suppress(OSError):  # it has exited
+            if pid != leader and os.getpgid(pid) == leader:
+                return True
+    return False
 
 
 def _save(checkpoints: Checkpoints, state: bytes, check: Check) -> Error | Stopped | None:

@@ -33,8 +33,8 @@ _MAX_BATCH = 4 << 20  # bytes; the limit of a node and of its gRPC server
 class Client:
     """Enqueues, queries and cancels runs. It is thread-safe and connects on first use.
 
-    In a forked child it reconnects, unless the parent was running a worker or was in a
-    call. Then every call raises Error with the code "forked".
+    In a forked child it reconnects. If the parent was running a worker or was in a call,
+    it does so through a relay process, which close ends.
 
     Args:
         addresses: The gRPC address of one or more nodes, as "host:port".
@@ -53,7 +53,7 @@ class Client:
         codec: _payload.Codec | None = None,
         enqueue_timeout: Duration = 30,
     ) -> None:
-        self._connection = Connection(addresses, token, tls)
+        self._connection = Connection(addresses, token, tls, allow_relay=True)
         self._codec = codec
         self._enqueue_timeout = _options.seconds("enqueue_timeout", enqueue_timeout)
 
@@ -92,9 +92,9 @@ class Client:
 
         Raises:
             DuplicateError: Another run holds the unique key.
-            OutcomeUnknownError: No node confirmed the call in time.
-            Error: Nothing was enqueued: the scheduler rejected the run, or no node could
-                be reached (code "unavailable").
+            OutcomeUnknownError: No node confirmed the call in time. If its code is
+                "unavailable", none could be reached, and this call enqueued nothing.
+            Error: The scheduler rejected the run.
         """
         (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
         return self._enqueue(run, check_handler)
@@ -132,6 +132,7 @@ class Client:
         The request is limited to 4 MiB. The arguments and errors are those of enqueue,
         except that run_ids and unique have one item per value, and that a value whose
         key is held is skipped: its ID in the result is that of the run with the key.
+        The code "unavailable" comes with a plain Error.
         """
         runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
         return self._submit(runs, check_handler)
@@ -257,7 +258,15 @@ class Client:
         ]
 
     def _enqueue(self, run: pb.NamedRun, check: Check) -> str:
-        (holder,) = self._submit([run], check)
+        try:
+            (holder,) = self._submit([run], check)
+        except Error as error:
+            if error.code != "unavailable":
+                raise
+            # Programs recognize an outage by the class (version 0.1) or by the code (0.2).
+            outage = OutcomeUnknownError(str(error), _format_run_id(run.id))
+            outage.code = error.code
+            raise outage from None
         if holder != _format_run_id(run.id):
             raise DuplicateError(f"run {holder} holds the unique key {run.unique!r}", holder)
         return holder

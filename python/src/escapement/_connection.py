@@ -19,6 +19,7 @@ from . import _fork
 from . import _pb as pb
 from ._blocking import POLL, Check, now, sleep
 from ._errors import Error
+from ._relay import Relay
 
 M = TypeVar("M", bound=Message)
 
@@ -112,6 +113,8 @@ class _Link:
     def __init__(self) -> None:
         self.lock = threading.Lock()  # held while a call starts, so that its channel is open
         self.node: _Node | None = None
+        self.relay: Relay | None = None
+        self.grpc_usable = _fork.grpc_usable()
 
 
 def _is_loopback(address: str) -> bool:
@@ -136,6 +139,8 @@ class Connection:
         addresses: str | Sequence[str],
         token: str | None,
         tls: grpc.ChannelCredentials | None,
+        *,
+        allow_relay: bool = False,
     ) -> None:
         self._addresses = [addresses] if isinstance(addresses, str) else list(addresses)
         if not self._addresses or not all(isinstance(a, str) and a for a in self._addresses):
@@ -148,7 +153,7 @@ class Connection:
             raise TypeError("tls must come from grpc.ssl_channel_credentials")
         random.shuffle(self._addresses)
         self._metadata = (("authorization", f"Bearer {token}"),) if token else ()
-        self._tls = tls
+        self._token, self._tls, self._allow_relay = token, tls, allow_relay
 
         self._links: dict[int, _Link] = {}  # by process ID
         self._closed = False
@@ -180,6 +185,10 @@ class Connection:
 
     def connect(self, check: Check) -> Error | None:
         """Connect to the current node. If that fails, select the next and return the cause."""
+        if relay := self.relay():
+            cause: Error | None = relay.request(("connect",), check)[0]
+            return cause
+
         link = self._link()
         with link.lock:
             if self._current(link).connected():
@@ -192,6 +201,20 @@ class Connection:
                 self.fail_over(node)
                 return error_of(failure)
         return None
+
+    def relay(self) -> Relay | None:
+        """Return the process that must make the calls, if this one cannot use gRPC."""
+        link = self._link()
+        if link.grpc_usable or not self._allow_relay:
+            return None
+        with link.lock:
+            self._check_open()
+            if link.relay and not link.relay.alive:
+                link.relay.close()
+                link.relay = None
+            if link.relay is None:
+                link.relay = Relay(self._addresses, self._token, self._tls)
+            return link.relay
 
     def work(self, outgoing: Iterator[bytes]) -> tuple[_Node, Any]:
         """Open the Work stream. The result is a grpc.Call that yields messages as bytes."""
@@ -217,6 +240,8 @@ class Connection:
             node, link.node, self._closed = link.node, None, True
         if node:
             node.close()
+        if link.relay:
+            link.relay.close()
 
     def _start(self, path: str, data: bytes, timeout: float) -> tuple[_Node, Any]:
         link = self._link()
@@ -232,11 +257,15 @@ class Connection:
         pid = os.getpid()
         return self._links.get(pid) or self._links.setdefault(pid, _Link())
 
-    def _current(self, link: _Link) -> _Node:
+    def _check_open(self) -> None:
         if self._closed:
             raise Error("the connection is closed", "client_closed")
+
+    def _current(self, link: _Link) -> _Node:
+        self._check_open()
+        if not link.grpc_usable:
+            raise _fork.unusable("only a Client can use a relay process")
         if link.node is None:
-            _fork.check_usable()
             link.node = _Node(self._addresses[0], self._tls)
         return link.node
 
@@ -275,6 +304,8 @@ class Call(Generic[M]):
                 self.failure = error
                 backoff.wait(error, check)
                 continue
+            if relay := self._connection.relay():
+                return self._delegate(relay, check, connect_first)
 
             node, answer = self._try(check, deadline)
             was_uncertain, self.uncertain = self.uncertain, True
@@ -296,6 +327,15 @@ class Call(Generic[M]):
             self.failure = error
             self._connection.fail_over(node)
             backoff.wait(error, check)
+
+    def _delegate(self, relay: Relay, check: Check, connect_first: bool) -> M:
+        data = self._request.SerializeToString()
+        message = ("call", self._method, data, self._timeout, connect_first)
+        self.uncertain = True
+        answer, self.uncertain = relay.request(message, check)
+        if isinstance(answer, Error):
+            raise answer
+        return self._response.FromString(answer)
 
     def _try(self, check: Check, deadline: float | None) -> tuple[_Node, Callable[[], bytes]]:
         """Return the node of the next try, and a function that waits for its answer."""

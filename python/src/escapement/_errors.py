@@ -29,6 +29,8 @@ class OutcomeUnknownError(Error):
 
     Repeat enqueue with ``run_id=error.run_id``, or enqueue_many with
     ``run_ids=error.run_ids``, which cannot create a duplicate. Repeat cancel as it was.
+
+    ``code`` is ``outcome_unknown``, or ``unavailable`` if enqueue reached no node.
     """
 
     def __init__(self, message: str, run_id: str = "", run_ids: Sequence[str] = ()) -> None:

@@ -20,7 +20,7 @@ _calls: dict[object, int] = {}
 
 @contextlib.contextmanager
 def calling() -> Iterator[None]:
-    """Record a blocking gRPC call."""
+    """Record a blocking gRPC call, or a period in which threads may use gRPC at any time."""
     key = object()
     _calls[key] = os.getpid()
     try:
@@ -43,14 +43,19 @@ def forget(call: Any) -> None:
     _calls.pop(call, None)
 
 
-def check_usable() -> None:
-    """Raise Error if this process was forked during a call."""
-    if set(_calls.copy().values()) - {os.getpid()}:
-        raise Error(
-            "this process was forked while its parent ran a worker or was in a call, so gRPC "
-            'cannot work in it; start it with multiprocessing.get_context("spawn"), or fork first',
-            "forked",
-        )
+def grpc_usable() -> bool:
+    """Return False if this process was forked during a call."""
+    return set(_calls.copy().values()) <= {os.getpid()}
+
+
+def unusable(reason: str) -> Error:
+    """Return the error of a process without gRPC. reason says why it has no relay either."""
+    return Error(
+        "this process was forked while its parent ran a worker or was in a call, so gRPC "
+        f'cannot work in it, and {reason}; start it with multiprocessing.get_context("spawn"), '
+        "or fork first",
+        "forked",
+    )
 
 
 def exit_if_forked(parent: int, error: BaseException | None = None) -> None:

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 import grpc
 
-from . import _child, _log_capture, _options, _program, _signals, _types
+from . import _child, _fork, _log_capture, _options, _program, _signals, _types
 from . import _pb as pb
 from ._attempt import Reason
 from ._blocking import POLL, Closed, Supervisor, in_thread, until
@@ -261,6 +261,7 @@ class Worker:
                 raise Closed
 
         with contextlib.ExitStack() as stack, contextlib.suppress(Closed):
+            stack.enter_context(_fork.calling())
             stack.callback(children.close)
             stack.callback(connection.close)
             stack.callback(session.disconnect)
