@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import enum
+import functools
 import json
 import pickle
+import sys
+import textwrap
+import types
 from dataclasses import dataclass, field
 from datetime import date, datetime, timezone
-from typing import Literal
-from uuid import UUID
+from typing import Any, Literal, TypedDict
+from uuid import UUID, uuid4
 
 import pydantic
 import pytest
@@ -16,6 +20,7 @@ import pytest
 import escapement
 from escapement import _payload, _types
 from escapement import _pb as pb
+from escapement.testing import run_task
 
 ID = UUID(int=7)
 NOON = datetime(2030, 1, 2, 12, 0, 0, 500000, timezone.utc)
@@ -124,3 +129,186 @@ def test_unsupported_annotation_is_rejected_at_registration():
     for handler, message in [(of_set, "set"), (of_unknown, "Undefined"), (lambda _: 1, "no annot")]:
         with pytest.raises(TypeError, match=message):
             register(handler)
+
+
+@dataclass
+class Pause:
+    job: int
+
+
+@dataclass
+class TimedPause:
+    job: int
+    seconds: int
+
+    def __post_init__(self):
+        if self.seconds < 0:
+            raise ValueError("seconds must not be negative")
+
+
+@dataclass
+class Resume:
+    job: int
+
+
+class PauseModel(pydantic.BaseModel):
+    job: int
+
+
+class TimedPauseModel(PauseModel):
+    seconds: pydantic.NonNegativeInt
+
+
+def send(annotation, value):
+    return _types.reader(annotation)(json.loads(_payload.dumps_input(value)), "input")
+
+
+@pytest.mark.parametrize(("short", "long"), [(Pause, TimedPause), (PauseModel, TimedPauseModel)])
+def test_union_keeps_every_known_field(short, long):
+    for union in (short | long, long | short):
+        for value in (short(job=1), long(job=1, seconds=5)):
+            assert send(union, value) == value
+        assert send(union, {"job": 1, "seconds": 5, "new": 0}) == long(job=1, seconds=5)
+        assert send(union, {"job": 1, "seconds": None, "new": 0}) == short(job=1)
+        for seconds in ("soon", -1):
+            with pytest.raises(ValueError, match="seconds"):
+                send(union, {"job": 1, "seconds": seconds})
+
+
+@dataclass
+class Ticket:
+    id: UUID = field(init=False, default_factory=uuid4)
+
+
+class Window(TypedDict):
+    start: datetime
+    tags: list[str]
+
+
+class Renamed(pydantic.BaseModel):
+    cents: int = pydantic.Field(0, serialization_alias="Cents")
+    parts: list[Renamed] | None = pydantic.Field(None, validation_alias="Parts")
+
+
+@dataclass
+class Add:
+    left: Add | Negate | int
+    kind: Literal["add"] = "add"
+
+
+@dataclass
+class Negate:
+    left: Add | Negate | int
+    kind: Literal["negate"] = "negate"
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value"),
+    [
+        (datetime | date, date(2030, 1, 2)),
+        (Ticket, Ticket()),
+        (Window, {"start": NOON, "tags": []}),
+        (Window, {"start": "unchecked", "tags": None, "new": 1}),
+        (Renamed, Renamed(cents=1, Parts=[Renamed(cents=2)])),
+        (Add | Negate, functools.reduce(lambda left, _: Negate(left), range(50), Add(1))),
+        (list[Pause] | list[TimedPause], [TimedPause(1, 2)]),
+    ],
+)
+def test_arrives_unchanged_without_a_warning(annotation, value, caplog):
+    assert send(annotation, value) == value
+    assert not caplog.records
+
+
+@pytest.mark.parametrize(
+    "annotation",
+    [Pause | Resume, list[Pause] | list[PauseModel], Size | enum.Enum("Side", {"SOUTH": "s"})],
+)
+def test_indistinguishable_classes_are_rejected(annotation):
+    with pytest.raises(TypeError, match="same JSON"):
+        _types.reader(annotation)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "want"),
+    [
+        (datetime | str, "2030-01-02T12:00:00.5Z", NOON),
+        (UUID | str | None, ID.hex, ID.hex),
+        (Pause | dict[str, int], {"job": 1}, Pause(1)),
+        (PauseModel, TimedPauseModel(job=1, seconds=5), PauseModel(job=1)),
+    ],
+)
+def test_other_ambiguity_is_a_warning(annotation, value, want, caplog):
+    _types._cached_reader.cache_clear()
+    assert send(annotation, value) == want
+    assert len(caplog.records) == 1
+
+
+class Request(pydantic.BaseModel):
+    pause: PauseModel | None = None
+    password: pydantic.SecretStr | None = None
+    local: UUID = pydantic.Field(default_factory=uuid4, exclude=True)
+    extra: dict[str, Any] = {}
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("pause", TimedPauseModel(job=1, seconds=5)), ("password", "hunter2"), ("local", ID)],
+)
+def test_model_that_loses_data_is_not_enqueued(node, name, value):
+    with escapement.Client(node.address) as client:
+        with pytest.raises(ValueError, match=f"Request.{name} would not") as error:
+            client.enqueue("task", [Request(**{name: value})])
+        assert "hunter2" not in str(error.value)
+        assert node.requests["Enqueue"].empty()
+        client.enqueue("task", Request(extra={"at": NOON, "pair": (ID, Pause(1))}))
+
+
+def load(source, monkeypatch):
+    """Execute a module that may use newer syntax, and return it."""
+    module = types.ModuleType("handlers")
+    monkeypatch.setitem(sys.modules, "handlers", module)
+    module.worker, module.dataclass = escapement.Worker("127.0.0.1:1"), dataclass
+    exec(compile(textwrap.dedent(source), "handlers", "exec", dont_inherit=True), vars(module))
+    return module
+
+
+@pytest.mark.skipif(sys.version_info < (3, 12), reason="needs the type statement")
+@pytest.mark.parametrize("header", ["", "from __future__ import annotations"])
+def test_type_statement_and_parameters(monkeypatch, header):
+    source = f"""
+        {header}
+        from uuid import UUID
+
+        type Tree[T] = T | list[Tree[T]]
+
+        @dataclass
+        class Page[T]:
+            items: Tree[T]
+            next: "Page[T] | None" = None
+
+        @worker.task("task", typed=True)
+        def handler(page: Page[UUID]):
+            return repr(page)
+    """
+    module = load(source, monkeypatch)
+    page = module.Page([ID, [ID]], module.Page(ID))
+    assert run_task(module.worker, "task", page) == repr(page)
+
+
+@pytest.mark.skipif(sys.version_info < (3, 14), reason="needs deferred annotations")
+@pytest.mark.parametrize("typed", [None, False, True])
+def test_deferred_annotations(monkeypatch, typed):
+    source = f"""
+        @dataclass
+        class Link:
+            next: Link | None
+
+        @worker.task("task", typed={typed})
+        def handler(link: Link, other: missing.Name | None = None) -> Undefined:
+            return type(link).__name__
+
+        @worker.task("plain")
+        def plain(value: list[Undefined]): ...
+    """
+    worker = load(source, monkeypatch).worker
+    assert run_task(worker, "task", {"next": {"next": None}}) == ("Link" if typed else "dict")

@@ -238,7 +238,7 @@ class Client:
         delay_ns = _options.nanoseconds("delay", delay)
         at_ns = 0 if at is None else _options.unix_nanoseconds("at", at)
 
-        inputs = [_payload.seal(self._codec, _payload.dumps(value)) for value in values]
+        inputs = [_payload.seal(self._codec, _payload.dumps_input(value)) for value in values]
         ids = _one_each("run_ids", run_ids, len(inputs))
         keys = _one_each("unique", unique, len(inputs))
         if "" in keys:

@@ -1,18 +1,41 @@
 """Encoding of inputs, results and checkpoints."""
 
 import base64
+import dataclasses
+import enum
 import json
+import uuid
+from collections.abc import Callable
+from datetime import date
 from typing import Any, Protocol
 
+from . import _pydantic
 from ._errors import Error
-from ._types import to_json
 
 # Marks codec output. JSON encoders never escape "$", so user data cannot match.
 _SEALED = rb'"\u0024codec:'
 
-_ENCODER = json.JSONEncoder(
-    separators=(",", ":"), allow_nan=False, ensure_ascii=False, default=to_json
-)
+
+class _Encoder(json.JSONEncoder):
+    def __init__(self, dump_model: Callable[[Any], Any]) -> None:
+        super().__init__(separators=(",", ":"), allow_nan=False, ensure_ascii=False)
+        self._dump_model = dump_model
+
+    def default(self, value: Any) -> Any:
+        if _pydantic.is_model(type(value)):
+            return self._dump_model(value)
+        if dataclasses.is_dataclass(type(value)):
+            return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+        if isinstance(value, date):
+            return value.isoformat()
+        if isinstance(value, uuid.UUID):
+            return str(value)
+        if isinstance(value, enum.Enum):
+            return value.value
+        return super().default(value)
+
+
+_ENCODER, _INPUT_ENCODER = _Encoder(_pydantic.dump), _Encoder(_pydantic.dump_whole)
 
 
 class Codec(Protocol):
@@ -29,6 +52,11 @@ class Codec(Protocol):
 def dumps(value: object) -> bytes:
     """Return value as strict JSON, which has no NaN or infinity."""
     return _ENCODER.encode(value).encode()
+
+
+def dumps_input(value: object) -> bytes:
+    """Like dumps, but raise ValueError if a model loses data. For a result, it is too late."""
+    return _INPUT_ENCODER.encode(value).encode()
 
 
 def loads(plain: bytes) -> Any:

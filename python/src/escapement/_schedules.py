@@ -46,7 +46,9 @@ class Schedules:
             raise TypeError(f"schedule {name!r} requires exactly one of {', '.join(_TRIGGERS)}")
 
         # Each has its own file, because the node's errors name only the file.
-        data = _payload.dumps({"schedules": [{"id": name, "task": task, "input": value, **fields}]})
+        data = _payload.dumps_input(
+            {"schedules": [{"id": name, "task": task, "input": value, **fields}]}
+        )
         self._entries[name] = pb.ScheduleFile(name=f"schedule {name!r}", data=data)
 
     def declare(self, opened: pb.OpenResponse, check: Check, running: Check) -> bool:
