@@ -21,6 +21,7 @@ class Stream:
 
     def __init__(self, attach):
         self.attach = attach
+        self.credits, self.pings = queue.SimpleQueue(), queue.SimpleQueue()
         self.outgoing = queue.SimpleQueue()
 
     def send(self, **frame):
@@ -35,6 +36,9 @@ class Stream:
             for message in requests:
                 if message.HasField("ping"):
                     self.send(pong=pb.Pong(sent=message.ping.sent))
+                    self.pings.put(message.ping)
+                elif message.HasField("credit"):
+                    self.credits.put(message.credit)
                 elif message.HasField("retire"):
                     self.send(retired=pb.Retired())
         except grpc.RpcError:

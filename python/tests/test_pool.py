@@ -15,6 +15,7 @@ from escapement._executor import Executor
 from escapement._invoker import Invoker
 from escapement._logs import LogSender
 from escapement._reporter import Reporter
+from escapement._spool import Spool
 
 HANG = 120
 PATIENCE = 10
@@ -29,7 +30,14 @@ class Harness:
         executor = Executor(Invoker({"task": handler}, loop), Children("", {}, None), self, None)
         executor.max_payload = 100
         self.pool = _pool.Pool(
-            executor, LogSender(self), Reporter(self), Supervisor(), 1, {}, PATIENCE, **options
+            executor,
+            LogSender(self),
+            Reporter(self, Spool()),
+            Supervisor(),
+            1,
+            {},
+            PATIENCE,
+            **options,
         )
         self.pool.renew(0)
 
@@ -279,7 +287,7 @@ def test_rejected_report_spares_its_batch():
                 accepted.put((report.fence, report.outcome))
             return response()
 
-    reporter, succeeded = Reporter(Connection()), pb.Report.SUCCEEDED
+    reporter, succeeded = Reporter(Connection(), Spool()), pb.Report.SUCCEEDED
     for fence, result in enumerate([b"never", b"1", b"bad", b"3"]):
         attempt = _attempt.Attempt(pb.Assignment(), 1, 0)
         reporter.add(attempt, pb.Report(fence=fence, outcome=succeeded, result=result))

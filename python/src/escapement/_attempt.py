@@ -95,6 +95,10 @@ class Attempt:
         """The request to stop reached the handler, so its result may be incomplete."""
         self.ended = False
         """The handler has returned."""
+        self.concluded = False
+        """Its report is decided, and is delivered even if the lease ends."""
+        self.rejected = False
+        """A node rejected its report, so nothing waits for the delivery."""
         self.progress: tuple[float, str] | None = None
         self.watched = False
         """The heartbeat timeout applies, because the handler is known to report progress."""
@@ -180,6 +184,7 @@ class Attempt:
 
         wall is the leader's current Unix time in nanoseconds.
         """
+        self.concluded = True
         end, reason = now(), self.reason
         if reason is Reason.LEASE_LOST:
             return None

@@ -76,6 +76,7 @@ class Pool:
         self._running: set[Attempt] = set()
         self._abandoned: set[Attempt] = set()
         self._stuck: set[Attempt] = set()
+        self._backlog: set[Attempt] = set()
         self._free = dict(resources)
         self._free_units = {r: list(range(n)) for r, n in resources.items() if n <= _NUMBERED}
         self._prefetch = Prefetch(slots, prefetch)
@@ -156,9 +157,17 @@ class Pool:
             latest = [(a.assignment.fence, a.progress) for a in self._running]
         return [pb.Said(fence=fence, progress=p[0], note=p[1]) for fence, p in latest if p]
 
+    def withhold_credit(self) -> None:
+        """Request no runs until the finished attempts are reported.
+
+        Their leases may have expired, and the leader would assign the same runs again.
+        """
+        with self._lock:
+            self._backlog = {attempt for attempt in self._held.values() if attempt.concluded}
+
     def credit(self) -> pb.Credit:
         with self._lock:
-            if self._draining:
+            if self._draining or any(not attempt.rejected for attempt in self._backlog):
                 return pb.Credit()
             slots = self._usable_locked() - sum(attempt.revoked for attempt in self._running)
             ahead = self._prefetch.runs() if slots > 0 else 0
@@ -236,6 +245,8 @@ class Pool:
                 self._prefetch.measure(now() - start)
                 if not (attempt := self._take_locked() if log.empty else None):
                     self._changed.notify_all()
+            if report is not None and not abandoned:
+                self._reporter.protect(current, report)
             log.close()
             if not abandoned:
                 self._report(current, report)
@@ -263,6 +274,7 @@ class Pool:
         with self._lock:
             for attempt in attempts:
                 del self._held[attempt.key]
+                self._backlog.discard(attempt)
                 self._recent[attempt.key] = None
             while len(self._recent) > _RECENT:
                 self._recent.popitem(last=False)

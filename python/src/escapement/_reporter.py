@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import queue
+import uuid
 from collections.abc import Callable
 
 from . import _pb as pb
+from . import _spool
 from ._attempt import Attempt, Reason
-from ._blocking import Closed, now, spawn
+from ._blocking import Check, Closed, now, spawn
 from ._connection import Backoff, Connection, logger
 from ._errors import Error
 
@@ -17,6 +19,7 @@ _MAX_BATCH_BYTES = 256 << 10  # the last report may exceed it
 
 _BAD_RESULT = ("invalid", "payload_too_large")
 _REJECTIONS = (*_BAD_RESULT, "resource_exhausted")  # errors that a single report can cause
+_REFUSALS = ("unauthenticated", "permission_denied", "unimplemented", "forked")  # of any call
 
 _Entry = tuple[Attempt, pb.Report]
 _Delivered = Callable[[list[Attempt], float], None]
@@ -25,12 +28,33 @@ _Delivered = Callable[[list[Attempt], float], None]
 class Reporter:
     """Sends one request at a time, with the reports that arrived during the previous one."""
 
-    def __init__(self, connection: Connection) -> None:
-        self._connection = connection
+    def __init__(self, connection: Connection, spool: _spool.Spool) -> None:
+        self._connection, self._spool = connection, spool
         self._pending: queue.SimpleQueue[_Entry | None] = queue.SimpleQueue()
         self._closed = False
 
+    def deliver_saved(self, check: Check) -> None:
+        """Deliver the reports of earlier processes. Opening a session ends their leases."""
+        for path, request in self._spool.recovered():
+            try:
+                response = self._send_saved(request, check)
+            except Error as error:
+                if error.code in _REFUSALS:
+                    raise
+                logger.warning("the node rejected %s, which is kept: %s", path, error)
+                continue
+            for report in (request.reports[i] for i in response.late):
+                _warn_discarded(f"run {uuid.UUID(bytes=report.run)}", report)
+            _spool.delete(path)
+
+    def protect(self, attempt: Attempt, report: pb.Report) -> None:
+        """Before add, save the report of a long attempt. It may block on the disk."""
+        self._spool.add(attempt, report)
+        if attempt.started is not None and now() - attempt.started >= _spool.SAVE_AFTER:
+            self._spool.save(attempt)
+
     def add(self, attempt: Attempt, report: pb.Report) -> None:
+        self._spool.add(attempt, report)
         self._pending.put((attempt, report))
 
     def close(self) -> None:
@@ -56,22 +80,22 @@ class Reporter:
         raise Closed
 
     def _deliver(self, batch: list[_Entry], delivered: _Delivered, alone: bool = False) -> None:
-        """Send the reports of one session until they are recorded or their leases are lost."""
+        """Send the reports of one session until a node acknowledges them."""
         start = now()
         try:
             self._send(batch, alone)
-        except Closed:
-            if self._closed:
-                raise
         except Error as error:
             if len(batch) == 1:  # it must not hold up other reports
                 _replace_bad_result(batch[0][1], error)
+                batch[0][0].rejected = True
                 spawn("report", lambda: self._deliver_alone(batch, delivered))
             else:  # the node does not say which report it rejected
                 self._deliver(batch[: len(batch) // 2], delivered)
                 self._deliver(batch[len(batch) // 2 :], delivered)
             return
-        delivered([attempt for attempt, _ in batch], now() - start)
+        attempts = [attempt for attempt, _ in batch]
+        self._spool.remove(attempts)
+        delivered(attempts, now() - start)
 
     def _deliver_alone(self, batch: list[_Entry], delivered: _Delivered) -> None:
         with contextlib.suppress(Closed):
@@ -81,7 +105,7 @@ class Reporter:
         """Repeat a request. Unless alone is set, a rejection is raised."""
 
         def check() -> None:
-            if self._closed or all(attempt.reason is Reason.LEASE_LOST for attempt, _ in batch):
+            if self._closed:
                 raise Closed
 
         backoff, response = Backoff("reporting results"), None
@@ -94,12 +118,31 @@ class Reporter:
             except Error as error:
                 if not alone and error.code in _REJECTIONS:
                     raise
+                if error.code in _REJECTIONS and batch[0][0].reason is Reason.LEASE_LOST:
+                    logger.warning("%s: result discarded: %s", batch[0][0], error)
+                    return
                 _replace_bad_result(batch[0][1], error)
                 backoff.wait(error, check)
 
         for attempt, late in (batch[i] for i in response.late):
-            if late.outcome not in (pb.Report.RELEASED, pb.Report.CANCELED):
-                logger.warning("%s: result discarded, because its lease had ended", attempt)
+            _warn_discarded(str(attempt), late)
+
+    def _send_saved(self, request: pb.ReportRequest, check: Check) -> pb.ReportResponse:
+        backoff = Backoff("reporting saved results")
+        while True:
+            try:
+                return self._connection.call("Workers/Report", request, pb.ReportResponse, check)
+            except Error as error:
+                if error.code in _BAD_RESULT and request.reports[0].result:
+                    _replace_bad_result(request.reports[0], error)
+                elif error.code in (*_REJECTIONS, *_REFUSALS):
+                    raise
+                backoff.wait(error, check)
+
+
+def _warn_discarded(subject: str, report: pb.Report) -> None:
+    if report.outcome not in (pb.Report.RELEASED, pb.Report.CANCELED):
+        logger.warning("%s: result discarded, because its lease had ended", subject)
 
 
 def _replace_bad_result(report: pb.Report, error: Error) -> None:

@@ -157,12 +157,13 @@ class Session:
 
     def _serve(self, backoff: Backoff) -> None:
         """Serve one stream. Return if the session has ended, and raise otherwise."""
+        held = self._pool.leases()
         attach = pb.Attach(
             session=self.id,
             cluster=self._cluster,
             term=self._term,
-            credit=self._pool.credit(),
-            held=self._pool.leases(),
+            credit=pb.Credit() if held else self._pool.credit(),  # see Pool.withhold_credit
+            held=held,
             fragments=True,
             assigned_heartbeat_timeouts=True,
         )
@@ -189,6 +190,7 @@ class Session:
                 raise Error("the node follows a deposed leader", "no_leader")
             self._term = message.attached.term
             self._pool.revoke(message.attached.ended)  # before starts are allowed again
+            self._pool.withhold_credit()
             self._pool.renew(stream.opened)
             stream.attached = True
             logger.info("worker %s connected to the leader", self._request.name)

@@ -7,6 +7,7 @@ import contextlib
 import inspect
 import json
 import logging
+import os
 import secrets
 import socket
 import sys
@@ -16,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 import grpc
 
-from . import _child, _fork, _log_capture, _options, _program, _signals, _types
+from . import _annotations, _child, _fork, _log_capture, _options, _program, _signals, _types
 from . import _pb as pb
 from ._attempt import Reason
 from ._blocking import POLL, Closed, Supervisor, in_thread, until
@@ -34,6 +35,7 @@ from ._pool import Pool
 from ._reporter import Reporter
 from ._schedules import Schedules
 from ._session import Session
+from ._spool import Spool
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -66,6 +68,8 @@ class Worker:
         labels: Labels that runs can require.
         resources: The amounts of resources, such as GPUs, that runs can use.
         patience: How long a disconnected worker keeps its runs, from 10 s to 24 h.
+        directory: Where undelivered results and the worker's name are saved, so that they
+            survive a restart. Each worker needs its own. Default: memory only.
         drain_timeout: How long handlers may continue at shutdown before they are stopped.
         app: The application's name.
         generation: The application's release. The highest one's task defaults apply.
@@ -87,6 +91,7 @@ class Worker:
         labels: Mapping[str, str] | None = None,
         resources: Mapping[str, int] | None = None,
         patience: Duration = 10,
+        directory: str | os.PathLike[str] | None = None,
         drain_timeout: Duration = 5,
         app: str = "",
         generation: int = 0,
@@ -94,8 +99,12 @@ class Worker:
     ) -> None:
         self._connection = Connection(addresses, token, tls)
         self._codec = codec
+        self._spool = Spool(directory)
         self._name = (
-            name or _child.worker_name() or f"{socket.gethostname()}-{secrets.token_hex(4)}"
+            name
+            or _child.worker_name()
+            or self._spool.stored_name()
+            or f"{socket.gethostname()}-{secrets.token_hex(4)}"
         )
         self._concurrency = _positive("concurrency", concurrency)
         self._isolation = _check_isolation(isolation)
@@ -184,6 +193,7 @@ class Worker:
             Error: The cluster rejected the worker; another process took its name (code
                 "replaced"); or attempts were left running or unreported ("not_drained").
             RuntimeError: A child process could not load the isolated handlers.
+            OSError: The directory cannot be used.
         """
         if not self._start(blocking=True):
             return
@@ -239,7 +249,7 @@ class Worker:
 
     def _run(self, loop: asyncio.AbstractEventLoop) -> None:
         connection, supervisor = self._connection, Supervisor()
-        logs, reporter = LogSender(connection), Reporter(connection)
+        logs, reporter = LogSender(connection), Reporter(connection, self._spool)
         children = Children(self._name, self._isolated, self.stop)
         executor = Executor(Invoker(self._handlers, loop), children, connection, self._codec)
         pool = Pool(
@@ -266,12 +276,16 @@ class Worker:
             stack.callback(connection.close)
             stack.callback(session.disconnect)
             stack.callback(pool.close)
+            stack.callback(self._spool.save_all)
+            self._spool.open(self._name)
             children.start(check)
+            reporter.deliver_saved(check)
             session.open(check)
             self._announce()
             pool.start()
             session.start(supervisor)
             supervisor.spawn("logs", lambda: logs.run(lambda: session.id, session.check))
+            supervisor.spawn("spool", lambda: self._spool.run(session.check))
             try:
                 while not self._stopping and not supervisor.failure:
                     time.sleep(POLL)
@@ -352,7 +366,7 @@ def _check_handler(task: str, handler: Callable[..., Any]) -> None:
     if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
         raise TypeError(f"the handler of task {task!r} must not be a generator")
     try:
-        inspect.signature(handler, follow_wrapped=False).bind(None)
+        _annotations.signature(handler, follow_wrapped=False).bind(None)
     except ValueError:  # some built-in functions have no signature
         pass
     except TypeError:
