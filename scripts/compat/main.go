@@ -1,7 +1,7 @@
 // Command compat reports changes that break a released version of Escapement.
 //
-// It compares the working tree with a baseline commit: the Go API, the HTTP
-// API, the gRPC protocol, the metrics, log replay, and the files that pin
+// It compares the working tree with a baseline commit: the Go, Python and HTTP
+// APIs, the gRPC protocol, the metrics, log replay, and the files that pin
 // released storage formats. Additions are allowed. Run it with "make compat".
 package main
 
@@ -64,6 +64,7 @@ func run(ctx context.Context, repo, baseline string) (err error) {
 		{"advisor HTTP API", func() ([]string, error) { return compareContracts(advisorContract, released, current) }},
 		{"gRPC protocol", func() ([]string, error) { return compareContracts(protocol, released, current) }},
 		{"metrics", func() ([]string, error) { return compareContracts(metricsContract, released, current) }},
+		{"Python API", func() ([]string, error) { return comparePythonAPI(ctx, released, current) }},
 		{"frozen files", func() ([]string, error) { return compareFrozen(ctx, repo, frozenPaths) }},
 		{"log replay", func() ([]string, error) { return compareReplay(ctx, checkout, repo) }},
 		{"Go API", func() ([]string, error) { return compareGoAPI(ctx, checkout, repo) }},
