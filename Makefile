@@ -166,7 +166,7 @@ schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and E
 	@scripts/schemathesis/run.sh --seed $(or $(SEED),1) --max-examples $(or $(EXAMPLES),15)
 
 .PHONY: python
-python: ## lint, install and test the Python package, and run the worker conformance suite (needs Python)
+python: ## lint, install and test the Python package, and run the worker conformance suite (needs Python and micromamba)
 	@scripts/python-check.sh
 
 .PHONY: python-short

@@ -3,11 +3,12 @@
 #
 # Lints the Python sources, installs the package in python/ as users do, and runs its
 # unit tests and the conformance suite. Requires Python 3.11 or later with the venv
-# module; the first run installs tools under .cache.
+# module, and micromamba for the oldest and newest Python; the first run installs tools
+# under .cache.
 #
-# --short omits the installation from Git, the oldest dependencies, the unit tests named
-# test_long, the conformance scenarios about a worker's lifecycle, and process isolation
-# in all but three scenarios.
+# --short omits the installation from Git, the other versions of Python and of the
+# dependencies, the unit tests named test_long, the conformance scenarios about a worker's
+# lifecycle, and process isolation in all but three scenarios.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -18,35 +19,41 @@ if [ "${1:-}" = --short ]; then
   set -- -run "$scenarios" "${@:2}"
 fi
 
+oldest_python=$(sed -n 's/^requires-python = ">=\(.*\)"/\1/p' python/pyproject.toml)
+newest_python=3.15
+
 cache=$PWD/.cache/python
 venv=$cache/venv
 export PYTHONPYCACHEPREFIX=$cache/pycache RUFF_CACHE_DIR=$cache/ruff MYPY_CACHE_DIR=$cache/mypy
+export HYPOTHESIS_STORAGE_DIRECTORY=$cache/hypothesis PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
 export PIP_QUIET=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 export no_grpc_proxy=127.0.0.1
 unset PYTHONDONTWRITEBYTECODE # the tests start many interpreters
 
 pip_install() { "$venv/bin/pip" install --no-compile "$@"; }
 
-# The oldest grpcio has no wheels for later versions of Python.
-floors_installable() { python3 -c 'import sys; sys.exit(sys.version_info >= (3, 12))'; }
+# Usage: test_with VERSION [PIP_ARGUMENT...]
+test_with() {
+  local prefix=$cache/python$1
+  [ -x "$prefix/bin/pip" ] || micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "python=$1" pip
+  "$prefix/bin/pip" install --no-compile --root-user-action ignore "${@:2}" grpcio protobuf hypothesis pydantic pytest trustme
+  "$prefix/bin/pip" install --no-compile --root-user-action ignore --no-deps --force-reinstall "$cache"/wheel/*.whl
+  "$prefix/bin/python" "${pytest[@]}"
+}
 
 inputs=$(cat python/pyproject.toml python/requirements-dev.txt bench/peers/python/requirements.txt scripts/schemathesis/requirements.txt | cksum)
 if [ "$(cat "$cache/installed" 2>/dev/null)" != "$inputs" ]; then
   rm -rf "$cache"
   python3 -m venv "$venv"
   pip_install -r python/requirements-dev.txt
-  if floors_installable; then
-    mapfile -t floors < <(sed -n 's/^dependencies = //p' python/pyproject.toml | grep -o '[a-z]*>=[0-9.]*' | sed 's/>=/==/')
-    pip_install --target "$cache/oldest" "${floors[@]}"
-  fi
   echo "$inputs" >"$cache/installed"
 fi
 
 echo 'lint'
-typed=(python/src bench/peers/python examples/remote/worker.py scripts/schemathesis/hooks.py)
+typed=(python/src bench/peers/python examples/remote/worker.py scripts/schemathesis/hooks.py scripts/compat/python_api.py)
 tests=(python/tests internal/test/conformance/testdata scripts/guide-check)
 "$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
-"$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python examples/remote scripts/live-model "${tests[@]}"
+"$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python examples/remote scripts/compat scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"
 # The converter's libraries are too large to install for their types alone.
 "$venv/bin/mypy" --config-file python/pyproject.toml --ignore-missing-imports scripts/live-model
@@ -77,16 +84,18 @@ pip_install --no-deps --no-index --find-links "$namesake" --upgrade escapement
 "$venv/bin/python" -c 'from escapement import Worker'
 
 echo 'test with the newest dependencies'
-pytest=(env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$venv/bin/python" -m pytest -q -p no:cacheprovider python/tests)
+pytest=(-m pytest -q -p no:cacheprovider python/tests)
 if $short; then pytest+=(-k 'not test_long'); fi
-"${pytest[@]}"
-if $short; then
-  echo 'skip the oldest dependencies'
-elif floors_installable; then
-  echo 'test with the oldest dependencies'
-  PYTHONPATH=$cache/oldest "${pytest[@]}"
-else
-  echo 'skip the oldest dependencies, which need Python 3.11'
+"$venv/bin/python" "${pytest[@]}"
+if ! $short; then
+  echo "test with Python $oldest_python and the oldest dependencies"
+  mapfile -t floors < <(sed -n 's/^dependencies = //p' python/pyproject.toml | grep -o '[a-z]*>=[0-9.]*' | sed 's/>=/==/')
+  # The pinned Hypothesis needs a later Python.
+  test_with "$oldest_python" "${floors[@]}" hypothesis==6.168.5 "$(grep '^pydantic=' python/requirements-dev.txt)"
+
+  echo "test with Python $newest_python"
+  "$venv/bin/pip" freeze --exclude escapement >"$cache/constraints.txt"
+  test_with "$newest_python" -c "$cache/constraints.txt"
 fi
 
 echo 'conformance'
