@@ -95,7 +95,8 @@ func WithApp(name string, generation uint64) Option {
 // By default they keep running and are reported in the log and by [Scheduler.Lint].
 //
 // Existing runs continue, except that catch-up runs that have never started are
-// canceled and reported to [WithOnMissed].
+// canceled and reported to [WithOnMissed]. A schedule that is declared again within an
+// hour keeps its counts, pause and edits, and catches up as after downtime.
 //
 // It also removes the settings of a deleted [WithQueue] or [WithTenant], unless they were
 // changed at run time or another tenant inherits them. The runs stay, and so does a pause.

@@ -190,7 +190,7 @@ func (s *State) prune(p *Prune) Result {
 	for _, id := range p.Schedules {
 		if old := s.scheduleTable.deleted[id]; old != nil {
 			s.scheduleHandler.deleteVersions(old)
-			delete(s.scheduleTable.deleted, id)
+			s.scheduleTable.forgetDeleted(id)
 			s.dirty.Schedules[id] = nil
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // scheduleCommandHandler creates, updates and pauses schedules, and tracks the
@@ -30,7 +32,16 @@ func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
 	n.Spec = h.specs.internSpec(n.Spec)
 	h.queues.register(n.Spec.Queue)
 
-	old := h.schedules.Schedule(n.ID)
+	tombstone := h.schedules.deleted[n.ID]
+	mayCreate := p.Only == 0 && !p.Keep
+	if mayCreate && tombstone.Restorable(h.meta.Elapsed) && tombstone.App == n.App {
+		return h.restore(tombstone, &n, p)
+	}
+	return h.update(h.schedules.Schedule(n.ID), &n, p)
+}
+
+// update applies the valid definition n of p to the schedule old, which may be nil.
+func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result {
 	switch {
 	case old == nil && p.Canary != nil:
 		return Result{Code: CodeNotFound, Text: n.ID}
@@ -41,33 +52,33 @@ func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
 	case old == nil:
 	case old.App == n.App && n.Gen < old.Gen: // ignore older generations
 		return Result{N: old.Version}
-	case p.Again(old) || SameDefinition(old, &n):
-		h.redeclare(old, &n)
+	case p.Again(old) || SameDefinition(old, n):
+		h.redeclare(old, n)
 		return Result{N: old.Version}
 	case p.Canary != nil:
-		return h.startCanary(old, &n, p)
-	case p.Keep && !KeepsTick(old, &n):
+		return h.startCanary(old, n, p)
+	case p.Keep && !KeepsTick(old, n):
 		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
 	}
 
-	if res := h.checkQuota(old, &n); res.Code != OK {
+	if res := h.checkQuota(old, n); res.Code != OK {
 		return res
 	}
-	if res := h.setDependencies(&n); res.Code != OK {
+	if res := h.setDependencies(n); res.Code != OK {
 		return res
 	}
-	h.chargeRequest(&n)
+	h.chargeRequest(n)
 	if old == nil {
-		h.create(&n, p.Next, p.Before)
+		h.create(n, p.Next, p.Before)
 	} else {
-		h.redefine(&n, old, p.Next)
+		h.redefine(n, old, p.Next)
 	}
 
 	n.ChangedAt = h.meta.Wall
 	h.saveVersion(&ScheduleVersion{
 		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
 	})
-	h.schedules.publish(&n)
+	h.schedules.publish(n)
 	return Result{N: n.Version}
 }
 
@@ -117,11 +128,15 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	}
 
 	if old := h.schedules.deleted[n.ID]; old != nil {
-		delete(h.schedules.deleted, n.ID)
+		h.schedules.forgetDeleted(n.ID)
 		n.Number, n.Version = old.Number, old.Last+1
 		n.Last, n.Since = n.Version, n.Version
 		n.Decided, n.Loose, n.Ledger, n.Other, n.Done = old.Decided, old.Loose, old.Ledger, old.Other, old.Done
-		if n.Declared == 0 { // created manually
+
+		// A manual definition counts as an edit of the last declaration, unless it follows
+		// pruning or is a rollback, which names the application. Those must not be pruned.
+		unowned := format.ReturningSchedules.Open(h) && (old.Pruned != nil || n.App != "")
+		if n.Declared == 0 && !unowned {
 			n.Declared = old.Declared
 		}
 
@@ -461,6 +476,10 @@ func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 	}
 	n := *h.schedules.deleted[r.More.Schedule]
 	h.advanceLastSuccess(&n, h.nominalTime(&n, r))
+	if n.Restorable(h.meta.Elapsed) {
+		n.Failing = 0
+		h.notifyDependents(n.ID)
+	}
 	h.schedules.setDeleted(&n)
 }
 

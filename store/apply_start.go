@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // scheduledRunCreator creates a schedule's runs, for its ticks and for manual starts.
@@ -261,6 +263,10 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 	tombstone.Spec, tombstone.Input, tombstone.Meta, tombstone.Canary, tombstone.Succeeded = nil, nil, nil, nil, nil
 	tombstone.Waiting, tombstone.Earlier = nil, nil
 	tombstone.Next, tombstone.Deleted = 0, max(s.meta.Elapsed, 1)
+	if d.App != "" && format.ReturningSchedules.Open(s) {
+		tombstone.Succeeded = n.Succeeded
+		tombstone.Pruned = &PrunedSchedule{Spec: n.Spec, Input: n.Input, Meta: n.Meta, Canary: n.Canary, Next: n.Next}
+	}
 
 	s.schedules.remove(&tombstone)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})

@@ -424,7 +424,8 @@ type PauseSchedule struct {
 //
 // App and Gen optionally give the caller's application name and release number. If
 // App is set, the command also cancels unstarted catch-up runs. It is then rejected
-// unless App equals [Schedule].App and Gen is at least [Schedule].Gen.
+// unless App equals [Schedule].App and Gen is at least [Schedule].Gen. From level 5,
+// a [PutSchedule] with that App within an hour restores the schedule and its next tick.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`

@@ -107,6 +107,9 @@ var features = append([]versionGatedFeature{
 		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil
 	}},
 	{"changing the tasks of a running process", format.SessionUpdates.Level(), func(c *Command) bool { return c.Defaults != nil && c.Defaults.Update != nil }},
+	{"adding slots to a running process", format.SessionSlots.Level(), func(c *Command) bool {
+		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Slots != 0
+	}},
 	{"recording a workflow's goroutines", format.ConcurrentWorkflows.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
 	}},

@@ -11,6 +11,11 @@ import (
 func format5Records() map[string]record {
 	records := format4Records()
 
+	pruned := &store.PrunedSchedule{Spec: &store.Spec{Task: "t"}, Input: []byte("1"), Meta: []store.Pair{{Key: "k", Value: "v"}}, Next: 2}
+	pruned.Canary = &store.Canary{Version: 3, Spec: pruned.Spec}
+	records["pruned-schedule"] = &store.Schedule{ID: "s", Deleted: 1, Pruned: pruned}
+	records["session-slots"] = &store.SetDefaults{Update: &store.SessionUpdate{Slots: 1}}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level5, store.Level5
 

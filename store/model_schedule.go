@@ -201,6 +201,19 @@ type Schedule struct {
 
 	// Backfills counts the accepted backfill commands.
 	Backfills uint64 `msg:"bf,omitempty"`
+
+	// Pruned is set in the tombstone of a schedule that its application deleted. Level 5.
+	Pruned *PrunedSchedule `msg:"pr,omitempty" json:",omitempty"`
+}
+
+// A PrunedSchedule holds the fields of a [Schedule] that its tombstone lacks, so that it
+// can be restored; see [DeleteSchedule].
+type PrunedSchedule struct {
+	Spec   *Spec   `msg:"p"`
+	Input  []byte  `msg:"n,omitempty"`
+	Meta   []Pair  `msg:"m,omitempty"`
+	Canary *Canary `msg:"c,omitempty"`
+	Next   int64   `msg:"x,omitempty"`
 }
 
 // Jitter returns the pseudorandom delay, in ns, for the run scheduled at time tick.

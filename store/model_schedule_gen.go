@@ -1008,6 +1008,201 @@ func (z Overlap) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *PrunedSchedule) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.Input == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Meta == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Canary == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Next == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		if z.Spec == nil {
+			o = msgp.AppendNil(o)
+		} else {
+			o, err = z.Spec.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Spec")
+				return
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendBytes(o, z.Input)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Meta)))
+			for za0001 := range z.Meta {
+				o, err = z.Meta[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Meta", za0001)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			if z.Canary == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Canary.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Canary")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendInt64(o, z.Next)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PrunedSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "p":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Spec = nil
+			} else {
+				if z.Spec == nil {
+					z.Spec = new(Spec)
+				}
+				bts, err = z.Spec.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Spec")
+					return
+				}
+			}
+		case "n":
+			z.Input, bts, err = msgp.ReadBytesBytes(bts, z.Input)
+			if err != nil {
+				err = msgp.WrapError(err, "Input")
+				return
+			}
+		case "m":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Meta")
+				return
+			}
+			if cap(z.Meta) >= int(zb0002) {
+				z.Meta = (z.Meta)[:zb0002]
+			} else {
+				z.Meta = make([]Pair, zb0002)
+			}
+			for za0001 := range z.Meta {
+				bts, err = z.Meta[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Meta", za0001)
+					return
+				}
+			}
+		case "c":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Canary = nil
+			} else {
+				if z.Canary == nil {
+					z.Canary = new(Canary)
+				}
+				bts, err = z.Canary.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Canary")
+					return
+				}
+			}
+		case "x":
+			z.Next, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Next")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PrunedSchedule) Msgsize() (s int) {
+	s = 1 + 2
+	if z.Spec == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Spec.Msgsize()
+	}
+	s += 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Meta {
+		s += z.Meta[za0001].Msgsize()
+	}
+	s += 2
+	if z.Canary == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Canary.Msgsize()
+	}
+	s += 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z RetentionClass) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
@@ -1039,8 +1234,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(40)
-	var zb0001Mask uint64 /* 40 bits */
+	zb0001Len := uint32(41)
+	var zb0001Mask uint64 /* 41 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -1173,6 +1368,10 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Backfills == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
+	}
+	if z.Pruned == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1451,6 +1650,19 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "bf"
 			o = append(o, 0xa2, 0x62, 0x66)
 			o = msgp.AppendUint64(o, z.Backfills)
+		}
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+			// string "pr"
+			o = append(o, 0xa2, 0x70, 0x72)
+			if z.Pruned == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Pruned.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Pruned")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -1933,6 +2145,23 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Backfills")
 				return
 			}
+		case "pr":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Pruned = nil
+			} else {
+				if z.Pruned == nil {
+					z.Pruned = new(PrunedSchedule)
+				}
+				bts, err = z.Pruned.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Pruned")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1989,7 +2218,12 @@ func (z *Schedule) Msgsize() (s int) {
 	} else {
 		s += z.Canary.Msgsize()
 	}
-	s += 3 + msgp.Uint64Size
+	s += 3 + msgp.Uint64Size + 3
+	if z.Pruned == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Pruned.Msgsize()
+	}
 	return
 }
 

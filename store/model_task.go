@@ -37,6 +37,7 @@ type SessionUpdate struct {
 	Asks    []string `msg:"a,omitempty"`
 	Uses    []string `msg:"q,omitempty"`
 	Warning string   `msg:"w,omitempty"` // see [Session]
+	Slots   uint32   `msg:"c,omitempty"` // 0 keeps the current number; level 5
 }
 
 // TaskDefaultsSpace is the [Record] namespace of task defaults. The record's key is the

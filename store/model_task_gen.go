@@ -10,8 +10,8 @@ import (
 func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -28,6 +28,10 @@ func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Warning == "" {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Slots == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -62,6 +66,11 @@ func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendString(o, z.Warning)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendUint32(o, z.Slots)
 		}
 	}
 	return
@@ -148,6 +157,12 @@ func (z *SessionUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Warning")
 				return
 			}
+		case "c":
+			z.Slots, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Slots")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -174,7 +189,7 @@ func (z *SessionUpdate) Msgsize() (s int) {
 	for za0003 := range z.Uses {
 		s += msgp.StringPrefixSize + len(z.Uses[za0003])
 	}
-	s += 2 + msgp.StringPrefixSize + len(z.Warning)
+	s += 2 + msgp.StringPrefixSize + len(z.Warning) + 2 + msgp.Uint32Size
 	return
 }
 

@@ -20,10 +20,16 @@ type scheduleTable struct {
 	active        map[string]struct{}  // IDs, see [State.ActiveSchedules]
 	countByTenant map[string]int       // schedule count per tenant
 	graph         scheduleDependencyGraph
+
+	prunedDependents map[string]struct{} // IDs in deleted that were pruned and have a TriggerAfterAll
 }
 
 func newScheduleTable(shared *stateMachineContext) *scheduleTable {
-	return &scheduleTable{stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), stalled: make(map[string]struct{}), active: make(map[string]struct{}), countByTenant: make(map[string]int)}
+	return &scheduleTable{
+		stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
+		stalled: make(map[string]struct{}), active: make(map[string]struct{}), countByTenant: make(map[string]int),
+		prunedDependents: make(map[string]struct{}),
+	}
 }
 
 func (t *scheduleTable) publish(sc *Schedule) {
@@ -76,8 +82,20 @@ func (t *scheduleTable) countForTenant(entry *scheduleEntry, n int) {
 }
 
 func (t *scheduleTable) setDeleted(tombstone *Schedule) {
-	t.deleted[tombstone.ID] = tombstone
+	t.putDeleted(tombstone)
 	t.dirty.Schedules[tombstone.ID] = tombstone
+}
+
+func (t *scheduleTable) putDeleted(tombstone *Schedule) {
+	t.deleted[tombstone.ID] = tombstone
+	if tombstone.Pruned != nil && tombstone.Trigger.Kind == TriggerAfterAll {
+		t.prunedDependents[tombstone.ID] = struct{}{}
+	}
+}
+
+func (t *scheduleTable) forgetDeleted(id string) {
+	delete(t.deleted, id)
+	delete(t.prunedDependents, id)
 }
 
 // Schedule returns a schedule by ID, or nil.
@@ -263,7 +281,7 @@ func (t *scheduleTable) load(row []byte, encoder *scheduleEncoder) error {
 	}
 
 	if sc.Deleted != 0 {
-		t.deleted[sc.ID] = sc
+		t.putDeleted(sc)
 		return nil
 	}
 

@@ -134,6 +134,7 @@ func (t *scheduleTable) Lacks() iter.Seq[Lack] {
 // A schedule whose dependencies have now all succeeded gets a tick. Pauses and the
 // overlap and catch-up policies apply to that tick as usual.
 func (h *scheduleCommandHandler) notifyDependents(id string) {
+	h.notifyPrunedDependents(id)
 	for _, next := range h.schedules.graph.dependents(id) {
 		old := h.schedules.Schedule(next)
 		if old == nil || old.reachedMaxRuns() || slices.Contains(old.Succeeded, id) {

@@ -129,6 +129,7 @@ func (t *sessionTable) setDefaults(c *SetDefaults) Result {
 	if u := c.Update; u != nil {
 		t.queues.slots -= ses.capacity()
 		ses.Tasks, ses.Warning, ses.Updated = u.Tasks, u.Warning, true
+		ses.Slots = cmp.Or(u.Slots, ses.Slots)
 		t.queues.slots += ses.capacity()
 		t.register(slices.Concat(u.Tasks, u.Asks), u.Uses)
 		t.emit(Event{Kind: EventSessionOpened, Session: ses.ID})

@@ -91,13 +91,14 @@ func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
 
 // loadSessions copies the worker sessions in st into the tracker. Call it before
 // [readyQueue.setWorkers], which needs the capabilities that each session lists. It
-// reports whether the tasks of a worker changed.
+// reports whether the tasks or slots of a worker changed.
 func (r *leaseTracker) loadSessions(st *store.State) (changed bool) {
 	if r.sessions == nil {
 		r.sessions = make(map[uint64]*store.Session)
 	}
 	for ses := range st.Sessions() {
-		if known := r.sessions[ses.ID]; known == nil || ses.Updated && (!known.Updated || !slices.Equal(known.Tasks, ses.Tasks)) {
+		known := r.sessions[ses.ID]
+		if known == nil || known.Slots != ses.Slots || ses.Updated && (!known.Updated || !slices.Equal(known.Tasks, ses.Tasks)) {
 			own := ses
 			r.sessions[ses.ID] = &own
 		}

@@ -183,6 +183,9 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 		if since <= keepDeleted {
 			break
 		}
+		if sc.Restorable(e.elapsed) {
+			continue
+		}
 		if age > 0 && since > age || len(gone)-i > maxDeleted {
 			ids = append(ids, sc.ID)
 		}

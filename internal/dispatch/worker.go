@@ -38,11 +38,12 @@ type workerState struct {
 	scores map[string]float64 // from the application's router, by task
 }
 
-// setSession sets w's capabilities. An updated session also overrides the tasks that w
-// attached with, which may predate the update.
+// setSession sets w's capabilities. An updated session also overrides the tasks and slots
+// that w attached with, which may predate the update.
 func (w *workerState) setSession(ses *store.Session) {
 	if w.capabilities = ses; ses.Updated {
 		w.tasks = taskSet(ses.Tasks)
+		w.slots = max(w.slots, int(ses.Slots))
 	}
 }
 

@@ -186,6 +186,13 @@ const TaskDefaults Gate = 3
 // keeps its leases. Before, only a new session could have other tasks.
 const SessionUpdates Gate = 4
 
+// SessionSlots lets a session update raise the session's slots. Before, that took a restart.
+const SessionSlots Gate = 5
+
+// ReturningSchedules restores a pruned schedule, with its state and next tick, if its
+// application defines it again within an hour. Before, only its history continued.
+const ReturningSchedules Gate = 5
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

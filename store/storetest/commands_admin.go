@@ -93,8 +93,12 @@ func (g *Generator) pause(s *store.State) store.Command {
 	return store.Command{Kind: store.KindPauseSchedule, Pause: p}
 }
 
-func (g *Generator) deleteSchedule() store.Command {
-	return store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: g.scheduleID()}}
+func (g *Generator) deleteSchedule(s *store.State) store.Command {
+	d := &store.DeleteSchedule{ID: g.scheduleID()}
+	if s.Meta().Index%2 == 0 {
+		d.App, d.Gen = "app", 2
+	}
+	return store.Command{Kind: store.KindDeleteSchedule, Delete: d}
 }
 
 func (g *Generator) tick(s *store.State) store.Command {
@@ -297,7 +301,7 @@ func (g *Generator) openSession() store.Command {
 
 // setDefaults generates a command that registers a task's defaults, with a new session
 // or for an open one.
-func (g *Generator) setDefaults() store.Command {
+func (g *Generator) setDefaults(s *store.State) store.Command {
 	spec := g.spec()
 	spec.AtMostOnce = g.oneIn(3)
 	set := &store.SetDefaults{Tasks: []store.TaskDefaults{{Task: spec.Task, Spec: spec.Copy()}}, Started: g.oneIn(2)}
@@ -305,6 +309,9 @@ func (g *Generator) setDefaults() store.Command {
 		set.Session = g.pickSession()
 		if spec.AtMostOnce {
 			set.Update = &store.SessionUpdate{Tasks: []string{spec.Task}, Uses: []string{spec.Queue}, Warning: "a warning"}
+			if format.SessionSlots.Open(s) {
+				set.Update.Slots = uint32(s.Meta().Index % 4)
+			}
 		}
 		return store.Command{Kind: store.KindSetDefaults, Defaults: set}
 	}

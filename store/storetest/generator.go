@@ -223,7 +223,7 @@ func (g *Generator) command(s *store.State) store.Command {
 		return g.appendItems(s)
 	}
 	if format.TaskDefaults.Open(s) && g.oneIn(50) {
-		return g.setDefaults()
+		return g.setDefaults(s)
 	}
 	if format.RetentionClasses.Open(s) && g.oneIn(30) {
 		return g.withRetention(g.enqueue())
@@ -255,7 +255,7 @@ func (g *Generator) command(s *store.State) store.Command {
 	case n < 82:
 		return g.pause(s)
 	case n < 83:
-		return g.deleteSchedule()
+		return g.deleteSchedule(s)
 	case n < 90:
 		return g.tick(s)
 	case n < 92:

@@ -383,7 +383,7 @@ func TestWithScheduleSource(t *testing.T) {
 		source.Store(new(func() ([]byte, error) { <-hang; return []byte("schedules:\n" + hourlyB), nil }))
 		want(s, "did not return in time", a)
 		close(hang)
-		want(s, "", a, "b v2 every hour") // versions survive deletion
+		want(s, "", a, "b v1 every hour") // versions survive deletion
 	})
 
 	f := func(context.Context) ([]byte, error) { return nil, nil }

@@ -1,0 +1,110 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+)
+
+// A source can omit a schedule by accident, as a half-written file does. The tombstone of
+// a pruned schedule therefore keeps all its state, and its application can bring it back
+// within returnWindow. Its next tick is then overdue, as after downtime.
+
+// returnWindow is an hour in ns. It is part of the format.
+const returnWindow = int64(3600e9)
+
+// Restorable reports whether sc, which may be nil, is the tombstone of a schedule that
+// was pruned at most an hour before the given time on the elapsed clock.
+func (sc *Schedule) Restorable(elapsed int64) bool {
+	return sc != nil && sc.Pruned != nil && elapsed-sc.Deleted <= returnWindow
+}
+
+// restore brings a pruned schedule back, and applies the definition n of p to it as to
+// any existing schedule. Whether it is paused depends on p, as for a new one.
+func (h *scheduleCommandHandler) restore(tombstone, n *Schedule, p *PutSchedule) Result {
+	old := h.fromTombstone(tombstone, p)
+	effective := n
+	if p.Again(old) || p.Canary != nil {
+		effective = old
+	}
+
+	res := h.checkQuota(nil, effective)
+	if res.Code == OK {
+		res = h.validate(effective)
+	}
+	if res.Code == OK {
+		res = h.setDependencies(effective)
+	}
+	if res.Code == OK {
+		res = h.update(old, n, p)
+	}
+	if res.Code != OK {
+		_ = h.schedules.graph.set(n.ID, nil) // removing edges cannot fail
+		if p.Canary != nil {
+			return Result{Code: CodeNotFound, Text: n.ID} // there is no usable baseline
+		}
+		return res
+	}
+
+	h.schedules.forgetDeleted(n.ID)
+	if h.schedules.byID[n.ID] == nil { // the update changed nothing
+		h.schedules.publish(old)
+	}
+	h.pause(&PauseSchedule{ID: n.ID, Paused: p.Schedule.Paused})
+	return res
+}
+
+// fromTombstone returns the schedule that p brings back, without storing it.
+func (h *scheduleCommandHandler) fromTombstone(tombstone *Schedule, p *PutSchedule) *Schedule {
+	sc, saved := *tombstone, tombstone.Pruned
+	sc.Deleted, sc.Pruned, sc.Gen = 0, nil, p.Schedule.Gen
+	sc.Spec, sc.Input, sc.Meta, sc.Next = h.specs.internSpec(saved.Spec), saved.Input, saved.Meta, saved.Next
+	h.queues.register(sc.Spec.Queue)
+
+	switch {
+	case p.Declared == 0: // a rollback, after which no source owns it
+		sc.Declared = 0
+	case h.validate(&sc).Code != OK: // its calendar is gone, so p must replace a manual edit
+		sc.Declared = 0
+	case saved.Canary != nil:
+		sc.Canary = new(*saved.Canary)
+		sc.Canary.Spec = h.specs.internSpec(sc.Canary.Spec)
+	}
+
+	sc.Live = h.runs.filterLive(sc.Live)
+	if len(sc.Live) == 0 {
+		sc.Skips = 0
+	}
+
+	// Runs may have finished in the meantime, and a calendar or the clock may have changed.
+	sameWallTrigger := sc.Trigger.TickClock() == Wall && SameTrigger(&sc.Trigger, &p.Schedule.Trigger)
+	_, decided := sc.DecidedAt(p.Next)
+	earlier := p.Next != 0 && !decided && (sc.Next == 0 || p.Next < sc.Next)
+	switch {
+	case sc.fixedDelay() && (sc.Next == 0 || len(sc.Live) > 0):
+		h.setFixedDelayTick(&sc)
+	case sameWallTrigger && earlier && !sc.reachedMaxRuns():
+		sc.Next = p.Next
+		sc.resumeDecidedSpan(h.meta.Wall)
+	}
+	return &sc
+}
+
+// notifyPrunedDependents records a success of schedule id in the tombstones of the
+// schedules that waited for it, so that they tick if they return.
+func (h *scheduleCommandHandler) notifyPrunedDependents(id string) {
+	for dependent := range h.schedules.prunedDependents { // order does not matter
+		old := h.schedules.deleted[dependent]
+		awaits := slices.Contains(old.Trigger.After, id) && !slices.Contains(old.Succeeded, id)
+		if !awaits || !old.Restorable(h.meta.Elapsed) || old.reachedMaxRuns() {
+			continue
+		}
+
+		n := *old
+		n.Succeeded = append(slices.Clip(old.Succeeded), id)
+		if len(n.Succeeded) == len(n.Trigger.After) {
+			n.Succeeded, n.Pruned = nil, new(*old.Pruned)
+			n.Pruned.Next = cmp.Or(n.Pruned.Next, h.nextAfterAll(&n))
+		}
+		h.schedules.setDeleted(&n)
+	}
+}
