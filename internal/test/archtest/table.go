@@ -121,7 +121,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
-			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag",
+			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle",
 		}},
 
 		// Shared utilities.
@@ -181,7 +181,8 @@ var Escapement = ImportPolicy{
 			"internal/notify", "internal/notify/mail",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
-		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node"}},
+		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
+		{Path: "internal/settle"},
 		{Path: "internal/commandfile", May: []string{".", "internal/bridge", "worker/exec", "internal/schedule/yamllimit"}},
 		// Applications start from a copy of internal/service, so it uses only the public API.
 		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
