@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -64,9 +65,6 @@ func WithTasks(names ...string) Option {
 // NoWorkers, passed to [WithConcurrency], prevents a node from executing runs.
 const NoWorkers = 0
 
-// maxSlots caps concurrency so that arithmetic on slot counts cannot overflow.
-const maxSlots = 1 << 20
-
 // WithConcurrency sets the maximum number of concurrent handlers on this node,
 // capped at 2^20. If n is at least 4, another max(1, n/8) slots are reserved for
 // [Critical] runs. The default is max(32, 4*GOMAXPROCS), since most handlers are I/O-bound.
@@ -75,7 +73,7 @@ func WithConcurrency(n int) Option {
 		if n < 0 {
 			c.addError(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
 		}
-		c.Slots = min(n, maxSlots)
+		c.Slots = min(n, node.MaxSlots)
 	})
 }
 

@@ -183,6 +183,9 @@ func formatBounds(from, until int64) (text string) {
 // version, and reverts any [Canary]. A changed trigger takes effect from now. A
 // schedule declared with [WithSchedule] stays rolled back until its declaration changes.
 //
+// It also restores a declared schedule that was pruned or deleted, which is then not
+// pruned again unless a declaration takes it over.
+//
 // Errors: [ErrNotFound]; [ErrConflict] on a concurrent update.
 func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int) error {
 	by, err := authorFromContext(ctx)

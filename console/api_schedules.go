@@ -99,8 +99,13 @@ type Backfilled struct {
 	Ticks int `json:"ticks"`
 }
 
-type rollbackInput struct {
+// scheduleHistoryParams names a schedule that may have been deleted.
+type scheduleHistoryParams struct {
 	schedulePathParams
+}
+
+type rollbackInput struct {
+	scheduleHistoryParams
 	Body rollbackRequest `body:""`
 }
 

@@ -212,7 +212,7 @@ func (h *scheduleWriteHTTPHandler) checkVersion(q *apiRequest, s *scheduler.Sche
 	p := toProblem(fmt.Errorf("%w: the schedule's current version is %d", errVersionMismatch, s.Version))
 	p.Version = s.Version
 	expected, _ := strconv.Atoi(q.ifMatch())
-	history, _ := h.schedules.versions(q, schedulePathParams{ID: s.ID, schedule: *s}) // the details are optional
+	history, _ := h.schedules.versions(q, scheduleHistoryParams{schedulePathParams{ID: s.ID, schedule: *s}}) // the details are optional
 	for _, v := range history.Versions {
 		if v.Version == s.Version {
 			p.By = v.Author

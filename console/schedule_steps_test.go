@@ -105,6 +105,22 @@ func TestSteps_AreRedactedPerTask(t *testing.T) {
 	})
 }
 
+func TestRollback_RestoresDeletedScheduleWithinScope(t *testing.T) {
+	var tenants []string
+	config := console.Config{Scope: func(*http.Request) console.Scope { return console.Scope{Tenants: tenants} }}
+	withConsole(t, config, func(w *fixture) {
+		w.mustDo(nil, "DELETE schedules/daily", "")
+		tenants = []string{"acme"}
+		w.wantProblem(http.StatusNotFound, "GET schedules/daily/versions", "")
+		w.wantProblem(http.StatusNotFound, "POST schedules/daily/rollback", `{"version": 1}`)
+
+		tenants = nil
+		w.mustDo(nil, "GET schedules/daily/versions", "")
+		w.mustDo(nil, "POST schedules/daily/rollback", `{"version": 1}`)
+		w.mustDo(nil, "GET schedules/daily", "")
+	}, daily)
+}
+
 func TestRollback_AuthorizesTargetVersion(t *testing.T) {
 	var tenants []string
 	config := console.Config{Scope: func(*http.Request) console.Scope { return console.Scope{Tenants: tenants} }}

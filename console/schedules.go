@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -40,6 +41,27 @@ func (p *schedulePathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Ta
 	target := scheduleTarget(&s)
 	target.Schedule = p.ID
 	return target, err
+}
+
+// target authorizes access to a deleted schedule by its last version.
+func (p *scheduleHistoryParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
+	if _, err := findSchedule(q.ctx(), v.sched, p.ID); !errors.Is(err, scheduler.ErrNotFound) {
+		return p.load(q, v.sched)
+	}
+
+	for version, err := range v.sched.ScheduleVersions(q.ctx(), p.ID) {
+		if errors.Is(err, scheduler.ErrNotFound) {
+			break
+		}
+		if err != nil {
+			return Target{Schedule: p.ID}, err
+		}
+		p.schedule = scheduler.Schedule{ID: p.ID, Task: version.Task, Queue: version.Queue, Tenant: version.Tenant}
+	}
+	if p.schedule.ID == "" || !q.scope.contains(p.schedule.Tenant, p.schedule.Queue) {
+		return Target{Schedule: p.ID}, scheduler.ErrNotFound
+	}
+	return scheduleTarget(&p.schedule), nil
 }
 
 func scheduleTarget(s *scheduler.Schedule) Target {
@@ -145,7 +167,7 @@ func describeTrigger(t scheduler.Trigger) Words {
 }
 
 // versions returns the schedule versions that the caller may see, newest first.
-func (h *scheduleReadHTTPHandler) versions(q *apiRequest, in schedulePathParams) (Versions, error) {
+func (h *scheduleReadHTTPHandler) versions(q *apiRequest, in scheduleHistoryParams) (Versions, error) {
 	out := Versions{Versions: []Version{}}
 	before := Target{Schedule: in.ID} // target of the previous version
 	for v, err := range h.sched.ScheduleVersions(q.ctx(), in.ID) {

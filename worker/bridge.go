@@ -17,5 +17,6 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	EndStreamSegment: (*Execution).endStreamSegment,
 	LastAppend:       (*Execution).lastAppend,
 
+	GrowSlots:   func(pool any, n int) { pool.(*Pool).growSlots(n) },
 	SetHandlers: func(pool, handlers any) { pool.(*Pool).setHandlers(handlers.(map[string]Handler)) },
 })

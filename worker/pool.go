@@ -255,6 +255,20 @@ func (p *Pool) setHandlers(handlers map[string]Handler) {
 	}
 }
 
+// growSlots raises Config.Slots to n.
+func (p *Pool) growSlots(n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cfg.Slots, p.prefetch.slots = n, n
+	p.slots.limit, p.slots.reserved = n, reservedOf(n)
+
+	now := p.now().at
+	p.resumeLocked(now)
+	p.wakeGoroutineLocked(now)
+	p.prefetch.offered = 0 // so that even a small change is reported
+	p.offerLocked()
+}
+
 // Cancel cancels an attempt with the given cause, without waiting for its handler.
 // Unknown attempts are ignored, and a nil or unknown cause counts as [ErrCanceled].
 //

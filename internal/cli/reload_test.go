@@ -34,7 +34,7 @@ func TestCommands_KeepLastValidVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const path = "commands.conf"
 		writeText(t, path, requestsFile("a"))
-		commands, err := reload.Load(reload.Config{Path: path, Read: func() ([]byte, error) { return os.ReadFile(path) }, Logger: slog.New(slog.DiscardHandler)})
+		commands, err := reload.Load(t.Context(), reload.Config{Path: path, Read: func() ([]byte, error) { return os.ReadFile(path) }, Logger: slog.New(slog.DiscardHandler)})
 		apitest.NoError(t, err)
 		s, requests := apitest.Start(t, commands.Option()), make(chan os.Signal)
 		ctx, stop := context.WithCancel(t.Context())
@@ -76,12 +76,88 @@ func TestCommands_KeepLastValidVersion(t *testing.T) {
 	})
 }
 
-func TestServe_RejectsMissingFiles(t *testing.T) {
+// urlFile returns a commands file that ends with the given path of a URL.
+func urlFile(path string) string {
+	return "commands:\n  - task: a\n    http:\n      url: http://127.0.0.1:1" + path
+}
+
+func loadCommands(t *testing.T) *reload.Commands {
+	t.Helper()
+	read := func() ([]byte, error) { return os.ReadFile("commands.conf") }
+	commands, err := reload.Load(t.Context(), reload.Config{Path: "commands.conf", Read: read, Logger: slog.New(slog.DiscardHandler)})
+	apitest.NoError(t, err)
+	return commands
+}
+
+func TestLongCommands_WaitForFileThatLooksCutOff(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, flag := range []string{"--schedules", "--commands"} {
-		if code, out := runCLI(apitest.Context(t), nil, "", "serve", "--http-addr", "127.0.0.1:0", flag, "typo"); code == 0 || !strings.Contains(out, "typo") {
-			t.Errorf("%s: got exit code %d and %q, want an error that names the file", flag, code, out)
+	for name, tc := range map[string]struct {
+		before, after string
+		wait          time.Duration
+	}{
+		"ordinary edit":        {urlFile("/a/b\n"), urlFile("/a\n"), 0},
+		"same last line":       {urlFile("/a/b\r\n"), "# new\n" + urlFile("/a/b"), 0},
+		"never had a newline":  {urlFile("/a"), urlFile("/b"), 0},
+		"JSON":                 {urlFile("/a\n"), `{"commands": []}`, 0},
+		"lost its newline":     {urlFile("/a\n"), urlFile("/b"), time.Minute},
+		"truncated":            {urlFile("/a/b"), urlFile("/a"), 10 * time.Minute},
+		"edited and truncated": {urlFile("/a/b\n"), "# new\n" + urlFile("/a"), 10 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				writeText(t, "commands.conf", tc.before)
+				commands := loadCommands(t)
+				before := commands.File()
+				go commands.Watch(t.Context(), nil)
+
+				writeText(t, "commands.conf", tc.after)
+				time.Sleep(tc.wait)
+				apitest.WantEqual(t, "applied early", commands.File() != before, false)
+				time.Sleep(3 * time.Second)
+				apitest.WantEqual(t, "applied", commands.File() != before, true)
+			})
+		})
+	}
+}
+
+func TestLongCommands_WaitForWriter(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux can detect writers")
+	}
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		const stall = 15 * time.Minute
+		writeSlowly := func(text string) {
+			writer, err := os.Create("commands.conf")
+			apitest.NoError(t, err)
+			writeText(t, "commands.conf", text)
+			time.AfterFunc(stall, func() { writer.Close() })
 		}
+
+		start := time.Now()
+		writeSlowly(urlFile("/a"))
+		commands, requests := loadCommands(t), make(chan os.Signal)
+		apitest.WantEqual(t, "wait at startup", time.Since(start).Truncate(time.Minute), stall)
+		before := commands.File()
+		go commands.Watch(t.Context(), requests)
+
+		writeSlowly(urlFile("/b\n"))
+		requests <- syscall.SIGHUP
+		start = time.Now()
+		loadCommands(t)
+		apitest.WantEqual(t, "wait at startup for whole lines", time.Since(start), 10*time.Second)
+
+		time.Sleep(stall - time.Minute)
+		apitest.WantEqual(t, "applied while open", commands.File() != before, false)
+		time.Sleep(time.Minute)
+		apitest.WantEqual(t, "applied", commands.File() != before, true)
+	})
+}
+
+func TestServe_RejectsMissingCommandsFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if code, out := runCLI(apitest.Context(t), nil, "", "serve", "--http-addr", "127.0.0.1:0", "--commands", "typo"); code == 0 || !strings.Contains(out, "typo") {
+		t.Errorf("got exit code %d and %q, want an error that names the file", code, out)
 	}
 }
 

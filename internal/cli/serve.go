@@ -87,7 +87,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) 
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	commands, err := a.loadCommands(env.Get("COMMANDS"), log)
+	commands, err := a.loadCommands(ctx, cfg, env.Get("COMMANDS"), log)
 	if err != nil {
 		return err
 	}
@@ -122,9 +122,9 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) 
 	}})
 }
 
-func (a *app) loadCommands(path string, log *slog.Logger) (*reload.Commands, error) {
+func (a *app) loadCommands(ctx context.Context, cfg *service.Config, path string, log *slog.Logger) (*reload.Commands, error) {
 	read := func() ([]byte, error) { return readText(path, a.Stdin) }
-	commands, err := reload.Load(reload.Config{Path: path, Read: read, Getenv: a.Getenv, Logger: log})
+	commands, err := reload.Load(ctx, reload.Config{Path: path, Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log})
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
 		err = &exitError{err, exitUsage}
 	}

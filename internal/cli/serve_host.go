@@ -17,14 +17,13 @@ type commandHost struct {
 	background func(context.Context, scheduler.Client) // nil without boot jobs
 }
 
-// newCommandHost also adds the slots of the limited commands to cfg. Only the limits
-// follow later edits of the file.
+// newCommandHost returns a host whose limits, unlike its boot jobs, follow edits of the file.
 func newCommandHost(cfg *service.Config, commands *reload.Commands, log *slog.Logger) *commandHost {
 	file := commands.File()
-	slots := cfg.AddSlots(file.Slots())
-	limiter := commandfile.NewLimiter(slots)
+	slots := commands.Slots()
+	limiter := commandfile.NewLimiter(commands.Slots)
 	commands.OnChange(limiter.Set)
-	h := &commandHost{options: []scheduler.Option{limiter.Option()}}
+	h := &commandHost{options: []scheduler.Option{limiter.Option(), scheduler.WithConcurrency(slots)}}
 
 	if boot := file.Boot(commandfile.BootID(), cfg.Labels()); boot != nil && slots != scheduler.NoWorkers {
 		h.options = append(h.options, boot.Option())

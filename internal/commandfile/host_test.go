@@ -35,7 +35,7 @@ func TestLimiter_HungJobsLeaveSlotsForOthers(t *testing.T) {
 	for slots, want := range map[int]int{f.Slots(): 9, 6: 5, 4: 3} {
 		t.Run(fmt.Sprint(slots, " slots"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				limiter := commandfile.NewLimiter(slots)
+				limiter := commandfile.NewLimiter(func() int { return slots })
 				limiter.Set(f)
 				var started apitest.LineRecorder
 				release := make(chan struct{})
@@ -70,7 +70,7 @@ func TestLimiter_HungJobsLeaveSlotsForOthers(t *testing.T) {
 func TestLimiter_LeavesSlotForCommandWithoutLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slots = 4
-		limiter := commandfile.NewLimiter(slots)
+		limiter := commandfile.NewLimiter(func() int { return slots })
 		limiter.Set(parse(t, "commands: [{task: hung, max_running: 10}, {task: plain}]"))
 		release := make(chan struct{})
 		s := apitest.Start(t, limiter.Option(), scheduler.WithConcurrency(slots),

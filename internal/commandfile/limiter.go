@@ -26,7 +26,7 @@ func (f *File) Slots() int {
 // the others, even if the limits add up to more than the process has. It is safe for
 // concurrent use.
 type Limiter struct {
-	slots int
+	slots func() int
 
 	mu          sync.Mutex
 	limits      map[string]int // by task
@@ -39,8 +39,8 @@ type Limiter struct {
 // file with many of them still allows overlapping attempts.
 const maxSharedReserve = 8
 
-// NewLimiter returns a limiter without limits for a process with the given concurrency.
-func NewLimiter(slots int) *Limiter {
+// NewLimiter returns a limiter without limits. slots returns the process's concurrency.
+func NewLimiter(slots func() int) *Limiter {
 	return &Limiter{slots: slots, running: make(map[string]int)}
 }
 
@@ -83,8 +83,8 @@ func (l *Limiter) acquire(task string) (counted bool, _ error) {
 		return false, nil
 	case n >= limit:
 		return false, fmt.Errorf("not started: max_running is %d, and earlier runs have not finished; cancel them if they hang", limit)
-	case n > 0 && l.overlapping+l.reserved >= l.slots:
-		return false, fmt.Errorf("not started: earlier runs have not finished, and the rest of the %d slots are kept for other jobs; cancel the runs or raise --concurrency", l.slots)
+	case n > 0 && l.overlapping+l.reserved >= l.slots():
+		return false, fmt.Errorf("not started: earlier runs have not finished, and the rest of the %d slots are kept for other jobs; cancel the runs or raise --concurrency", l.slots())
 	case n > 0:
 		l.overlapping++
 	}

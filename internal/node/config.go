@@ -97,6 +97,9 @@ func AppAuthor(app string, generation uint64) string {
 	return fmt.Sprintf("%s/%d", app, generation)
 }
 
+// MaxSlots caps concurrency so that arithmetic on slot counts cannot overflow.
+const MaxSlots = 1 << 20
+
 func (c *Config) hasWorker() bool { return c.Slots > 0 && len(c.Handlers) > 0 }
 
 const (

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node/replica"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // FileVersions orders the copies of a file that the nodes of a cluster have loaded, so
@@ -44,6 +43,9 @@ type FileStatus struct {
 const (
 	fileVersionsSpace = "escapement.file-versions"
 	maxFileVersions   = 200 // an older copy counts as new
+
+	// An edited ConfigMap takes up to about two minutes to reach every pod.
+	rolloutGrace = 3 * time.Minute
 )
 
 // A fileHistory is the stored record of a [TrackedFile].
@@ -64,64 +66,50 @@ func (v *FileVersions) Record(ctx context.Context, file TrackedFile, digest stri
 	if v.replica.SingleNode() {
 		return FileStatus{Newest: true, Everywhere: true}, nil
 	}
-	for {
-		if err := v.replica.AwaitAllWrites(ctx); err != nil {
-			return FileStatus{}, err
-		}
-		var err error
-		h, version := v.read(file)
-		members := v.replica.Members()
+	if err := v.replica.AwaitAllWrites(ctx); err != nil {
+		return FileStatus{}, err
+	}
 
+	var status FileStatus
+	err := v.replica.UpdateRecord(ctx, fileVersionsSpace, file.Name, func(old []byte) ([]byte, error) {
+		h, members := decodeFileHistory(old), v.replica.Members()
 		if h.Nodes[v.replica.ID()] != digest || h.index(digest) < 0 {
 			h.add(file, v.replica.ID(), digest)
 			maps.DeleteFunc(h.Nodes, func(id, _ string) bool {
 				return !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == id })
 			})
-			data, _ := json.Marshal(h) // it holds only strings
-			put := &store.PutRecord{Record: store.Record{Space: fileVersionsSpace, Key: file.Name, Version: version, Data: data}}
-			err = v.replica.Call(ctx, store.Command{Kind: store.KindPutRecord, Record: put})
-			if errors.Is(err, store.ErrConflict) && v.changedSince(ctx, file, version) {
-				continue
-			}
-			if err == nil {
-				err = v.replica.AwaitOwnWrites(ctx) // for NewerOn
-			}
 		}
-		return h.status(digest, members), err
-	}
+		status = h.status(digest, members)
+		return json.Marshal(h)
+	})
+	return status, err
 }
 
-// changedSince tells a concurrent write from a full record store, which is a conflict too.
-func (v *FileVersions) changedSince(ctx context.Context, file TrackedFile, version uint64) bool {
-	if v.replica.AwaitAllWrites(ctx) != nil {
-		return false
-	}
-	_, current := v.read(file)
-	return current != version
-}
-
-// NewerOn returns the node that introduced the newest version of file, or "" if that
-// version has the given digest.
+// NewerOn returns the node that introduced the newest version of file. It returns "" if
+// that version has the given digest, or may still be on its way to this node.
 func (v *FileVersions) NewerOn(file TrackedFile, digest string) (node string) {
-	if v.replica.SingleNode() {
+	record := v.replica.Record(fileVersionsSpace, file.Name)
+	if v.replica.SingleNode() || v.RollingOut(record.Changed) {
 		return ""
 	}
-	h, _ := v.read(file)
+	h := decodeFileHistory(record.Data)
 	if own := h.index(digest); own >= 0 && h.newest(own) != own {
 		return h.Versions[h.newest(own)].Node
 	}
 	return ""
 }
 
-func (v *FileVersions) read(file TrackedFile) (h *fileHistory, version uint64) {
-	var r *store.Record
-	v.replica.View(func(st *store.State) { r = st.Record(fileVersionsSpace, file.Name) })
-	h = &fileHistory{Nodes: make(map[string]string)}
-	if r == nil {
-		return h, 0
-	}
-	_ = json.Unmarshal(r.Data, h) // only Record writes it
-	return h, r.Version
+// RollingOut reports whether an edit that a node last loaded at the given time, in ns on
+// the leader's wall clock, may still be reaching the other nodes.
+func (v *FileVersions) RollingOut(loaded int64) bool {
+	now, _ := v.replica.LeaderNow()
+	return time.Duration(now-loaded).Abs() < rolloutGrace
+}
+
+func decodeFileHistory(data []byte) *fileHistory {
+	h := &fileHistory{Nodes: make(map[string]string)}
+	_ = json.Unmarshal(data, h) // it is empty, or Record wrote it
+	return h
 }
 
 func (h *fileHistory) add(file TrackedFile, node, digest string) {

@@ -21,6 +21,7 @@ import (
 type HandlerSet struct {
 	Registry        // only Handlers, Defaults and HandlerQueues are used
 	Digest   string // of the file that declares them; empty without one
+	Slots    int    // that they need; a process with fewer grows, but none shrinks
 	Source   any    // the root package's configuration of these handlers
 }
 
@@ -32,6 +33,7 @@ type HandlerFeed struct {
 	installed atomic.Pointer[HandlerSet]
 	problems  atomic.Pointer[[]health.Problem]
 	failure   atomic.Pointer[error] // why the cluster does not have the installed set
+	slots     atomic.Int64          // to which the pool has grown; 0 if it has not
 	changed   chan struct{}
 }
 
@@ -60,6 +62,9 @@ func (f *HandlerFeed) Report(problems []health.Problem) {
 
 // Installed returns the set that the process executes.
 func (f *HandlerFeed) Installed() *HandlerSet { return f.installed.Load() }
+
+// Slots returns the slots of the initial set, or those to which the process has grown.
+func (f *HandlerFeed) Slots() int { return max(f.initial.Slots, int(f.slots.Load())) }
 
 func (f *HandlerFeed) describeProblems() (problems []health.Problem) {
 	if err := f.failure.Load(); err != nil {
@@ -104,6 +109,8 @@ type FeedTarget struct {
 
 	// Install adds the handlers of a configuration to the pool.
 	Install func(*Config)
+	// GrowSlots raises the slots of the pool.
+	GrowSlots func(n int)
 	// Session returns the ID of the current session.
 	Session func() uint64
 	// Register commits a change to that session.
@@ -124,6 +131,7 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 	defer ticker.Stop()
 
 	var applied *HandlerSet
+	var growth sessionRegistration // separate, because it needs a later format level
 	registration := sessionRegistration{last: c.withHandlers(f.initial).sessionChange()}
 	for {
 		set := f.latest.Load()
@@ -138,6 +146,16 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 			change.Update.Warning = worker.CutError(strings.Join(health.Reasons(*f.problems.Load()), "; "))
 		}
 		err := registration.sync(ctx, &t, change)
+		slots := min(max(set.Slots, f.Slots()), MaxSlots)
+		if err == nil && c.hasWorker() && slots > c.Slots {
+			err = growth.sync(ctx, &t, withSlots(change, slots))
+
+			// The pool grows last, because queue limits rely on the registered number.
+			if err == nil && slots > f.Slots() {
+				f.slots.Store(int64(slots))
+				t.GrowSlots(slots)
+			}
+		}
 		if set != applied && t.Applied != nil && t.Applied(ctx, set) == nil {
 			applied = set
 		}
@@ -169,6 +187,14 @@ func (c *Config) sessionChange() *store.SetDefaults {
 	return change
 }
 
+// withSlots returns a copy of change that also sets the session's slots.
+func withSlots(change *store.SetDefaults, slots int) *store.SetDefaults {
+	next := *change
+	next.Update = new(*change.Update)
+	next.Update.Slots = uint32(slots)
+	return &next
+}
+
 // A sessionRegistration tracks what the cluster has stored for a process's session.
 type sessionRegistration struct {
 	last    *store.SetDefaults // nil if unknown
@@ -197,9 +223,10 @@ func (r *sessionRegistration) sync(ctx context.Context, t *FeedTarget, change *s
 func (n *Node) followFeed(ctx context.Context) {
 	w := n.worker
 	n.cfg.FollowFeed(ctx, FeedTarget{
-		Logger:   n.log,
-		Session:  func() uint64 { return w.session },
-		Register: n.Replica.SetDefaults,
+		Logger:    n.log,
+		Session:   func() uint64 { return w.session },
+		Register:  n.Replica.SetDefaults,
+		GrowSlots: func(slots int) { workerbridge.GrowSlots(w.pool, slots) },
 		Install: func(c *Config) {
 			if w.pool != nil {
 				workerbridge.SetHandlers(w.pool, w.poolConfig(c).Handlers)

@@ -4,6 +4,7 @@ package reload
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -18,9 +19,11 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/settle"
 )
 
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
@@ -41,6 +44,9 @@ type Config struct {
 	Read   func() ([]byte, error) // returns its text; called again only for a regular file
 	Getenv func(string) string    // supplies secrets
 	Logger *slog.Logger
+
+	// Slots, if set, returns the concurrency for commands whose max_running add up to n.
+	Slots func(n int) int
 }
 
 // Commands holds the last valid version of a commands file.
@@ -51,6 +57,7 @@ type Commands struct {
 	watched bool // it is a regular file, which unlike a pipe can be read again
 
 	// Owned by Watch.
+	writes      settle.Tracker
 	observers   []func(*commandfile.File)
 	text        []byte           // of file
 	set         *node.HandlerSet // of file
@@ -59,14 +66,14 @@ type Commands struct {
 }
 
 // Load reads a commands file. A command that this machine cannot execute is not an error:
-// it is reported, and its runs fail.
-func Load(cfg Config) (*Commands, error) {
+// it is reported, and its runs fail. Load waits while the file is being written.
+func Load(ctx context.Context, cfg Config) (*Commands, error) {
 	c := &Commands{cfg: cfg}
 	var text []byte
 	if cfg.Path != "" {
 		info, err := os.Stat(cfg.Path)
 		c.watched = err == nil && info.Mode().IsRegular() && cfg.Path != "-"
-		if text, err = cfg.Read(); err != nil {
+		if text, err = c.readInitial(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -79,6 +86,39 @@ func Load(cfg Config) (*Commands, error) {
 	c.report()
 	return c, nil
 }
+
+// readInitial returns the text of the file once it is completely written.
+func (c *Commands) readInitial(ctx context.Context) ([]byte, error) {
+	if !c.watched {
+		return c.cfg.Read()
+	}
+
+	var previous snapshot
+	var warned bool
+	for {
+		current := c.read()
+		if current.err != nil {
+			return nil, current.err
+		}
+		err := c.checkComplete(current)
+		stable := current.equal(previous) || !settle.EndsMidLine(current.text)
+		if err == nil && stable {
+			return current.text, nil
+		}
+
+		if err != nil && !warned {
+			c.cfg.Logger.Warn("waiting for the commands file", keyError, err)
+			warned = true
+		}
+		if !clock.Sleep(ctx, pollInterval) {
+			return nil, context.Cause(ctx)
+		}
+		previous = current
+	}
+}
+
+// Slots returns the current concurrency of the process. It is safe for concurrent use.
+func (c *Commands) Slots() int { return c.feed.Slots() }
 
 // Option returns the option that makes one node or remote worker execute the commands.
 func (c *Commands) Option() scheduler.Option { return root.HandlerFeed(c.feed) }
@@ -105,7 +145,8 @@ func (s snapshot) equal(other snapshot) bool {
 }
 
 // Watch applies each edit once the file is unchanged for one poll, until ctx is done. A
-// value from requests applies the file at once, and makes a node read its schedule files.
+// value from requests skips that poll, and makes a node read its schedule files. Either
+// way, a file that may be incomplete has to wait.
 func (c *Commands) Watch(ctx context.Context, requests <-chan os.Signal) {
 	poll, hostCheck := time.NewTicker(pollInterval), time.NewTicker(hostCheckInterval)
 	defer poll.Stop()
@@ -122,12 +163,20 @@ func (c *Commands) Watch(ctx context.Context, requests <-chan os.Signal) {
 			c.cfg.Logger.Info("reloading the files")
 			handled = c.read()
 			previous = handled
-			c.apply(handled)
+			c.apply(handled, c.checkComplete(handled))
 		case <-poll.C:
 			current := c.read()
-			if current.equal(previous) && !current.equal(handled) {
+			switch {
+			case !current.equal(previous):
+			case !current.equal(handled):
 				handled = current
-				c.apply(handled)
+				c.apply(handled, c.checkComplete(handled))
+			case errors.Is(c.rejected, settle.ErrIncomplete):
+				if err := c.checkComplete(handled); err == nil {
+					c.apply(handled, nil)
+				} else {
+					c.rejected = err // the reason may have changed
+				}
 			}
 			previous = current
 		}
@@ -142,16 +191,38 @@ func (c *Commands) read() snapshot {
 	return snapshot{text, err}
 }
 
-func (c *Commands) apply(s snapshot) {
-	set, err := (*node.HandlerSet)(nil), s.err
+// checkComplete returns a [settle.ErrIncomplete] if s may be only a part of the file.
+func (c *Commands) checkComplete(s snapshot) error {
+	if !c.watched || s.err != nil {
+		return nil
+	}
+	if err := c.writes.Check(map[string][]byte{c.cfg.Path: s.text}); err != nil {
+		return err
+	}
+	if !s.equal(c.read()) {
+		return fmt.Errorf("%s %w: it is still changing", c.cfg.Path, settle.ErrIncomplete)
+	}
+	return nil
+}
+
+// apply makes s the current version, unless it is invalid or incomplete is not nil.
+func (c *Commands) apply(s snapshot, incomplete error) {
+	var set *node.HandlerSet
+	err := cmp.Or(s.err, incomplete)
 	if err == nil {
 		set, err = c.accept(s.text)
 	}
-
-	if c.rejected = err; err != nil {
-		c.cfg.Logger.Error("commands file rejected; keeping the previous commands", keyPath, c.cfg.Path, keyError, err)
+	c.rejected = err
+	if err != nil {
 		set = new(*c.set) // the schedule files are still reloaded
-	} else if c.cfg.Path != "" {
+	}
+
+	switch {
+	case incomplete != nil:
+		c.cfg.Logger.Warn("waiting for the commands file; keeping the previous commands", keyError, err)
+	case err != nil:
+		c.cfg.Logger.Error("commands file rejected; keeping the previous commands", keyPath, c.cfg.Path, keyError, err)
+	case c.cfg.Path != "":
 		c.cfg.Logger.Info("commands file applied", keyPath, c.cfg.Path, keyCommands, len(c.File().Commands))
 	}
 	c.feed.Publish(set)
@@ -182,6 +253,10 @@ func (c *Commands) accept(text []byte) (set *node.HandlerSet, err error) {
 	for _, err := range file.CheckSecrets(c.cfg.Getenv) {
 		c.cfg.Logger.Warn("secret is unavailable, so runs of its task fail in this process", keyError, err)
 	}
+	if c.cfg.Slots != nil {
+		set.Slots = c.cfg.Slots(file.Slots())
+	}
+	c.writes.Accept()
 	c.text, c.set = text, set
 	c.file.Store(file)
 	for _, f := range c.observers {

@@ -46,12 +46,12 @@ func (c *capacityConfig) check() error {
 // Labels returns the labels of the node or worker.
 func (c *Config) Labels() map[string]string { return maps.Clone(c.capacity.labels) }
 
-// AddSlots raises the concurrency by n, unless CONCURRENCY is set, and returns it.
-func (c *Config) AddSlots(n int) int {
-	if !c.capacity.fixedSlots {
-		c.concurrency += n
+// Slots returns the default concurrency plus extra, or CONCURRENCY if it is set.
+func (c *Config) Slots(extra int) int {
+	if c.capacity.fixedSlots {
+		return c.concurrency
 	}
-	return c.concurrency
+	return c.concurrency + extra
 }
 
 func parsePairs(text string) (map[string]string, error) {

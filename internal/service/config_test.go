@@ -83,10 +83,10 @@ func TestLoadConfig_NewNodeMustBeAPeer(t *testing.T) {
 	}
 }
 
-func TestAddSlots_KeepsExplicitConcurrency(t *testing.T) {
+func TestSlots_KeepsExplicitConcurrency(t *testing.T) {
 	for setting, want := range map[string]int{"": 42, "32": 32, "0": 0} {
 		cfg, err := load(func(name string) string { return map[string]string{"CONCURRENCY": setting}[name] })
-		if got := cfg.AddSlots(10); err != nil || got != want {
+		if got := cfg.Slots(10); err != nil || got != want {
 			t.Errorf("CONCURRENCY=%s: got %d, %v; want %d", setting, got, err, want)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"time"
 
@@ -21,11 +20,6 @@ import (
 // runNode runs a scheduler node until ctx is done. The servers start first, so
 // that liveness probes pass while the node waits for its peers.
 func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, opts []scheduler.Option) error {
-	// An invalid file does not stop the stored schedules, but a wrong path never had any.
-	if _, err := os.Stat(cfg.schedules); cfg.schedules != "" && err != nil {
-		return fmt.Errorf("schedule file: %w", err)
-	}
-
 	web := newHTTPServer(mux)
 	defer web.Close() //nolint:errcheck // the process is exiting
 

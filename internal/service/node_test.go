@@ -18,6 +18,7 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	addr := harness.FreeAddress()
 	env := map[string]string{"HTTP_ADDR": addr, "DATA_DIR": t.TempDir(), "CONSOLE_TOKEN": "admin", "AUTOSCALER_TOKEN": "keda", "TASKS": "echo"}
 	env["CONSOLE_ALLOW_DELETE"] = "true"
+	env["SCHEDULES"] = "missing.yaml" // must not prevent the start
 	env["DRAIN_TIMEOUT"] = apitest.HangTimeout.String()
 	cfg, err := load(func(name string) string { return env[name] })
 	if err != nil {

@@ -24,18 +24,20 @@ type Operations[E any] struct {
 	EndStreamSegment func(E, bool)
 	LastAppend       func(E) (uint64, bool)
 
+	GrowSlots   func(pool any, n int)
 	SetHandlers func(pool, handlers any)
 }
 
 var (
 	registered  any
+	growSlots   func(pool any, n int)
 	setHandlers func(pool, handlers any)
 )
 
 // Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
 // the empty result.
 func Register[E any](ops Operations[E]) struct{} {
-	registered, setHandlers = &ops, ops.SetHandlers
+	registered, setHandlers, growSlots = &ops, ops.SetHandlers, ops.GrowSlots
 	return struct{}{}
 }
 
@@ -78,3 +80,6 @@ func EndStreamSegment[E any](x E, isNew bool) { operations[E]().EndStreamSegment
 // SetHandlers adds a map[string]worker.Handler to a *worker.Pool that already has handlers.
 // They replace those of the same tasks, except in attempts that have started.
 func SetHandlers(pool, handlers any) { setHandlers(pool, handlers) }
+
+// GrowSlots raises the number of slots of a *worker.Pool to n.
+func GrowSlots(pool any, n int) { growSlots(pool, n) }

@@ -22,7 +22,8 @@ func (w *Worker) followFeed(ctx context.Context) {
 	}
 	w.opts.FollowFeed(ctx, node.FeedTarget{
 		Remote: true, Logger: w.log, Session: w.session.Load, Register: w.updateSession,
-		Install: func(c *node.Config) { workerbridge.SetHandlers(w.pool, c.Pool(w.tel).Handlers) },
+		GrowSlots: func(n int) { workerbridge.GrowSlots(w.pool, n) },
+		Install:   func(c *node.Config) { workerbridge.SetHandlers(w.pool, c.Pool(w.tel).Handlers) },
 	})
 }
 
@@ -63,6 +64,7 @@ func readUpdate(records []byte) (*store.SessionUpdate, error) {
 	if len(u.Asks) > 0 {
 		err = errors.Join(err, fmt.Errorf("a worker can register only the tasks that it handles: %w", scheduler.ErrInvalid))
 	}
+	u.Slots = min(u.Slots, node.MaxSlots)
 	u.Warning = worker.CutError(u.Warning)
 	return u, err
 }

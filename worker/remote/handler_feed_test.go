@@ -29,14 +29,16 @@ func TestLongWorker_FollowsHandlerFeed(t *testing.T) {
 		}
 		s := apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
 		feed := node.NewHandlerFeed(only(first))
-		partition := remotetest.StartWorker(t, s, apitest.Root.HandlerFeed(feed))
+		partition := remotetest.StartWorker(t, s, apitest.Root.HandlerFeed(feed), scheduler.WithConcurrency(1))
 		time.Sleep(time.Second)
 		running := apitest.Enqueue(t, s, first, 1)
 		time.Sleep(time.Second)
 
 		// The edit is made while the node is unreachable.
 		partition(true)
-		feed.Publish(only(second))
+		edited := only(second)
+		edited.Slots = 2
+		feed.Publish(edited)
 		feed.Report([]health.Problem{health.CommandsRejected.New("", "line 3")})
 		time.Sleep(2 * time.Second)
 		partition(false)
@@ -47,9 +49,12 @@ func TestLongWorker_FollowsHandlerFeed(t *testing.T) {
 		}
 
 		stranded := apitest.Enqueue(t, s, first, 2)
+		added := apitest.Enqueue(t, s, second, 3)
+		time.Sleep(time.Second)
+		apitest.WantState(t, s, added.ID(), scheduler.Running)
 		close(release)
 		apitest.Wait(t, running)
-		apitest.Wait(t, apitest.Enqueue(t, s, second, 3))
+		apitest.Wait(t, added)
 		feed.Report(nil)
 		time.Sleep(5 * time.Second)
 		if strings.Contains(reasons(), "line 3") {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -64,11 +65,12 @@ func (r *Reconciler) recordVersion(ctx context.Context, set *DeclaredSchedules) 
 // applyPaused pauses or resumes a schedule after an edit of its paused field.
 func (r *Reconciler) applyPaused(ctx context.Context, d *ScheduleDefinition) error {
 	sc := &d.Schedule
-	if pruned, ok := r.prunedWhilePaused(sc.ID); ok && !sc.Paused {
-		pruned.Paused = false
-		r.recordPruned(ctx, []prunedSchedule{pruned})
+	stored := r.stored(sc.ID)
+	if stored == nil {
+		r.recordPauseEdit(ctx, sc)
+		return nil
 	}
-	if stored := r.stored(sc.ID); stored == nil || stored.App == sc.App && stored.Gen > sc.Gen {
+	if stored.App == sc.App && stored.Gen > sc.Gen {
 		return nil
 	}
 	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: sc.ID, Paused: sc.Paused}})
@@ -111,6 +113,7 @@ func (r *Reconciler) declaredOnMember(sc *store.Schedule) bool {
 // By default, authoritative files delete a schedule that was removed from them. Any other
 // may come from a node that has not recorded its files yet, or from a worker of the
 // application that the files name as their owner, so it is deleted only if neither is possible.
+// A schedule that a person defined last is never deleted by default.
 func (r *Reconciler) deletes(s *DeclaredSchedules, o orphanedSchedule) bool {
 	if s.status == nil || o.sc.App != s.Owner {
 		return o.owner.Prune
@@ -123,12 +126,38 @@ func (r *Reconciler) deletes(s *DeclaredSchedules, o orphanedSchedule) bool {
 	switch {
 	case o.owner.Prune:
 		return removed || s.status.Newest
-	case s.keepsRemoved:
+	case s.keepsRemoved, r.definedManually(o.sc, removed):
 		return false
 	case s.Owner != r.cfg.App:
 		return s.previous[o.sc.ID]
 	}
 	return removed || s.status.Newest && s.status.Everywhere
+}
+
+// takenOver reports whether a person manages a schedule that had left the files before any
+// node recorded them. It then counts as created manually.
+func (r *Reconciler) takenOver(sc *store.Schedule) bool {
+	return r.cfg.Authoritative && len(r.entry(sc.App, sc.ID).Versions) == 0 && r.definedManually(sc, false)
+}
+
+// definedManually reports whether the last definition of a once declared schedule came
+// from the console or the API, or may have. removed means that a node has recorded its
+// removal from the files.
+func (r *Reconciler) definedManually(sc *store.Schedule, removed bool) bool {
+	asDeclared := sc.Declared == declarationSum(sc, sc, nil)
+	if asDeclared && removed {
+		return false
+	}
+	versions, err := r.Versions(sc.ID)
+	if err != nil || len(versions) == 0 {
+		return true
+	}
+
+	// The hash misses a person's copy of the declaration, and never matches after a canary.
+	last := versions[len(versions)-1]
+	byOwner := strings.HasPrefix(last.Author, sc.App+"/") // see [node.AppAuthor]
+	canary := sc.Canary != nil || last.Trial != ""
+	return !byOwner || !asDeclared && !canary
 }
 
 func (s *DeclaredSchedules) ids() map[string]bool {
@@ -137,19 +166,6 @@ func (s *DeclaredSchedules) ids() map[string]bool {
 		ids[d.Schedule.ID] = true
 	}
 	return ids
-}
-
-// prunedWhilePaused returns the record of a missing schedule that was paused when the files
-// dropped it. It must return paused, or a half-written or misplaced file would resume it.
-func (r *Reconciler) prunedWhilePaused(id string) (_ prunedSchedule, ok bool) {
-	if !r.cfg.Authoritative || r.stored(id) != nil {
-		return prunedSchedule{}, false
-	}
-	list, _ := r.loadPruned()
-	if i := slices.IndexFunc(list, func(p prunedSchedule) bool { return p.ID == id && p.Paused }); i >= 0 {
-		return list[i], true
-	}
-	return prunedSchedule{}, false
 }
 
 // cancelStranded cancels the waiting runs of deleted schedules once their task is deleted
@@ -187,11 +203,13 @@ func (r *Reconciler) hasHandler(task string) bool {
 	return false
 }
 
-// describeOutdated reports the first schedule in this node's files that is ignored.
+// describeOutdated reports the first schedule in this node's files that is ignored,
+// once the newer version has had time to arrive.
 func (r *Reconciler) describeOutdated() []health.Problem {
 	if set := r.loaded.Load(); set != nil {
 		for _, d := range set.Definitions {
-			if newer := r.newerOn(d); newer != "" {
+			newer := r.newerOn(d)
+			if newer != "" && !r.node.Files.RollingOut(r.entry(set.Owner, d.Schedule.ID).changed) {
 				return []health.Problem{health.SchedulesOutdated.New("schedules", d.Schedule.ID, newer)}
 			}
 		}

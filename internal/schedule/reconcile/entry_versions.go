@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +33,7 @@ type entryHistory struct {
 	Paused   bool                 `json:"paused,omitempty"` // the field's first value, or its last applied edit
 
 	version uint64 // of the record
+	changed int64  // when the record was written, ns wall
 }
 
 type entryVersion struct {
@@ -172,49 +172,41 @@ func (r *Reconciler) recordEntries(ctx context.Context, set *DeclaredSchedules, 
 // updateEntry changes a schedule's record by compare-and-swap, so it may call change
 // repeatedly. It deletes a record that is left without versions.
 func (r *Reconciler) updateEntry(ctx context.Context, owner, id string, change func(*entryHistory) error) error {
-	for {
+	err := r.node.Replica.UpdateRecord(ctx, entrySpacePrefix+owner, id, func(old []byte) ([]byte, error) {
+		h := decodeEntryHistory(old)
 		_, members := r.members()
-		old := r.entry(owner, id)
-		h := &entryHistory{Versions: slices.Clone(old.Versions), Nodes: maps.Clone(old.Nodes), Paused: old.Paused}
 		maps.DeleteFunc(h.Nodes, func(id string, _ fileEntry) bool { return !slices.Contains(members, id) })
-		if err := change(h); err != nil {
-			return fmt.Errorf("schedule %q: %w", id, err)
+		if err := change(h); err != nil || len(h.Versions) == 0 {
+			return nil, err
 		}
-		if slices.Equal(h.Versions, old.Versions) && maps.Equal(h.Nodes, old.Nodes) {
-			return nil
-		}
-
-		put := &store.PutRecord{Record: store.Record{Space: entrySpacePrefix + owner, Key: id, Version: old.version}, Delete: len(h.Versions) == 0}
-		put.Record.Data, _ = json.Marshal(h) // encoding cannot fail
-		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutRecord, Record: put})
-		if err == nil {
-			return nil
-		}
-
-		// A full record store is a conflict too, but leaves the version unchanged.
-		raced := errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrNotFound)
-		if !raced || r.node.Replica.AwaitAllWrites(ctx) != nil || r.entry(owner, id).version == old.version {
-			return fmt.Errorf("schedule %q: %w", id, err)
-		}
+		return json.Marshal(h)
+	})
+	if err != nil {
+		return fmt.Errorf("schedule %q: %w", id, err)
 	}
+	return nil
 }
 
 // entry returns a schedule's history, which the caller must not modify. It decodes each
 // version of the record once, since every call of Health needs it.
 func (r *Reconciler) entry(owner, id string) *entryHistory {
-	var record *store.Record
-	r.node.Replica.View(func(st *store.State) { record = st.Record(entrySpacePrefix+owner, id) })
-	if cached, ok := r.entries.Load(id); ok && record != nil && cached.(*entryHistory).version == record.Version {
+	record := r.node.Replica.Record(entrySpacePrefix+owner, id)
+	if cached, ok := r.entries.Load(id); ok && cached.(*entryHistory).version == record.Version {
 		return cached.(*entryHistory)
 	}
 
-	h := &entryHistory{Nodes: make(map[string]fileEntry)}
-	if record == nil {
+	h := decodeEntryHistory(record.Data)
+	h.version, h.changed = record.Version, record.Changed
+	if record.Version == 0 {
 		r.entries.Delete(id)
-		return h
+	} else {
+		r.entries.Store(id, h)
 	}
-	_ = json.Unmarshal(record.Data, h) // only updateEntry writes it
-	h.version = record.Version
-	r.entries.Store(id, h)
+	return h
+}
+
+func decodeEntryHistory(data []byte) *entryHistory {
+	h := &entryHistory{Nodes: make(map[string]fileEntry)}
+	_ = json.Unmarshal(data, h) // it is empty, or updateEntry wrote it
 	return h
 }

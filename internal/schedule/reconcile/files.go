@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"hash"
 	"maps"
 	"os"
 	"path/filepath"
@@ -27,8 +26,9 @@ type DeclaredSchedules struct {
 	Definitions []*ScheduleDefinition
 	Warnings    []schedfile.Warning
 
-	digest       string // of the files' contents and generation
-	keepsRemoved bool   // a file has "prune: false"
+	contents     map[string][]byte // of the files, by path
+	digest       string            // of the files' contents and generation
+	keepsRemoved bool              // a file has "prune: false"
 
 	// Set only for authoritative files; see [Reconciler.deletes].
 	status   *node.FileStatus
@@ -48,7 +48,7 @@ func (c *Config) InCode() *DeclaredSchedules {
 // every problem found, with its position in the file.
 func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*DeclaredSchedules, error) {
 	r := &declaredSchedulesBuilder{
-		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation},
+		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation, contents: make(map[string][]byte)},
 		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsImportResult),
 	}
 	names, misnamed := scheduleFiles(path)
@@ -62,7 +62,14 @@ func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*Declar
 	}
 	digest := sha256.New()
 	for _, name := range names {
-		f, err := readFile(name, digest)
+		data, err := schedfile.Read(name, schedfile.MaxBytes)
+		if err != nil {
+			r.errs = append(r.errs, err)
+			continue
+		}
+		digest.Write(data)
+		r.set.contents[name] = data
+		f, err := schedfile.Parse(name, data)
 		r.add(f, err, r.resolveICS)
 	}
 	for _, source := range sources {
@@ -174,16 +181,6 @@ func (b *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, 
 		b.ics[key] = result
 	}
 	return result.file, result.err
-}
-
-// readFile parses a schedule file, and adds its content to digest.
-func readFile(name string, digest hash.Hash) (*schedfile.File, error) {
-	data, err := schedfile.Read(name, schedfile.MaxBytes)
-	if err != nil {
-		return nil, err
-	}
-	digest.Write(data)
-	return schedfile.Parse(name, data)
 }
 
 // scheduleFiles lists the schedule files in a directory in sorted order, or returns

@@ -102,6 +102,9 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 	defer func() { r.recordPruned(ctx, pruned) }()
 	for _, orphan := range list {
 		if !deletes(orphan) {
+			if r.takenOver(orphan.sc) {
+				continue
+			}
 			ids = append(ids, orphan.sc.ID)
 			if warn && !r.cfg.Authoritative && orphan.sc.Next != 0 && !orphan.sc.Paused && len(ids) <= maxUndeclaredWarnings {
 				r.log.Warn("schedule is no longer declared but is still active; delete it, or set prune: true in a schedule file (in Go, WithPrune)", keyScheduleID, orphan.sc.ID)
@@ -117,7 +120,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: remove})
 		switch {
 		case err == nil:
-			pruned = append(pruned, prunedSchedule{remove.ID, remove.App, remove.Gen, orphan.sc.Paused})
+			pruned = append(pruned, prunedSchedule{ID: remove.ID, App: remove.App, Generation: remove.Gen, Paused: orphan.sc.Paused})
 			r.log.Info("schedule deleted because it is no longer declared", keyScheduleID, orphan.sc.ID)
 			if r.cfg.Authoritative {
 				r.deleted.Store(orphan.sc.ID, orphan.sc)

@@ -170,6 +170,7 @@ func (r *Reconciler) changedSince(id string, old *store.Schedule) bool {
 // Rollback restores an earlier version of a schedule by saving it as a new version.
 // During a [store.Canary] rollout, the schedule keeps its old definition while some
 // ticks try a new one. Rolling back to that old definition just ends the rollout.
+// A deleted schedule is restored if it was declared, since it may have been pruned.
 // Rollback returns [store.ErrNotFound] for an unknown schedule or version, or an error
 // from [Reconciler.Put].
 func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
@@ -185,6 +186,9 @@ func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, au
 			target = row.Schedule
 		}
 	}
+	if deleted := r.tombstone(id); deleted != nil && deleted.Declared != 0 {
+		current = deleted
+	}
 	if target == nil || current == nil {
 		return store.ErrNotFound
 	}
@@ -196,6 +200,9 @@ func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, au
 		Schedule: *target, Author: author, Note: cmp.Or(note, fmt.Sprintf("back to version %d", version)), Only: current.Version,
 	}}
 	d.Schedule.App, d.Schedule.Gen = current.App, current.Gen
+	if current.Deleted != 0 {
+		d.Only, d.Schedule.Paused = 0, current.Paused
+	}
 	return r.Put(ctx, d)
 }
 

@@ -17,6 +17,7 @@ import (
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/internal/settle"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -51,6 +52,7 @@ type Reconciler struct {
 
 	// Owned by Start, and then by watchFiles.
 	sources      []*cachedScheduleFile
+	writes       settle.Tracker
 	polledAt     time.Time                                // when the sources were last polled
 	icsPaths     []string                                 // referenced iCalendar files
 	fingerprints map[string]scheduleDefinitionFingerprint // last declared from files, by schedule ID
@@ -95,7 +97,7 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	} else {
 		r.node.Telemetry().ObserveScheduleFiles(func() bool { return r.filesErr.Load() != nil })
 		r.pollSources(ctx)
-		applied := r.applyFiles(ctx)
+		applied := r.applyFiles(ctx, "")
 		if cause := r.filesErr.Load(); cause != nil && r.cfg.StrictFiles {
 			return fmt.Errorf("schedule files rejected: %w", *cause)
 		}
@@ -207,8 +209,8 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	stored := r.stored(d.Schedule.ID)
 	attempt.Schedule, attempt.ICSFiles = d.scheduleToStore(stored), nil
 	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
-	pruned, wasPaused := r.prunedWhilePaused(d.Schedule.ID)
-	attempt.Schedule.Paused = attempt.Schedule.Paused || wasPaused
+	recorded := r.recordedPause(d.Schedule.ID)
+	attempt.Schedule.Paused = r.startsPaused(&d.Schedule)
 	err = r.Put(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		attempt.Canary = nil
@@ -218,10 +220,12 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 		return err
 	}
 
-	if wasPaused {
+	if attempt.Schedule.Paused && !d.Schedule.Paused {
 		r.log.Warn("schedule stays paused, as it was when it was deleted", keyScheduleID, d.Schedule.ID)
-		pruned.Paused = false // the schedule holds the pause again
-		r.recordPruned(ctx, []prunedSchedule{pruned})
+	}
+	if recorded.Paused || recorded.PauseEdited {
+		recorded.Paused, recorded.PauseEdited = false, false // the schedule holds the pause again
+		r.recordPruned(ctx, []prunedSchedule{recorded})
 	}
 	r.follow(d, attempt.Declared)
 

@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/health"
@@ -26,7 +25,10 @@ type prunedSchedule struct {
 	ID         string `json:"id"`
 	App        string `json:"app"`
 	Generation uint64 `json:"generation"`
-	Paused     bool   `json:"paused,omitempty"` // see [Reconciler.prunedWhilePaused]
+
+	// See [Reconciler.startsPaused].
+	Paused      bool `json:"paused,omitempty"`
+	PauseEdited bool `json:"pause_edited,omitempty"`
 }
 
 // A prunedRecord is a decoded version of the record.
@@ -35,20 +37,17 @@ type prunedRecord struct {
 	schedules []prunedSchedule // oldest first
 }
 
-// loadPruned returns the recorded schedules and the record's version. It decodes each version
+// loadPruned returns the recorded schedules. It decodes each version
 // once, since every call of Health needs it.
-func (r *Reconciler) loadPruned() (list []prunedSchedule, version uint64) {
-	var record *store.Record
-	if r.node.Replica.View(func(st *store.State) { record = st.Record(prunedSpace, prunedKey) }); record == nil {
-		return nil, 0
-	}
+func (r *Reconciler) loadPruned() []prunedSchedule {
+	record := r.node.Replica.Record(prunedSpace, prunedKey)
 	decoded := r.pruned.Load()
 	if decoded == nil || decoded.version != record.Version {
 		decoded = &prunedRecord{version: record.Version}
 		_ = json.Unmarshal(record.Data, &decoded.schedules) // otherwise the next write replaces it
 		r.pruned.Store(decoded)
 	}
-	return slices.Clone(decoded.schedules), decoded.version
+	return slices.Clone(decoded.schedules)
 }
 
 // recordPruned adds schedules to the record. It only logs a failure, since they are already deleted.
@@ -58,33 +57,27 @@ func (r *Reconciler) recordPruned(ctx context.Context, pruned []prunedSchedule) 
 		return
 	}
 
-	for {
-		list, version := r.loadPruned()
+	err := r.node.Replica.UpdateRecord(ctx, prunedSpace, prunedKey, func(stored []byte) (data []byte, _ error) {
+		var list []prunedSchedule
+		_ = json.Unmarshal(stored, &list) // otherwise it is replaced
 		list = slices.DeleteFunc(list, func(old prunedSchedule) bool {
 			return slices.ContainsFunc(pruned, func(p prunedSchedule) bool { return p.ID == old.ID })
 		})
 		list = append(list, pruned...)
 
-		put := &store.PutRecord{Record: store.Record{Space: prunedSpace, Key: prunedKey, Version: version}}
-		for keep := min(len(list), maxPruned); put.Record.Data == nil || len(put.Record.Data) > store.MaxRecord/2; keep /= 2 {
-			put.Record.Data, _ = json.Marshal(list[len(list)-keep:]) // encoding cannot fail
+		for keep := min(len(list), maxPruned); data == nil || len(data) > store.MaxRecord/2; keep /= 2 {
+			data, _ = json.Marshal(list[len(list)-keep:]) // encoding cannot fail
 		}
-		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutRecord, Record: put})
-		if errors.Is(err, store.ErrConflict) {
-			if err = r.node.Replica.AwaitAllWrites(ctx); err == nil {
-				continue
-			}
-		}
-		if err != nil && ctx.Err() == nil {
-			r.log.Warn("cannot record the pruned schedules", keyError, err)
-		}
-		return
+		return data, nil
+	})
+	if err != nil && ctx.Err() == nil {
+		r.log.Warn("cannot record the pruned schedules", keyError, err)
 	}
 }
 
 // findRecreated returns the pruned schedules that are active under an older generation.
 func (r *Reconciler) findRecreated() []prunedSchedule {
-	list, _ := r.loadPruned()
+	list := r.loadPruned()
 	r.node.Replica.View(func(st *store.State) {
 		list = slices.DeleteFunc(list, func(p prunedSchedule) bool {
 			sc := st.Schedule(p.ID)

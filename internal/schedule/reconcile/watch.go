@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/internal/settle"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -55,7 +56,7 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 			ticker.Reset(idlePollInterval)
 		}
 		if current == previous && current != applied { // changed, and stable since the last poll
-			applied = r.applyFiles(ctx)
+			applied = r.applyFiles(ctx, current)
 			lastRetry, retryDelay = time.Now(), minRetryDelay
 			current = fingerprint(r.cfg.File, r.sources, r.icsPaths) // the referenced files may have changed
 		}
@@ -82,15 +83,17 @@ func (r *Reconciler) pollSources(ctx context.Context) {
 }
 
 // applyFiles applies the schedule files and returns their fingerprint. It returns
-// "" after a failure that should be retried even if the files do not change.
-func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
-	r.icsPaths, r.deferred, r.awaiting = nil, nil, make(map[string]*ScheduleDefinition)
+// "" after a failure that should be retried even if the files do not change. stable
+// is the fingerprint of the last two polls, or "" at startup.
+func (r *Reconciler) applyFiles(ctx context.Context, stable string) (handled string) {
+	r.deferred, r.awaiting = nil, make(map[string]*ScheduleDefinition)
 	handled = fingerprint(r.cfg.File, r.sources, nil)
-	set, err := r.readFiles(ctx)
+	set, err := r.readFiles(ctx, stable)
 	r.icsPaths, handled = set.icsPaths, handled+set.icsFingerprint
 	if err != nil {
 		r.rejectFiles(err)
-		if errors.Is(err, store.ErrUnknownTask) || errors.Is(err, store.ErrConflict) || errors.Is(err, trigger.ErrUnknown) {
+		unknown := errors.Is(err, store.ErrUnknownTask) || errors.Is(err, trigger.ErrUnknown)
+		if unknown || errors.Is(err, store.ErrConflict) || errors.Is(err, settle.ErrIncomplete) {
 			return "" // may be resolved without editing the files
 		}
 		return handled
@@ -161,16 +164,39 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinit
 
 func (r *Reconciler) rejectFiles(err error) {
 	r.filesDeferred.Store(nil)
-	if swapError(&r.filesErr, err) {
+	changed := swapError(&r.filesErr, err)
+	if changed && errors.Is(err, settle.ErrIncomplete) {
+		r.log.Warn("waiting for the schedule files; keeping the stored schedules", keyError, err)
+	} else if changed {
 		r.log.Error("schedule files rejected", keyPath, r.cfg.describeFileSources(), keyError, err)
 	}
 }
 
 // readFiles parses the schedule files and validates them against the stored state
 // up front, so that invalid files change nothing. It joins all errors.
-func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) {
+func (r *Reconciler) readFiles(ctx context.Context, stable string) (*DeclaredSchedules, error) {
 	set, err := r.cfg.ReadFiles(r.cfg.File, r.sources...)
+	if err != nil {
+		r.writes.EndStartup()
+	} else if err := r.checkComplete(set, stable); err != nil {
+		return set, err
+	}
 	return set, schedfile.Join(append([]error{err}, r.validate(ctx, set.Definitions)...)...)
+}
+
+// checkComplete returns a [settle.ErrIncomplete] if set may come from only a part of a file.
+func (r *Reconciler) checkComplete(set *DeclaredSchedules, stable string) error {
+	err := r.writes.Check(set.contents)
+	switch starting := stable == ""; {
+	case starting && !r.cfg.Authoritative:
+		// An application expects its schedules after Start, and may be the writer itself.
+	case err != nil:
+		return err
+	case !starting && stable != fingerprint(r.cfg.File, r.sources, r.icsPaths):
+		return fmt.Errorf("%s %w: it is still changing", r.cfg.File, settle.ErrIncomplete)
+	}
+	r.writes.Accept()
+	return nil
 }
 
 // validate returns the reasons for which storing defs would fail.

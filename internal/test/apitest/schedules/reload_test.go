@@ -69,6 +69,14 @@ func wantProblems(t *testing.T, s *scheduler.Scheduler, want ...string) {
 	apitest.WantLines(t, "health problems", got, want...)
 }
 
+// wantOutdated checks that a recent edit on another node is reported only after a delay.
+func wantOutdated(t *testing.T, s *scheduler.Scheduler, file string) {
+	t.Helper()
+	wantProblems(t, s)
+	time.Sleep(3 * time.Minute)
+	wantProblems(t, s, "file_outdated "+file)
+}
+
 func wantSchedules(t *testing.T, s *scheduler.Scheduler, want ...string) {
 	t.Helper()
 	var got []string
@@ -134,7 +142,7 @@ func TestLongHandlerFeed_SurvivesLeaderChange(t *testing.T) {
 		feed.Publish(handlerSet(t, "own", returning("job", "old"), returning("gone", "old")))
 		time.Sleep(reloadDelay)
 		checkReplacement(t, s, feed)
-		wantProblems(t, w.Nodes[followers[1]], "file_outdated commands")
+		wantOutdated(t, w.Nodes[followers[1]], "commands")
 
 		w.Stop(w.Leader())
 		w.Leader()
@@ -156,6 +164,26 @@ func TestHandlerFeed_EditsCommandsAtOlderFormatLevel(t *testing.T) {
 		wantProblems(t, s)
 		wantFirstResult(t, s, enqueueNamed(t, s, "job", 0), "newer")
 	})
+}
+
+func TestHandlerFeed_AddsSlots(t *testing.T) {
+	for level, want := range map[uint16]int{store.Level4: 1, store.Level5: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			feed, option := feedOf(t, returning("job", ""))
+			s := apitest.Start(t, option, scheduler.WithConcurrency(1), apitest.WithMaxLevel(level))
+			set := handlerSet(t, "second", returning("added", ""))
+			set.Slots = 3
+			feed.Publish(set)
+			time.Sleep(reloadDelay)
+
+			for range 4 {
+				enqueueNamed(t, s, "added", 10)
+			}
+			time.Sleep(11 * time.Second)
+			apitest.WantEqual(t, "runs that executed at once", 4-apitest.Live(t, s), want)
+			time.Sleep(time.Minute)
+		})
+	}
 }
 
 func TestAuthoritativeFiles_ScheduleWaitsForItsTaskAlone(t *testing.T) {
@@ -273,7 +301,7 @@ func TestLongAuthoritativeFiles_OlderCopyDoesNotRevertCluster(t *testing.T) {
 		apitest.NoError(t, w.NewNode(stale, cluster.Config{Peers: w.Peers()}).Start(t.Context()))
 		time.Sleep(reloadDelay)
 		wantSchedules(t, w.Nodes[editor], "a", "c")
-		wantProblems(t, w.Nodes[stale], "file_outdated schedules")
+		wantOutdated(t, w.Nodes[stale], "schedules")
 		wantProblems(t, w.Nodes[editor])
 
 		editFile(t, path(stale), second)
@@ -281,7 +309,7 @@ func TestLongAuthoritativeFiles_OlderCopyDoesNotRevertCluster(t *testing.T) {
 
 		editFile(t, path(stale), first) // a rollback
 		wantSchedules(t, w.Nodes[editor], "a", "b")
-		wantProblems(t, w.Nodes[editor], "file_outdated schedules")
+		wantOutdated(t, w.Nodes[editor], "schedules")
 	})
 }
 
@@ -362,7 +390,7 @@ func TestLongAuthoritativeFiles_EditOfOlderCopyRevertsNothingElse(t *testing.T) 
 
 		wantSchedules(t, c.Nodes[editor], "a", "c", "d", "e")
 		apitest.WantEqual(t, "edited task", storedSchedule(c.Nodes[editor], "a").Spec.Task, "other")
-		wantProblems(t, c.Nodes[stale], "file_outdated schedules")
+		wantOutdated(t, c.Nodes[stale], "schedules")
 		wantProblems(t, c.Nodes[editor])
 	})
 }
@@ -377,7 +405,7 @@ func TestLongAuthoritativeFiles_LaggingNodeDoesNotRollBack(t *testing.T) {
 
 		wantSchedules(t, c.Nodes[editor], "a", "b", "c")
 		apitest.WantEqual(t, "edited task", storedSchedule(c.Nodes[editor], "a").Spec.Task, "other")
-		wantProblems(t, c.Nodes[stale], "file_outdated schedules")
+		wantOutdated(t, c.Nodes[stale], "schedules")
 	})
 }
 
@@ -424,6 +452,9 @@ func TestLongAuthoritativeFiles_ApplyEditsOfPaused(t *testing.T) {
 		editFile(t, path, "schedules: []")
 		editFile(t, path, pausedFile("false", "@daily"))
 		want("it was removed and added with false", false)
+		editFile(t, path, "schedules: []")
+		editFile(t, path, pausedFile("true", "@daily"))
+		want("it was removed and added with true", true)
 	})
 }
 
