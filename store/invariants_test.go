@@ -274,11 +274,18 @@ func (ic *invariantChecker) acquireUniqueKey(r *store.Run) {
 	}
 }
 
+// cancelsCatchUp reports whether t replaces the outcome of a tick whose catch-up run was
+// canceled by pruning before it started.
+func cancelsCatchUp(t *store.Tick) bool { return t.Outcome == store.TickMissed && !t.Run.IsZero() }
+
 // ticked checks that no decided tick gets a second outcome. Loose ticks may.
 func (ic *invariantChecker) ticked(t *store.Tick) {
 	ic.outcomes[t.Outcome]++
 	if t.Backfill {
 		return // the original outcome is kept
+	}
+	if cancelsCatchUp(t) {
+		return // the tick stays decided
 	}
 	for _, d := range ic.ticks[t.Schedule] {
 		if d.From <= t.To && t.From <= d.To {

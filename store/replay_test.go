@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -154,6 +155,9 @@ func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 		for _, e := range events {
 			switch {
 			case e.Kind == store.EventTick:
+				if cancelsCatchUp(e.Tick) {
+					ticks[e.Tick.Schedule] = slices.DeleteFunc(ticks[e.Tick.Schedule], func(old store.Tick) bool { return old.From == e.Tick.From && old.Run == e.Tick.Run })
+				}
 				ticks[e.Tick.Schedule] = append(ticks[e.Tick.Schedule], *e.Tick)
 			case e.Run != nil:
 				last[e.Run.ID] = e.Run

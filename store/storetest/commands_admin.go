@@ -95,7 +95,7 @@ func (g *Generator) pause(s *store.State) store.Command {
 
 func (g *Generator) deleteSchedule(s *store.State) store.Command {
 	d := &store.DeleteSchedule{ID: g.scheduleID()}
-	if s.Meta().Index%2 == 0 {
+	if format.ReturningSchedules.Open(s) && s.Meta().Index%2 == 0 {
 		d.App, d.Gen = "app", 2
 	}
 	return store.Command{Kind: store.KindDeleteSchedule, Delete: d}
