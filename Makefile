@@ -100,8 +100,8 @@ test-ai: ## run the short and the long tests of the ai module
 	$(GO) -C ai test -run . ./...
 
 .PHONY: thorough
-thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed
-	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLongSim_' ./...
+thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed and mail-check
+	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|Postfix)_' ./...
 
 .PHONY: thorough-ai
 thorough-ai: ## like thorough, for the ai module
@@ -333,6 +333,10 @@ platforms: ## run the platform-dependent tests, or all of PACKAGES, on TEST_PLAT
 .PHONY: alerts-check
 alerts-check: ## test the Prometheus alerting rules (needs promtool)
 	promtool test rules deploy/monitoring/rules_test.yaml
+
+.PHONY: mail-check
+mail-check: ## send alerts through a private Postfix on loopback (needs Postfix and root)
+	ESCAPEMENT_THOROUGH=1 $(GO) test -count 1 -timeout 25m -run '^TestLongPostfix_' ./cmd/escapement
 
 .PHONY: image-check
 image-check: ## build the container image with PODMAN_BUILD_FLAGS and run a cluster (needs Podman)

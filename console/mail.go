@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"errors"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -14,15 +15,20 @@ func init() { notify.WithMail = func(c notify.MailChannel) any { return withMail
 func withMail(c notify.MailChannel) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 		n := &alertNotifier{sched: s, id: "mail", failing: health.MailFailing, consoleURL: c.ConsoleURL, delay: defaultAlertDelay}
+		n.recipients = func(ctx context.Context, alert Need) ([]string, error) {
+			if alert.Values.Task != "" || alert.Values.Schedule == "" {
+				return c.Recipients(alert.Values.Task), nil
+			}
+			sc, err := findSchedule(ctx, s, alert.Values.Schedule)
+			if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+				return nil, err
+			}
+			return c.Recipients(sc.Task), nil
+		}
 		n.newSender = func() notificationSender {
 			send := c.NewSender(internals.Node(s).Logger())
-			return func(ctx context.Context, key string, msg *Notification) error {
-				task := msg.Alert.Values.Task
-				if id := msg.Alert.Values.Schedule; task == "" && id != "" {
-					sc, _ := findSchedule(ctx, s, id) // without it, the default recipients apply
-					task = sc.Task
-				}
-				return send(ctx, notify.Message{ID: key, Incident: msg.ID, Resolved: !msg.ResolvedAt.IsZero(), Task: task, Title: msg.Alert.Title, Body: msg.mailBody()})
+			return func(ctx context.Context, to, key string, msg *Notification) error {
+				return send(ctx, notify.Message{ID: key, FirstID: msg.firstKey(), To: to, Resolved: !msg.ResolvedAt.IsZero(), Title: msg.Alert.Title, Body: msg.mailBody()})
 			}
 		}
 		n.run(ctx)

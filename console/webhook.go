@@ -98,7 +98,7 @@ func WithWebhook(w Webhook) scheduler.Option {
 
 func (w *Webhook) newSender() notificationSender {
 	sender := &notify.WebhookSender{URL: w.URL, Header: w.Header, Transport: w.Transport}
-	return func(ctx context.Context, key string, msg *Notification) error {
+	return func(ctx context.Context, _, key string, msg *Notification) error {
 		if w.Slack {
 			return sender.Post(ctx, key, msg.slackMessage())
 		}

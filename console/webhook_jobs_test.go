@@ -44,7 +44,8 @@ type mailbox struct {
 }
 
 func (b *mailbox) option() scheduler.Option {
-	return notify.WithMail(notify.MailChannel{ConsoleURL: "https://console.invalid/ops", NewSender: func(*slog.Logger) notify.SendFunc {
+	recipients := func(task string) []string { return []string{task + "-owner@example.com"} }
+	return notify.WithMail(notify.MailChannel{Recipients: recipients, ConsoleURL: "https://console.invalid/ops", NewSender: func(*slog.Logger) notify.SendFunc {
 		return func(_ context.Context, m notify.Message) error {
 			if b.down.Load() {
 				return notify.ErrPaused
@@ -77,7 +78,7 @@ func TestLongJobs_FailureIsSentWithCommandAndOutput(t *testing.T) {
 			wantContains(t, channel, text, "exit code 3", "Command: pg_dump shop", "Nightly dump", "https://console.invalid/ops/runs/"+failed.ID.String(),
 				"output:\n    table 11\n", "\n    no space for password=••••")
 		}
-		apitest.WantEqual(t, "task", mail.last.Load().Task, "backup")
+		apitest.WantEqual(t, "recipient", mail.last.Load().To, "backup-owner@example.com")
 
 		time.Sleep(70 * time.Minute)
 		apitest.WantLines(t, "mail after an hour", mail.Take(), "resolved: backup failed")

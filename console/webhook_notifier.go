@@ -40,10 +40,11 @@ const (
 
 // An alertNotifier sends alerts from this node to one webhook, or by mail.
 type alertNotifier struct {
-	sched     *scheduler.Scheduler
-	id        string             // distinguishes receivers without revealing their URLs
-	failing   *health.Definition // reports a failed delivery
-	newSender func() notificationSender
+	sched      *scheduler.Scheduler
+	id         string             // distinguishes receivers without revealing their URLs
+	failing    *health.Definition // reports a failed delivery
+	newSender  func() notificationSender
+	recipients func(context.Context, Need) ([]string, error) // nil for a webhook
 
 	// These are as in [Webhook].
 	source, consoleURL string
@@ -52,11 +53,12 @@ type alertNotifier struct {
 }
 
 // A notificationSender sends msg once. Each attempt to send it has the same key.
-type notificationSender func(ctx context.Context, key string, msg *Notification) error
+type notificationSender func(ctx context.Context, to, key string, msg *Notification) error
 
 // An alertSource provides alerts and the storage for their delivery status.
 type alertSource struct {
 	store   notify.IncidentStore[Need]
+	legacy  notify.IncidentStore[Need] // where earlier releases keep incidents; may be nil
 	observe func(context.Context) (notify.ActiveProblems[Need], error)
 	urgent  func() map[string]Need // alerts to send at once, by key; it is cheap; may be nil
 
@@ -70,14 +72,16 @@ type alertSource struct {
 func (n *alertNotifier) run(ctx context.Context) {
 	evaluator := newAlertEvaluator(n.sched)
 	space := "console.webhook." + n.id
+	cluster := alertSource{store: records.Open[notify.Incident[Need]](n.sched, space), observe: evaluator.observeCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
+	if n.recipients != nil { // an earlier release would resolve the incidents of single recipients
+		cluster.legacy = cluster.store
+		cluster.store = records.Open[notify.Incident[Need]](n.sched, space+".recipients")
+	}
+	own := alertSource{store: notify.MemoryStore[Need]{}, observe: evaluator.observeReadiness, tenure: func(context.Context) (_, _ bool) { return true, true }}
 
 	var wg sync.WaitGroup
-	for _, source := range []alertSource{
-		{records.Open[notify.Incident[Need]](n.sched, space), evaluator.observeCluster, evaluator.urgentAlerts, n.leadership},
-		{notify.MemoryStore[Need]{}, evaluator.observeReadiness, nil, func(context.Context) (_, _ bool) { return true, true }},
-	} {
-		wg.Go(func() { n.watch(ctx, source) })
-	}
+	wg.Go(func() { n.watch(ctx, cluster) })
+	wg.Go(func() { n.watch(ctx, own) })
 	wg.Wait()
 }
 
@@ -96,7 +100,7 @@ func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 	defer stop()
 
 	sender := n.newSender()
-	tracker := &notify.IncidentTracker[Need]{Store: source.store, Delay: n.delay}
+	tracker := &notify.IncidentTracker[Need]{Store: source.store, Legacy: source.legacy, Delay: n.delay, Recipients: n.recipients}
 	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
 		if responsible, _ := source.tenure(ctx); !responsible {
 			return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
@@ -194,7 +198,7 @@ func (n *alertNotifier) send(ctx context.Context, send notificationSender, incid
 	}
 	if !incident.Resolved.IsZero() {
 		msg.Status = "resolved"
-		return send(ctx, msg.ID+"-resolved", msg)
+		return send(ctx, incident.To, msg.ID+"-resolved", msg)
 	}
 
 	if !run.IsZero() && internals.Node(n.sched).Commands() != nil {
@@ -202,9 +206,12 @@ func (n *alertNotifier) send(ctx context.Context, send notificationSender, incid
 		msg.addRunDetails(readCtx, n.sched)
 		cancel()
 	}
-	key := msg.ID + "-firing"
+	key := msg.firstKey()
 	if incident.Repeats > 0 {
 		key += "-" + strconv.Itoa(incident.Repeats)
 	}
-	return send(ctx, key, msg)
+	return send(ctx, incident.To, key, msg)
 }
+
+// firstKey returns the key of the first message about n's incident.
+func (n *Notification) firstKey() string { return n.ID + "-firing" }

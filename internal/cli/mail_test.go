@@ -1,13 +1,11 @@
 package cli_test
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/notify/mail"
@@ -26,13 +24,6 @@ func mailConfig(t *testing.T, url, password string, to ...string) *mail.Config {
 	return &mail.Config{Server: server, From: "cron@example.com", To: to}
 }
 
-func recipientsOf(server *smtptest.Server) (to []string) {
-	for _, m := range server.Take() {
-		to = append(to, m.To...)
-	}
-	return to
-}
-
 var discardLog = slog.New(slog.DiscardHandler)
 
 func TestMail_DeliversTextUnchanged(t *testing.T) {
@@ -40,7 +31,7 @@ func TestMail_DeliversTextUnchanged(t *testing.T) {
 		t.Run("tls="+mode, func(t *testing.T) {
 			server := smtptest.Start(t, smtptest.Options{TLS: mode, User: "me@example.com", Password: smtpPassword})
 			body := "Bcc: body@example.com\n\n.\nRCPT TO:<dot@example.com>\n<b>größe</b> =41 " + strings.Repeat("x", 3000)
-			m := notify.Message{ID: "A-firing", Incident: "A", Title: "备份\r\nBcc: title@example.com failed", Body: body}
+			m := notify.Message{ID: "A-firing", FirstID: "A-firing", To: "ops@example.com", Title: "备份\r\nBcc: title@example.com failed", Body: body}
 			if err := mailConfig(t, server.URL, smtpPassword, "ops@example.com").NewSender(discardLog)(t.Context(), m); err != nil {
 				t.Fatal(err)
 			}
@@ -68,7 +59,7 @@ func TestMail_RefusesUnsafeConnection(t *testing.T) {
 		"the same with smtps": {withoutQuery(implicit.URL), smtpPassword, "certificate"},
 		"wrong password":      {secure.URL, smtpPassword + "2", "535"},
 	} {
-		err := mailConfig(t, tc.url, tc.password, "ops@example.com").NewSender(discardLog)(t.Context(), notify.Message{ID: "A"})
+		err := mailConfig(t, tc.url, tc.password, "ops@example.com").NewSender(discardLog)(t.Context(), notify.Message{ID: "A", To: "ops@example.com"})
 		if !errors.Is(err, notify.ErrPaused) || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "sesame") {
 			t.Errorf("%s: got %v, want ErrPaused with %q and no password", name, err, tc.want)
 		}
@@ -79,67 +70,28 @@ func TestMail_RefusesUnsafeConnection(t *testing.T) {
 }
 
 func TestMail_ChoosesRecipientsByTask(t *testing.T) {
-	server := smtptest.Start(t, smtptest.Options{})
-	config := mailConfig(t, server.URL, "", "ops@example.com")
-	config.Commands = new(taskinfo.Catalog)
-	send := config.NewSender(discardLog)
-	config.Commands.Set(map[string]taskinfo.Summary{"own": {MailTo: []string{"a@example.com", "gone@example.com", "b@example.com"}}, "quiet": {NoMail: true}, "plain": {}})
-	server.Refuse("gone@example.com", 550)
-
+	config := &mail.Config{To: []string{"ops@example.com"}, Commands: new(taskinfo.Catalog)}
+	config.Commands.Set(map[string]taskinfo.Summary{"own": {MailTo: []string{"a@example.com", "b@example.com"}}, "quiet": {NoMail: true}, "plain": {}})
 	for task, want := range map[string][]string{"own": {"a@example.com", "b@example.com"}, "quiet": nil, "plain": {"ops@example.com"}, "": {"ops@example.com"}} {
-		err := send(t.Context(), notify.Message{ID: task, Task: task})
-		if got := recipientsOf(server); err != nil || !slices.Equal(got, want) {
-			t.Errorf("task %q: got %q, %v, want %q", task, got, err, want)
-		}
-	}
-
-	server.Refuse("ops@example.com", 550)
-	if err := send(t.Context(), notify.Message{ID: "nobody"}); !errors.Is(err, notify.ErrRejected) {
-		t.Errorf("without an accepted recipient: got %v, want ErrRejected", err)
-	}
-}
-
-func TestMail_RetriesWithoutRepeating(t *testing.T) {
-	server := smtptest.Start(t, smtptest.Options{TLS: "starttls"})
-	config := mailConfig(t, server.URL, "", "a@example.com", "b@example.com")
-	config.MinPause = 1
-	tracker := notify.IncidentTracker[int]{Store: notify.MemoryStore[int]{}}
-	send := config.NewSender(discardLog)
-	tracker.Send = func(ctx context.Context, i notify.Incident[int]) error { return send(ctx, notify.Message{ID: i.ID}) }
-	if err := tracker.OpenNow(t.Context(), map[string]int{"job": 1}); err != nil {
-		t.Fatal(err)
-	}
-
-	for _, step := range []struct {
-		name  string
-		down  bool
-		reply int
-		want  []string
-	}{
-		{"outage", true, 0, nil},
-		{"greylisting", false, 451, []string{"a@example.com"}},
-		{"recovery", false, 0, []string{"b@example.com"}},
-		{"afterward", false, 0, nil},
-	} {
-		server.SetDown(step.down)
-		server.Refuse("b@example.com", step.reply)
-		err := tracker.Deliver(t.Context())
-		if got := recipientsOf(server); !slices.Equal(got, step.want) || (err != nil) != (step.down || step.reply != 0) {
-			t.Errorf("%s: got %q, %v, want %q", step.name, got, err, step.want)
+		if got := config.Recipients(task); !slices.Equal(got, want) {
+			t.Errorf("task %q: got %q, want %q", task, got, want)
 		}
 	}
 }
 
-func TestMail_PausesAfterFailure(t *testing.T) {
+func TestMail_SuitsStrictServers(t *testing.T) {
 	server := smtptest.Start(t, smtptest.Options{})
-	config := mailConfig(t, server.URL, "", "a@example.com")
-	config.MinPause = time.Hour
-	send := config.NewSender(discardLog)
-	for _, down := range []bool{true, false} {
-		server.SetDown(down)
-		if err := send(t.Context(), notify.Message{ID: "A"}); !errors.Is(err, notify.ErrPaused) {
-			t.Errorf("down is %t: got %v, want ErrPaused", down, err)
+	send := func(query, to string) smtptest.Mail {
+		if err := mailConfig(t, server.URL+query, "").NewSender(discardLog)(t.Context(), notify.Message{To: to, Title: "größe"}); err != nil {
+			t.Fatal(err)
 		}
+		return server.Take()[0]
+	}
+	if got := send("", "ops@example.com"); got.UTF8 || !strings.Contains(got.Hello, ".") {
+		t.Errorf("got %+v, want a full name or an address in the greeting, and no SMTPUTF8", got)
+	}
+	if got := send("?helo=cron.example.com", "jörg@example.com"); !got.UTF8 || got.Hello != "cron.example.com" {
+		t.Errorf("got %+v, want the given name and SMTPUTF8", got)
 	}
 }
 
@@ -147,7 +99,7 @@ func TestParseServer_RejectsWithoutQuotingPassword(t *testing.T) {
 	for _, url := range []string{
 		"me:s3cret@host", "https://me:s3cret@host", "smtp://me:s3cret/x@host", "smtp://me:s3cret#x@host", "smtp://me:1?s3cret@host", "smtp://me:s3cret%@host",
 		"smtp://me:s3cret@host:0", "smtp://me:s3cret@host?tls=none", "smtps://me:s3cret@host?tls=none", "smtp://me:s3cret@host?ca=/missing/s3cret",
-		"smtp://me:s3cret@host?ca=mail_test.go", "smtp://:s3cret@host", "smtp://me@host", "smtp://",
+		"smtp://me:s3cret@host?ca=mail_test.go", "smtp://:s3cret@host", "smtp://me@host", "smtp://host?helo=a%0D%0ARSET", "smtp://host?helo=", "smtp://",
 	} {
 		if _, err := mail.ParseServer(url, ""); err == nil || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%s: got %v, want an error without the password", url, err)

@@ -71,7 +71,7 @@ func (a *app) mailOptions(cfg *service.Config, env *service.Env, commands *taski
 		log.Warn("only commands with mail_to get mail; pass --mail-to for all other alerts")
 	}
 
-	return []scheduler.Option{notify.WithMail(notify.MailChannel{ConsoleURL: cfg.ConsoleURL, NewSender: config.NewSender}).(scheduler.Option)}, nil
+	return []scheduler.Option{notify.WithMail(notify.MailChannel{ConsoleURL: cfg.ConsoleURL, Recipients: config.Recipients, NewSender: config.NewSender}).(scheduler.Option)}, nil
 }
 
 func mailSender(env *service.Env) string {

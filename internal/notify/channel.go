@@ -8,9 +8,9 @@ import (
 // A Message is a notification as plain text. Its text may come from users and jobs.
 type Message struct {
 	ID       string // the same for each attempt to send the message
-	Incident string // the same for all messages about an incident
+	FirstID  string // of the first message about its incident
+	To       string
 	Resolved bool
-	Task     string // that the alert concerns, if any
 	Title    string
 	Body     string
 }
@@ -22,6 +22,7 @@ type SendFunc func(context.Context, Message) error
 // A MailChannel receives the console's alerts as a webhook does.
 type MailChannel struct {
 	ConsoleURL string
+	Recipients func(task string) []string  // task is empty if the alert concerns none
 	NewSender  func(*slog.Logger) SendFunc // called once per goroutine that sends
 }
 

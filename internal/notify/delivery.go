@@ -27,6 +27,9 @@ const (
 	// retryBudget is how long one call of Deliver goes on after a failure.
 	retryBudget = 30 * time.Second
 
+	// deliveryBudget keeps a slow receiver from delaying the next observation for longer.
+	deliveryBudget = 5 * time.Minute
+
 	// An undeliverable incident must expire, or it would count toward MaxIncidents
 	// forever and hide a recurrence of its problem. These are the times from its
 	// resolution, for [ErrRejected] and for other errors.
@@ -46,17 +49,20 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 	var failed error
 	started := time.Now()
 	for _, r := range pending {
+		if time.Since(started) >= deliveryBudget {
+			break
+		}
 		sendErr, err := t.deliver(ctx, &r)
 		if err != nil {
 			return err
 		}
 		if sendErr == nil {
-			delete(t.failures, r.Value.ID)
+			delete(t.failures, r.Key)
 			continue
 		}
 
 		failed = sendErr
-		t.failures[r.Value.ID] = Failure[T]{r.Value.Problem, time.Now(), sendErr}
+		t.failures[r.Key] = Failure[T]{r.Value.Problem, time.Now(), sendErr}
 		if err := t.dropIfExpired(ctx, r, sendErr); err != nil {
 			return err
 		}
@@ -83,8 +89,8 @@ func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records
 		if r.Value.Announced && r.Value.Resolved.IsZero() {
 			continue
 		}
-		if f, ok := t.failures[r.Value.ID]; ok {
-			failures[r.Value.ID] = f
+		if f, ok := t.failures[r.Key]; ok {
+			failures[r.Key] = f
 		} else if r.Value.awaitsEarlierSender() {
 			continue
 		}
@@ -92,7 +98,7 @@ func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records
 	}
 	t.failures = failures
 	slices.SortStableFunc(pending, func(a, b records.Record[Incident[T]]) int {
-		return failures[a.Value.ID].At.Compare(failures[b.Value.ID].At)
+		return failures[a.Key].At.Compare(failures[b.Key].At)
 	})
 	return pending, nil
 }
@@ -109,7 +115,18 @@ func (i *Incident[T]) awaitsEarlierSender() bool {
 // deliver sends an incident's opening and resolution notifications, if pending. It
 // records each delivery in the store, and updates r's version to match.
 func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (sendErr, storeErr error) {
-	if _, retrying := t.failures[r.Value.ID]; !retrying {
+	key, _ := splitKey(r.Key)
+	recipients, err := t.recordKeys(ctx, key, r.Value.Problem)
+	if err != nil {
+		return nil, err
+	}
+	to, ok := recipients[r.Key]
+	if !ok { // the recipient was removed
+		return nil, t.Store.Delete(ctx, r.Key, r.Version)
+	}
+	r.Value.To = to
+
+	if _, retrying := t.failures[r.Key]; !retrying {
 		r.Value.Senders, r.Value.SendingSince = r.Value.Senders+1, time.Now().UTC()
 		if r.Version, storeErr = t.Store.Put(ctx, r.Key, r.Value, r.Version); storeErr != nil {
 			return nil, storeErr
@@ -149,6 +166,6 @@ func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record
 	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < timeout {
 		return nil
 	}
-	delete(t.failures, r.Value.ID)
+	delete(t.failures, r.Key)
 	return t.Store.Delete(ctx, r.Key, r.Version)
 }

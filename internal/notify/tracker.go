@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// An Incident is one occurrence of a problem. Each transition is stored before
-// it is sent, so that another node can resume the delivery:
+// An Incident is one occurrence of a problem, for one recipient. Each transition is
+// stored before it is sent, so that another node can resume the delivery:
 //
 //	opened ─send─▶ Announced ─problem clears─▶ Resolved ─send─▶ deleted
 type Incident[T any] struct {
@@ -24,6 +24,8 @@ type Incident[T any] struct {
 	Opened    time.Time `json:"opened"`
 	Announced bool      `json:"announced,omitzero"`
 	Resolved  time.Time `json:"resolved,omitzero"`
+
+	To string `json:"-"` // the recipient, set only for sending
 
 	// Repeats counts how often the incident was opened again; see [ActiveProblems].
 	Repeats int `json:"repeats,omitzero"`
@@ -41,7 +43,7 @@ type IncidentStore[T any] interface {
 	Delete(ctx context.Context, key string, version uint64) error
 }
 
-// An ActiveProblems lists the current problems by a key that is stable over time.
+// An ActiveProblems lists the current problems by a key that is stable over time and has no @.
 type ActiveProblems[T any] struct {
 	Problems map[string]T
 
@@ -57,9 +59,13 @@ type ActiveProblems[T any] struct {
 	Repeat func(sent, current T, ago time.Duration) bool
 }
 
-// MaxIncidents limits the stored incidents. At the limit, a new problem gets no
-// incident until another incident is deleted.
-const MaxIncidents = 200
+const (
+	// MaxIncidents limits the stored incidents of each recipient. At the limit, a new
+	// problem gets no incident until another incident is deleted.
+	MaxIncidents = 200
+
+	maxRecords = 20 * MaxIncidents // of all recipients; the application shares the store's quota
+)
 
 // An IncidentTracker opens, resolves and delivers incidents. It is not safe for
 // concurrent use.
@@ -68,8 +74,15 @@ type IncidentTracker[T any] struct {
 	Delay time.Duration // how long a problem must be present to open, or absent to resolve
 	Send  func(context.Context, Incident[T]) error
 
+	// Recipients, if set, returns who is told of a problem. Each has its own incident, so
+	// one that is unreachable holds back no message of another.
+	Recipients func(context.Context, T) ([]string, error)
+
+	// Legacy, if set, is the store of a tracker without Recipients, whose incidents t takes over.
+	Legacy IncidentStore[T]
+
 	changedSince map[string]time.Time  // by key: when a problem appeared or disappeared, until Delay has passed
-	failures     map[string]Failure[T] // by incident ID
+	failures     map[string]Failure[T] // by record key
 }
 
 // Reset restarts the measurement of how long each problem has been present or absent.
@@ -79,6 +92,10 @@ func (t *IncidentTracker[T]) Reset() { t.changedSince, t.failures = nil, nil }
 // Observe opens an incident for each problem that has lasted for t.Delay, and
 // resolves those whose problem has been absent that long.
 func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[T]) error {
+	if err := t.adoptLegacy(ctx); err != nil {
+		return err
+	}
+
 	now, previous := time.Now(), t.changedSince
 	t.changedSince = make(map[string]time.Time)
 	delayElapsed := func(key string) bool {
@@ -97,15 +114,16 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 		if err != nil {
 			return err
 		}
-		current, present := active.Problems[r.Key]
+		key, _ := splitKey(r.Key)
+		current, present := active.Problems[key]
 		if i := &r.Value; present && active.Repeat != nil && i.Announced && i.Resolved.IsZero() && active.Repeat(i.Problem, current, now.Sub(i.Opened)) {
 			if _, err := t.Store.Put(ctx, r.Key, Incident[T]{ID: i.ID, Problem: current, Opened: now.UTC(), Repeats: i.Repeats + 1}, r.Version); err != nil {
 				return err
 			}
 		}
 
-		present = present || active.KeepOpen != nil && active.KeepOpen(r.Key, r.Value.Problem)
-		if present || !r.Value.Resolved.IsZero() || !delayElapsed(r.Key) {
+		present = present || active.KeepOpen != nil && active.KeepOpen(key, r.Value.Problem)
+		if present || !r.Value.Resolved.IsZero() || !delayElapsed(key) {
 			continue
 		}
 		r.Value.Resolved = now.UTC()
@@ -127,22 +145,65 @@ func (t *IncidentTracker[T]) open(ctx context.Context, problems map[string]T, du
 	if len(problems) == 0 {
 		return nil
 	}
-	stored := make(map[string]bool)
-	for r, err := range t.Store.All(ctx) {
-		if err != nil {
-			return err
-		}
-		stored[r.Key] = true
+	if err := t.adoptLegacy(ctx); err != nil {
+		return err
 	}
-
+	stored, err := t.loadIndex(ctx)
+	if err != nil {
+		return err
+	}
 	for _, key := range slices.Sorted(maps.Keys(problems)) {
-		if stored[key] || len(stored) >= MaxIncidents || !due(key) {
-			continue
-		}
-		stored[key] = true
-		if _, err := t.Store.Put(ctx, key, Incident[T]{ID: rand.Text(), Problem: problems[key], Opened: time.Now().UTC()}, 0); err != nil {
+		incident := Incident[T]{ID: rand.Text(), Problem: problems[key], Opened: time.Now().UTC()}
+		if err := t.create(ctx, stored, key, incident, due); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// create stores incident for each recipient that has none with its key, if that key is due.
+func (t *IncidentTracker[T]) create(ctx context.Context, stored recordIndex, key string, incident Incident[T], due func(key string) bool) error {
+	recordKeys, err := t.recordKeys(ctx, key, incident.Problem)
+	if err != nil {
+		return err
+	}
+	for recordKey := range recordKeys {
+		if !stored.admits(recordKey) || !due(key) {
+			continue
+		}
+		stored.add(recordKey)
+		if _, err := t.Store.Put(ctx, recordKey, incident, 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A recordIndex lists the stored incidents.
+type recordIndex struct {
+	keys        map[string]bool
+	byRecipient map[string]int
+}
+
+func (t *IncidentTracker[T]) loadIndex(ctx context.Context) (recordIndex, error) {
+	index := recordIndex{make(map[string]bool), make(map[string]int)}
+	for r, err := range t.Store.All(ctx) {
+		if err != nil {
+			return index, err
+		}
+		index.add(r.Key)
+	}
+	return index, nil
+}
+
+func (x recordIndex) add(key string) {
+	_, recipient := splitKey(key)
+	x.keys[key] = true
+	x.byRecipient[recipient]++
+}
+
+// admits reports whether key is new and within the limits.
+func (x recordIndex) admits(key string) bool {
+	_, recipient := splitKey(key)
+	return !x.keys[key] && x.byRecipient[recipient] < MaxIncidents && len(x.keys) < maxRecords
 }

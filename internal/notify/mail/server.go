@@ -3,8 +3,6 @@ package mail
 
 import (
 	"cmp"
-	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -12,8 +10,6 @@ import (
 	"net/url"
 	"os"
 	"strconv"
-
-	gomail "github.com/wneessen/go-mail"
 )
 
 // A Server is the address of an SMTP server, with its credentials and TLS settings.
@@ -22,6 +18,7 @@ type Server struct {
 	port           int
 	user, password string
 	security       security
+	helo           string         // replaces this machine's name in the greeting
 	roots          *x509.CertPool // nil means the system's
 }
 
@@ -74,7 +71,7 @@ func ParseServer(rawURL, password string) (*Server, error) {
 }
 
 func (s *Server) applyQuery(query string) error {
-	invalid := errors.New("accepts only the parameters ca=FILE and, with smtp://, tls=starttls or tls=none")
+	invalid := errors.New("accepts only the parameters ca=FILE, helo=HOSTNAME and, with smtp://, tls=starttls or tls=none")
 	params, err := url.ParseQuery(query)
 	if err != nil {
 		return invalid
@@ -85,6 +82,8 @@ func (s *Server) applyQuery(query string) error {
 			s.security = startTLS
 		case name == "tls" && value == "none" && s.security != implicitTLS:
 			s.security = plaintext
+		case name == "helo" && hostName.MatchString(value):
+			s.helo = value
 		case name == "ca":
 			pem, err := os.ReadFile(value)
 			if err != nil {
@@ -98,31 +97,4 @@ func (s *Server) applyQuery(query string) error {
 		}
 	}
 	return nil
-}
-
-// newClient returns a client whose connections are closed when ctx is done. The
-// library alone leaves them open after a failed handshake, and cannot be canceled.
-func (s *Server) newClient(ctx context.Context) (*gomail.Client, error) {
-	config := &tls.Config{ServerName: s.host, RootCAs: s.roots, MinVersion: tls.VersionTLS12}
-	dial := func(dialCtx context.Context, network, _ string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(dialCtx, network, net.JoinHostPort(s.host, strconv.Itoa(s.port)))
-		if err != nil {
-			return nil, err
-		}
-		context.AfterFunc(ctx, func() { _ = conn.Close() }) // it may be closed already
-		if s.security == implicitTLS {
-			return tls.Client(conn, config), nil
-		}
-		return conn, nil
-	}
-
-	policy := gomail.NoTLS
-	if s.security == startTLS {
-		policy = gomail.TLSMandatory
-	}
-	opts := []gomail.Option{gomail.WithDialContextFunc(dial), gomail.WithTLSPolicy(policy), gomail.WithTLSConfig(config), gomail.WithTimeout(sessionTimeout)}
-	if s.user != "" {
-		opts = append(opts, gomail.WithUsername(s.user), gomail.WithPassword(s.password), gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthPlain, gomail.SMTPAuthLogin))
-	}
-	return gomail.NewClient(s.host, opts...)
 }

@@ -194,7 +194,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/golden"},
 		{Path: "internal/test/prereq"},
 		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/prereq", "internal/test/thorough"}},
-		{Path: "internal/test/smtptest"},
+		{Path: "internal/test/smtptest", May: []string{"internal/test/prereq"}},
 		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/soak"},
 		{Path: "internal/test/conformance"},

@@ -31,6 +31,9 @@ import (
 type Options struct {
 	TLS            string // "starttls", "implicit" or empty
 	User, Password string // required of clients if set
+
+	InMemory bool          // clients must use [Server].Dial
+	Delay    time.Duration // between receiving a message and confirming it
 }
 
 // A Mail is a message that a [Server] accepted.
@@ -41,6 +44,8 @@ type Mail struct {
 	Subject string // decoded
 	Body    string // decoded, with \n line endings
 	TLS     bool
+	Hello   string // the name in the client's greeting
+	UTF8    bool   // the client requested SMTPUTF8
 }
 
 // A Server is an SMTP server. It is safe for concurrent use.
@@ -48,7 +53,11 @@ type Server struct {
 	// URL is a value for SMTP_URL. It names the user and the certificate, but not the password.
 	URL string
 
+	// Dial connects to a server that is in memory, and is otherwise nil.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
 	opts     Options
+	ended    <-chan struct{} // closed when the test ends
 	received chan Mail
 
 	mu      sync.Mutex
@@ -59,14 +68,12 @@ type Server struct {
 // Start starts a server, and stops it when the test ends.
 func Start(tb testing.TB, opts Options) *Server {
 	tb.Helper()
-	listener, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
-
 	s := &Server{opts: opts, received: make(chan Mail, 1000), replies: make(map[string]int)} // so that tests need not read all mail
+	s.ended = tb.Context().Done()
+	listener := s.listen(tb)
 	server := smtp.NewServer(smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) { return &session{server: s, conn: c}, nil }))
 	server.Domain, server.AllowInsecureAuth = "localhost", opts.TLS == ""
+	server.EnableSMTPUTF8 = true
 	server.ErrorLog = log.New(io.Discard, "", 0) //nolint:forbidigo // the library's logger; tests provoke its errors
 
 	u, query := url.URL{Scheme: "smtp", Host: listener.Addr().String()}, url.Values{}
@@ -83,6 +90,9 @@ func Start(tb testing.TB, opts Options) *Server {
 			server.TLSConfig = config
 		}
 	}
+	if opts.InMemory {
+		query.Set("tls", "none")
+	}
 	u.RawQuery = query.Encode()
 	s.URL = u.String()
 
@@ -93,6 +103,20 @@ func Start(tb testing.TB, opts Options) *Server {
 		serving.Wait()
 	})
 	return s
+}
+
+func (s *Server) listen(tb testing.TB) net.Listener {
+	tb.Helper()
+	if s.opts.InMemory {
+		pipes := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
+		s.Dial = pipes.dial
+		return pipes
+	}
+	listener, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return listener
 }
 
 // SetDown starts or ends an outage, during which the server drops each new connection.
@@ -169,11 +193,11 @@ func (s *session) Auth(string) (sasl.Server, error) {
 	}), nil
 }
 
-func (s *session) Mail(from string, _ *smtp.MailOptions) error {
+func (s *session) Mail(from string, opts *smtp.MailOptions) error {
 	if s.server.opts.User != "" && !s.authenticated {
 		return smtp.ErrAuthRequired
 	}
-	s.mail.From = from
+	s.mail = Mail{From: from, Hello: s.conn.Hostname(), UTF8: opts.UTF8}
 	return nil
 }
 
@@ -206,6 +230,13 @@ func (s *session) Data(r io.Reader) error {
 	s.mail.Header, s.mail.Body = msg.Header, strings.ReplaceAll(string(body), "\r\n", "\n")
 	_, s.mail.TLS = s.conn.TLSConnectionState()
 	s.server.received <- s.mail
+
+	delay := time.NewTimer(s.server.opts.Delay)
+	defer delay.Stop()
+	select {
+	case <-delay.C:
+	case <-s.server.ended:
+	}
 	return nil
 }
 
