@@ -39,6 +39,10 @@ type Webhook struct {
 	// concurrently.
 	Filter func(Need) bool
 
+	// OmitOutput leaves Command, Description and Output out of each [Notification]. The
+	// alert still has the run's error, which for a command quotes its last line of stderr.
+	OmitOutput bool
+
 	// Header is added to each request, for example for authorization.
 	Header http.Header
 
@@ -89,7 +93,7 @@ func WithWebhook(w Webhook) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 		n := &alertNotifier{
 			sched: s, id: fmt.Sprintf("%.8x", sha256.Sum256([]byte(w.URL))), failing: health.WebhookFailing, newSender: w.newSender,
-			source: w.Source, consoleURL: w.ConsoleURL, delay: cmp.Or(w.Delay, defaultAlertDelay), wanted: w.Filter,
+			source: w.Source, consoleURL: w.ConsoleURL, delay: cmp.Or(w.Delay, defaultAlertDelay), wanted: w.Filter, omitOutput: w.OmitOutput,
 		}
 		n.run(ctx)
 		return nil

@@ -85,6 +85,17 @@ func TestLongJobs_FailureIsSentWithCommandAndOutput(t *testing.T) {
 	})
 }
 
+func TestLongJobs_OmitOutputSendsOnlyTheError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		_, commands := backupCommand()
+		apitest.Start(t, commands, hook.option(console.Webhook{Slack: true, OmitOutput: true}),
+			scheduler.WithCron("backup", "1 0 * * *", func(ctx context.Context) error { return scheduler.Permanent(failBackup(ctx)) }))
+		time.Sleep(2 * time.Minute)
+		apitest.WantLines(t, "messages", hook.Take(), "[FIRING] backup failed\nThe run failed and will not be retried.\nexit code 3")
+	})
+}
+
 func TestLongJobs_SecretsOfCommandAreNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mail mailbox

@@ -50,6 +50,7 @@ type alertNotifier struct {
 	source, consoleURL string
 	delay              time.Duration
 	wanted             func(Need) bool
+	omitOutput         bool
 }
 
 // A notificationSender sends msg once. Each attempt to send it has the same key.
@@ -201,7 +202,7 @@ func (n *alertNotifier) send(ctx context.Context, send notificationSender, incid
 		return send(ctx, incident.To, msg.ID+"-resolved", msg)
 	}
 
-	if !run.IsZero() && internals.Node(n.sched).Commands() != nil {
+	if !n.omitOutput && !run.IsZero() && internals.Node(n.sched).Commands() != nil {
 		readCtx, cancel := context.WithTimeout(ctx, runDetailsTimeout)
 		msg.addRunDetails(readCtx, n.sched)
 		cancel()

@@ -50,7 +50,7 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 }
 
 func TestVariables_ListEverythingButCredentials(t *testing.T) {
-	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK|KEYS$`)
+	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK_URL|KEYS$`)
 	_, err := load(func(name string) string {
 		name = strings.TrimPrefix(name, Prefix)
 		if listed := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name }); listed == credential.MatchString(name) {
@@ -119,6 +119,19 @@ func TestLoadConfig_IgnoresUnusableVariablesOfJobs(t *testing.T) {
 		}
 		if _, err := LoadConfig(&Env{Getenv: getenv, Flags: values}); err == nil {
 			t.Errorf("%.40s: accepted as a flag", setting)
+		}
+	}
+}
+
+func TestLoadConfig_OmitOutputNeedsPrefix(t *testing.T) {
+	for name, want := range map[string]bool{"ESCAPEMENT_WEBHOOK_OMIT_OUTPUT": true, "WEBHOOK_OMIT_OUTPUT": false} {
+		vars := map[string]string{name: "true", "WEBHOOK_URL": "https://hook.invalid"}
+		cfg, err := load(func(name string) string { return vars[name] })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := cfg.webhooks[0].OmitOutput; got != want {
+			t.Errorf("%s: got %t, want %t", name, got, want)
 		}
 	}
 }
