@@ -32,7 +32,7 @@ func (c cronJobConverter) convertEnv(container *containerSpec) {
 		switch {
 		case !isSecret:
 			p.env[v.Name] = value
-			if commandfile.IsSecret(v.Name, value) {
+			if commandfile.IsSecret(v.Name, v.Value) { // the expanded value may be huge
 				c.reportf(c.job.Source, Note, "the value of %s is in the generated files; if it is a secret, move it to the command's secrets", v.Name)
 			}
 		case secret.Optional:

@@ -61,6 +61,10 @@ func inCronD(name string) bool {
 }
 
 func (im *Importer) addCrontab(ctx context.Context, name, text, format string) error {
+	if err := checkLineLengths(name, text); err != nil {
+		return err
+	}
+
 	r := &crontabReader{Importer: im, format: format, zone: im.Zone, env: map[string]string{"SHELL": "/bin/sh"}}
 	if abs, _ := filepath.Abs(name); format == Auto && (inCronD(name) || strings.HasSuffix(filepath.ToSlash(abs), "/etc/crontab")) {
 		r.format, r.fromPath = SystemCrontab, true
@@ -75,9 +79,6 @@ func (im *Importer) addCrontab(ctx context.Context, name, text, format string) e
 			continue
 		}
 		source := fmt.Sprintf("%s:%d", name, number)
-		if len(line) > maxLineBytes {
-			return fmt.Errorf("%s: the line is longer than %d KiB", source, maxLineBytes>>10)
-		}
 		r.addLine(source, line)
 		r.comment.reset()
 		if err := im.checkLimits(ctx, source); err != nil {
@@ -126,7 +127,8 @@ func unquote(value string) string {
 // to the commands' environment, even a cron setting such as CRON_TZ.
 func (r *crontabReader) assign(source, name, value string) {
 	r.env[name], r.placeholder = value, cmp.Or(r.placeholder, findPlaceholder(value))
-	r.variables.assign(name, value)
+	secret := commandfile.IsSecret(name, value)
+	r.variables.assign(name, value, secret)
 	switch name {
 	case "CRON_TZ":
 		r.zone = cmp.Or(value, r.Zone)
@@ -146,7 +148,7 @@ func (r *crontabReader) assign(source, name, value string) {
 	case "MLS_LEVEL", "XDG_SESSION_CLASS":
 		r.reportf(source, Note, "%s has no effect", name)
 	default:
-		if commandfile.IsSecret(name, value) {
+		if secret {
 			r.reportf(source, Note, "%s is written once, as a secret; to keep it out of commands.conf, replace its value with a file", name)
 		}
 	}

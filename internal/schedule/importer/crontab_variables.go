@@ -28,8 +28,8 @@ type variableSharer struct {
 	count int
 }
 
-func (s *variableSharer) assign(name, value string) {
-	key, secret := commandfile.Text(name), commandfile.IsSecret(name, value)
+func (s *variableSharer) assign(name, value string, secret bool) {
+	key := commandfile.Text(name)
 	if delete(s.setOf, name); s.open != nil {
 		delete(s.open.Env, key)
 		delete(s.open.Secrets, key)

@@ -163,6 +163,20 @@ func TestLongImport_RefusesInputBeyondLimits(t *testing.T) {
 	}
 }
 
+// Searching a value for secrets allocates for each word, so allocations measure that work.
+func TestLongImport_DoesNotScanOversizedInput(t *testing.T) {
+	tenfold := ", {value: '" + strings.Repeat("$(V%[1]d) ", 10) + "', name: V%[2]d}"
+	for name, text := range map[string]string{
+		"expansion": cronJob("name: a", "@daily", "a:1", "env: [{name: V0, value: word}"+repeatf(9, tenfold)+"]"),
+		"long line": repeatf(5, "V%d=%d"+strings.Repeat(" word", 20_000)+"\n") + "@daily ./a " + strings.Repeat("x", 200_000),
+	} {
+		allocs := testing.AllocsPerRun(1, func() { wantMatch(t, summary(t, "input", text, importer.Auto), "^refused.*[MK]iB") })
+		if allocs > 20_000 {
+			t.Errorf("%s: got %.0f allocations, want at most 20,000", name, allocs)
+		}
+	}
+}
+
 func TestImport_NumbersRepeatedNames(t *testing.T) {
 	im := new(importer.Importer)
 	if err := im.Add(t.Context(), "crontab", "@daily ./a\n@daily ./a-2\n@daily ./a\n@daily ./a-2\n@daily ./a", importer.Auto); err != nil {

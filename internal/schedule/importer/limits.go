@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"fmt"
+	"strings"
 )
 
 // Limits of an import. Below them, its cost is linear in the size of the input.
@@ -20,6 +21,19 @@ const (
 	maxExpandedBytes = 16 << 20
 	valueOverhead    = 16
 )
+
+// checkLineLengths applies [maxLineBytes] to a crontab, before any line is converted.
+func checkLineLengths(name, text string) error {
+	number := 0
+	for line := range strings.Lines(text) {
+		number++
+		line = strings.TrimSpace(line)
+		if len(line) > maxLineBytes && line[0] != '#' {
+			return fmt.Errorf("%s:%d: the line is longer than %d KiB", name, number, maxLineBytes>>10)
+		}
+	}
+	return nil
+}
 
 // reserve counts a value toward [maxExpandedBytes], and reports whether it fits.
 func (im *Importer) reserve(length int) bool {

@@ -98,7 +98,8 @@ type secretConstants map[string]string
 // expression returns Go code for the value of p's variable.
 func (s secretConstants) expression(p *commandSpec, variable string) string {
 	value := p.env[variable]
-	if p.shared[variable] == nil || !commandfile.IsSecret(variable, value) {
+	set := p.shared[variable]
+	if set == nil || set.Secrets[commandfile.Text(variable)].Value == "" {
 		return strconv.Quote(value)
 	}
 	if s[value] == "" {
