@@ -17,6 +17,9 @@ import (
 // ruleHost is the lint rule for the requirements of a command on the machine that executes it.
 const ruleHost cron.Rule = "host"
 
+// rulePlainSecret is the lint rule for a password among a command's plain variables.
+const rulePlainSecret cron.Rule = "plain-secret"
+
 // lintCommandsFiles checks the commands files among args, and returns the other arguments.
 // Schedules are then checked against the tasks of those files.
 func (l *scheduleLinter) lintCommandsFiles(args []string) (rest []string) {
@@ -68,6 +71,13 @@ func (l *scheduleLinter) lintCommands(path string, text []byte) error {
 	}
 	if len(file.Commands) == 0 {
 		l.tasks = append(l.tasks, "(none)") // an empty list would allow every task
+	}
+
+	for _, v := range file.PlainSecrets() {
+		f := scheduler.Finding{Where: fmt.Sprintf("%s:%d", path, v.Line)}
+		f.Severity, f.Rule = scheduler.Note, rulePlainSecret // a name is only a hint
+		f.Text = fmt.Sprintf("task %q has %s under env; its value is masked in output, but to keep it out of this file, write secrets: {%[2]s: {file: PATH}}", v.Task, v.Name)
+		l.Findings = append(l.Findings, f)
 	}
 
 	// These are notes, because files are often checked on another machine.

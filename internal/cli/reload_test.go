@@ -171,6 +171,7 @@ func TestLint_ChecksCommandsWithSchedules(t *testing.T) {
 	}{
 		{requestsFile("a", "b"), "--strict", 0, "Commands: a, b"},
 		{`{"commands": [{"task": "a", "shell": "id", "user": "no-such-account"}]}`, "--strict", 0, `commands.conf:1: note: host: task "a" cannot run`},
+		{"commands: [{task: a, shell: id, env: {PGPASSWORD: x}}]", "--strict", 0, `note: plain-secret: task "a" has PGPASSWORD under env`},
 		{requestsFile("b"), "", 1, `unknown task "a"`},
 		{"commands: []", "", 1, `unknown task "a"`},
 		{requestsFile("b"), "--tasks=a", 0, "nightly"},

@@ -45,6 +45,11 @@ func TestOptions_RunPrograms(t *testing.T) {
     secrets: {KEY: {file: %[2]s}, MISSING: {env: NOWHERE, optional: true}}
     queue: scripts
     at_most_once: true
+  - task: leak
+    shell: echo "$PGPASSWORD ${#PGPASSWORD} $TOKEN_FILE [${API_TOKEN-unset}]"
+    env: {PGPASSWORD: correct-horse, TOKEN_FILE: /run/token, API_TOKEN: ""}
+    params: {who: word}
+    user: %[1]s
   - {task: program, path: echo, args: ["{who}", "~"], params: {who: word}, user: %[1]s, timeout: 1m}
 `, me.Username, keyFile))
 	apitest.NoError(t, err)
@@ -52,6 +57,7 @@ func TestOptions_RunPrograms(t *testing.T) {
 
 	for _, c := range []struct{ task, who, want string }{
 		{"script", "$(id)", me.Username + " 007 abc unset $(id)\n"},
+		{"leak", "you", "*** 13 /run/token []\n"},
 		{"program", "you", "you ~\n"},
 		{"program", "-n", ""},
 	} {

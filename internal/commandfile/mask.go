@@ -18,7 +18,11 @@ var (
 
 // IsSecret reports whether an environment variable's name or value suggests a secret.
 func IsSecret(name, value string) bool {
-	return value != "" && (secretVariable.MatchString(name) && !plainVariable.MatchString(name) || Mask(value) != value)
+	return value != "" && (isSecretName(name) || Mask(value) != value)
+}
+
+func isSecretName(name string) bool {
+	return secretVariable.MatchString(name) && !plainVariable.MatchString(name)
 }
 
 // embeddedSecrets match secrets regardless of shell quoting. The two groups are kept.
@@ -114,7 +118,7 @@ func (m *wordMasker) mask(word string) string {
 	// In sh -c 'TOKEN=x report', the value ends before the word does.
 	if v := namedValue.FindStringSubmatch(word); v != nil && !scriptOption.MatchString(m.previous) {
 		quote, prefix, name := v[1], v[2], strings.TrimLeft(v[3], "-")
-		if rest := word[len(quote+prefix):]; rest != quote && (name == "" || IsSecret(name, masked)) {
+		if rest := word[len(quote+prefix):]; rest != quote && (name == "" || isSecretName(name)) {
 			return quote + prefix + masked + quote
 		}
 	}

@@ -136,6 +136,7 @@ func (c *converter) program() exec.Program {
 		addSystemVariables(&p, systemVariableFiles...)
 		addLogin(&p)
 	}
+	redactPlainSecrets(&p)
 	return p
 }
 
