@@ -41,14 +41,14 @@ var blameTitles = map[string]string{
 
 func newHealthAlert(node string, p health.Problem) Need {
 	n := Need{
-		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: maskText(p.Reason),
+		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: maskProblem(p.Kind, p.Reason),
 		Values: NeedAbout{Node: node, Problem: p.Kind, Subject: p.Subject},
 	}
 	if p.Blames() {
 		n.Title = p.Subject + " " + cmp.Or(blameTitles[p.Kind], "needs attention")
 	}
 	if p.Text.English != "" {
-		n.Message = new(newNeedMessage(p.Text))
+		n.Message = new(newNeedMessage(p.Kind, p.Text))
 	}
 
 	run := p.Run
@@ -79,10 +79,10 @@ func (n *Need) problem() health.Problem {
 	return p
 }
 
-func newNeedMessage(t health.Text) NeedMessage {
-	m := NeedMessage{Text: maskText(t.English), ID: t.ID}
+func newNeedMessage(kind string, t health.Text) NeedMessage {
+	m := NeedMessage{Text: maskProblem(kind, t.English), ID: t.ID}
 	for _, part := range t.Parts {
-		m.Parts = append(m.Parts, newNeedMessage(part))
+		m.Parts = append(m.Parts, newNeedMessage(kind, part))
 	}
 	return m
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -108,36 +107,6 @@ func findSecrets(dec *json.Decoder, isSecret func(field string) bool, found func
 
 	_, err = dec.Token() // the closing bracket
 	return err
-}
-
-var (
-	// user:password@host in a URL.
-	urlPassword = regexp.MustCompile(`(://[^/\s:@]+:)[^/\s@]+@`)
-	// Bearer and Basic credentials.
-	authCredentials = regexp.MustCompile(`(?i)\b((?:bearer|basic)\s+)[A-Za-z0-9._~+/=-]{8,}`)
-	// Assignments such as token=… and password: ….
-	secretAssignment = regexp.MustCompile(`(?i)\b((?:[a-z_-]*(?:token|password|passwd|secret|api[_-]?key))["']?\s*[=:]\s*["']?)[^\s"'&,;]+`)
-)
-
-func maskText(text string) string {
-	if text == "" {
-		return ""
-	}
-	text = urlPassword.ReplaceAllString(text, "${1}"+masked+"@")
-	text = authCredentials.ReplaceAllString(text, "${1}"+masked)
-	return secretAssignment.ReplaceAllString(text, "${1}"+masked)
-}
-
-// maskHealth masks the secrets in h's reasons, which may quote the errors of handlers.
-func maskHealth(h scheduler.Health) scheduler.Health {
-	h.Reasons, h.Problems = slices.Clone(h.Reasons), slices.Clone(h.Problems)
-	for i := range h.Reasons {
-		h.Reasons[i] = maskText(h.Reasons[i])
-	}
-	for i := range h.Problems {
-		h.Problems[i].Reason = maskText(h.Problems[i].Reason)
-	}
-	return h
 }
 
 // redactChange redacts a difference between two versions of a schedule.

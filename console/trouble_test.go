@@ -277,3 +277,30 @@ func TestLongWebhook_SendsUrgentAlertOnceInCrashLoop(t *testing.T) {
 		}
 	})
 }
+
+func TestLongHealth_MasksUsersTextButNotDiagnostics(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const tab = "found character that cannot start any token: indent with spaces"
+		var hook webhookReceiver
+		s := apitest.Start(t, hook.withDefaults())
+		apitest.Root.Node(s).AddHealthCheck(func() []health.Problem {
+			return []health.Problem{
+				health.CommandsRejected.New("", tab),
+				health.ScheduleFilesRejected.New("", `got "password: hunter2", token=hunter2, {"secret": "hunter2"} and db://me:hunter2@host`),
+				health.TaskFailing.New("login", "login", 1, "r", `step "get-token": secret "API_TOKEN": denied for token: hunter2`),
+			}
+		})
+		time.Sleep(time.Minute)
+
+		texts := map[string]string{"webhook": fmt.Sprint(hook.Take())}
+		for _, path := range []string{"health", "status", "nodes", "overview"} {
+			texts[path] = fmt.Sprint(fetch[any](t, s, withToken, path))
+		}
+		for where, text := range texts {
+			wantContains(t, where, text, tab, `step "get-token": secret "API_TOKEN": denied for token: ••••`)
+			if strings.Contains(text, "hunter2") || strings.Contains(text, "•••• with spaces") {
+				t.Errorf("%s masks the wrong text: %s", where, text)
+			}
+		}
+	})
+}

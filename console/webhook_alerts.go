@@ -126,7 +126,7 @@ func (e *alertEvaluator) loadWorkload(ctx context.Context, in *alertRuleInput) e
 func (n *Need) forWebhook() Need {
 	out := *n
 	out.Kind = n.sentKind()
-	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskText(n.Text)), fmt.Sprintf("%.1000s", message.Display(n.Proof)), nil
+	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskProblem(n.Values.Problem, n.Text)), fmt.Sprintf("%.1000s", message.Display(n.Proof)), nil
 	return out
 }
 

@@ -99,6 +99,10 @@ func (p Problem) Blames() bool { return p.Urgent() && p.Subject != "" || slices.
 // Urgent reports whether p's cause may kill the process, so that its alert cannot wait.
 func (p Problem) Urgent() bool { return slices.ContainsFunc(urgent, p.Is) }
 
+// Diagnostic reports whether p's text is the scheduler's own, apart from quotations. Other
+// problems may contain an application's error.
+func (p Problem) Diagnostic() bool { return slices.ContainsFunc(diagnostics, p.Is) }
+
 // About returns the resource that p concerns, and its name. A kind that only a later
 // release defines concerns [Self].
 func (p Problem) About() (resource Resource, name string) {

@@ -86,6 +86,9 @@ var (
 	MoreWorkerWarnings      = define("omitted/worker_warning", Warning, Self, message.MoreWorkerWarnings)
 )
 
+// diagnostics lists the kinds for which [Problem.Diagnostic] is true.
+var diagnostics = []*Definition{ScheduleFilesRejected, CommandsRejected, CommandsPending, CommandUnavailable, WorkerWarning}
+
 // Runs, tasks and queues.
 var (
 	StepsIncompatible        = define("workflow_incompatible", Warning, Run, message.StepsIncompatible)
