@@ -31,14 +31,15 @@ type schedulerConfig struct {
 	inputs       map[string]inputChecker // of those tasks
 	stubs        map[string]handlerStub  // by task; see schedulertest.Stub
 
-	codec        Codec // Config.Codec is its internal adapter
-	calendars    map[string][]store.Exclusion
-	schedules    []*reconcile.ScheduleDefinition
-	scheduleFile string
-	sources      []reconcile.ScheduleFileSource
-	prune        bool
-	strictFiles  bool
-	zone         string // default cron time zone; empty means UTC
+	codec          Codec // Config.Codec is its internal adapter
+	calendars      map[string][]store.Exclusion
+	schedules      []*reconcile.ScheduleDefinition
+	scheduleFile   string
+	sources        []reconcile.ScheduleFileSource
+	prune          bool
+	strictFiles    bool
+	zone           string // default cron time zone; empty means UTC
+	zoneUnverified bool   // see localZoneName
 
 	drainTimeout time.Duration
 	background   []func(ctx context.Context, s *Scheduler) error

@@ -51,20 +51,21 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 // are declared again. Nodes that declare the same schedules must use the same zone.
 //
 // "Local" stands for this machine's zone, whose name is read from the TZ variable or the
-// link /etc/localtime, and stored. If it has no IANA name, as on Windows, [New] returns
-// [ErrInvalid].
+// link /etc/localtime, and stored. If it has no IANA name, as on Windows, or the link's
+// target holds another zone whose name is unknown, [New] returns [ErrInvalid].
 func WithZone(name string) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		zone, err := name, error(nil)
+		verified := true
 		if name == "Local" {
-			zone, err = localZoneName()
+			zone, verified, err = localZoneName()
 		}
 		if err == nil {
 			_, err = cron.Parse("* * * * *", cron.WithZone(zone))
 		}
 		switch {
 		case err == nil:
-			c.zone = zone
+			c.zone, c.zoneUnverified = zone, !verified
 		case name == "Local":
 			c.addError(fmt.Errorf(`WithZone("Local"): cannot name this machine's time zone: %w; pass a name such as "Europe/Berlin", or set TZ to one: %w`, err, ErrInvalid))
 		default:

@@ -63,6 +63,9 @@ func New(opts ...Option) (*Scheduler, error) {
 	if err != nil {
 		return nil, err
 	}
+	if cfg.zoneUnverified {
+		cfg.background = append(cfg.background, warnOfUnverifiedZone)
+	}
 	s := newScheduler(&schedulerComponents{cfg: cfg})
 	n, err := node.New(cfg.nodeConfig(s))
 	if err != nil {

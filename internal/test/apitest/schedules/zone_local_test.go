@@ -3,6 +3,7 @@
 package schedules_test
 
 import (
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"testing"
@@ -31,5 +32,36 @@ func TestWithZone_LocalNeedsAName(t *testing.T) {
 	for _, tz := range []string{copied, "CET-1CEST,M3.5.0,M10.5.0/3", "Local"} {
 		t.Setenv("TZ", tz)
 		apitest.WantErr(t, "TZ="+tz, apitest.ErrOf(scheduler.New(scheduler.WithZone("Local"))), scheduler.ErrInvalid)
+	}
+}
+
+// fixedZoneFile returns a TZif file with one offset and no transitions.
+func fixedZoneFile(hours uint32) string {
+	data := append([]byte("TZif"), make([]byte, 32)...)
+	for _, field := range []uint32{1, 4, hours * 3600} { // types, bytes of names, offset
+		data = binary.BigEndian.AppendUint32(data, field)
+	}
+	return string(data) + "\x00\x00ZZZ\x00"
+}
+
+func TestWithZone_LocalRejectsMisleadingLink(t *testing.T) {
+	for _, tc := range []struct {
+		name  string
+		hours uint32
+		want  error
+	}{
+		{"Asia/Tokyo", 9, nil},
+		{"Etc/UTC", 0, nil},
+		{"UTC", 9, scheduler.ErrInvalid},
+		{"Etc/UTC", 9, scheduler.ErrInvalid},
+		{"Europe/Berlin", 1, scheduler.ErrInvalid}, // right only in winter
+	} {
+		dir := t.TempDir()
+		link, target := filepath.Join(dir, "localtime"), filepath.Join(dir, "zoneinfo", tc.name)
+		apitest.NoError(t, os.MkdirAll(filepath.Dir(target), 0o700))
+		writeFile(t, target, fixedZoneFile(tc.hours))
+		apitest.NoError(t, os.Symlink(target, link))
+		t.Setenv("TZ", link)
+		apitest.WantErr(t, tc.name, apitest.ErrOf(scheduler.New(scheduler.WithZone("Local"))), tc.want)
 	}
 }
