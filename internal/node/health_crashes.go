@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // describeCrashingTasks reports the tasks that have recently crashed a process, and frequent
@@ -31,7 +32,10 @@ func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Proble
 	}
 	problems = health.Summarize(problems, health.MoreCrashingTasks)
 
-	if lost, frequent := dispatch.RecentLosses(meta.Losses, now); frequent {
+	hasCulprit := slices.ContainsFunc(meta.Crashing, func(c store.TaskCrashes) bool {
+		return c.Crashes > 0 && now-c.At < int64(dispatch.RecentLossPeriod)
+	})
+	if lost, frequent := dispatch.RecentLosses(meta.Losses, now); frequent && !hasCulprit {
 		problems = append(problems, health.WorkersLost.New("", lost, int(dispatch.RecentLossPeriod.Minutes())))
 	}
 	return problems

@@ -109,11 +109,12 @@ func TestCrash_NotCountedAgainstWaitingHandler(t *testing.T) {
 
 // A run that keeps crashing its process eventually fails, and other runs proceed.
 func TestLongFieldBug16_PoisonRun(t *testing.T) {
-	for attempts, starts := range map[uint32]int{1: 1, 2: 2, 3: 3, 25: 3} {
+	for attempts, starts := range map[uint32]int{1: 1, 2: 2, 3: 3, 25: 4} {
 		t.Run(fmt.Sprintf("%d attempts", attempts), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
 				started := 0
+				fatal := make(chan struct{}, 1)
 				work := scheduler.NewTask[string, string]("work", scheduler.InQueue("narrow"))
 				opts := func(dir string) []scheduler.Option {
 					return []scheduler.Option{
@@ -121,6 +122,7 @@ func TestLongFieldBug16_PoisonRun(t *testing.T) {
 						scheduler.WithHandler(work, func(ctx context.Context, in string) (string, error) {
 							if in == "poison" {
 								started++
+								fatal <- struct{}{}
 								<-ctx.Done() // CrashCopy simulates a crash at this point
 								return "", ctx.Err()
 							}
@@ -134,19 +136,8 @@ func TestLongFieldBug16_PoisonRun(t *testing.T) {
 				for range 10 {
 					healthy = append(healthy, apitest.Enqueue(t, s, work, ""))
 				}
-				for range 5 {
-					synctest.Wait()
-					time.Sleep(time.Minute)
-					crashedDir := apitest.CrashCopy(t, dir)
-					ctx, cancel := context.WithCancel(t.Context())
-					cancel()
-					s.Shutdown(ctx) // discard the crashed instance
-					time.Sleep(time.Minute)
-					dir = crashedDir
-					s = apitest.Start(t, opts(dir)...)
-				}
-				time.Sleep(time.Minute)
-				_, err := work.Future(s, poison.ID()).Wait(t.Context())
+				s = supervise(t, s, dir, opts, fatal)
+				_, err := work.Future(s, poison.ID()).Wait(apitest.Context(t))
 				apitest.WantErr(t, "Wait for the poison run", err, scheduler.ErrWorkerLost)
 				r := apitest.Get(t, s, poison.ID())
 				if r.State != scheduler.Failed || !strings.HasPrefix(r.Error, "worker lost: ") || started != starts {
@@ -158,4 +149,61 @@ func TestLongFieldBug16_PoisonRun(t *testing.T) {
 			})
 		})
 	}
+}
+
+// supervise crashes and restarts s at each signal, until five minutes pass without one.
+func supervise(t *testing.T, s *scheduler.Scheduler, dir string, opts func(dir string) []scheduler.Option, fatal <-chan struct{}) *scheduler.Scheduler {
+	t.Helper()
+	for range 20 {
+		select {
+		case <-fatal:
+		case <-time.After(5 * time.Minute):
+			return s
+		}
+		synctest.Wait()
+		dir = apitest.CrashCopy(t, dir)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		s.Shutdown(ctx) // discard the crashed instance
+		time.Sleep(time.Second)
+		s = apitest.Start(t, opts(dir)...)
+	}
+	t.Fatal("the crashes do not end")
+	return nil
+}
+
+func TestLongCrash_NamesAWorkflowThatIsFatalWhileItWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fatal := make(chan struct{}, 1)
+		flow, step := scheduler.NewJob[int]("flow"), scheduler.NewJob[int]("step")
+		opts := func(dir string) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithDataDir(dir),
+				scheduler.WithFunc(step, func(ctx context.Context, _ int) error {
+					<-ctx.Done()
+					return ctx.Err()
+				}),
+				scheduler.WithFunc(flow, func(ctx context.Context, _ int) error {
+					time.AfterFunc(3*time.Second, func() { fatal <- struct{}{} })
+					_, err := step.Step(ctx, "slow", 0).Wait(ctx)
+					return err
+				}),
+			}
+		}
+		dir := t.TempDir()
+		s := apitest.Start(t, opts(dir)...)
+		f := apitest.Enqueue(t, s, flow, 0)
+		s = supervise(t, s, dir, opts, fatal)
+
+		apitest.WantState(t, s, f.ID(), scheduler.Failed)
+		var named []string
+		for _, p := range s.Health(t.Context()).Problems {
+			if p.Kind == "task_crashing" || p.Kind == "workers_lost" {
+				named = append(named, p.Subject)
+			}
+		}
+		if len(named) != 1 || named[0] != "flow" {
+			t.Errorf("reported subjects = %q, want only flow", named)
+		}
+	})
 }
