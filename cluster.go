@@ -110,10 +110,14 @@ type Worker struct {
 	Resources map[string]int    `json:"resources,omitempty"` // see [WithResource]
 
 	// Health is a score from 1 to 100, or 0 if unknown. It drops under CPU
-	// contention and near the memory limit. Below 30, the worker receives only runs
-	// that no other worker can execute. It also drops if the worker fails a task more
+	// contention, when memory is low and when heartbeats are late. Below 30, the worker
+	// receives only runs for which no other has room. It also drops if the worker fails a task more
 	// often than other workers do, which affects only that task's runs.
 	Health int `json:"health,omitzero"`
+
+	// HealthCause is what lowered Health the most, if known: "cpu", "memory",
+	// "heartbeat_latency", "missed_heartbeats" or "failures".
+	HealthCause string `json:"health_cause,omitzero"`
 }
 
 // Workers returns the workers, sorted by name. Nodes without handlers are omitted.
@@ -135,7 +139,7 @@ func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {
 	info := Worker{
 		Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
 		Tasks: tasks, Stopping: w.Stops, Since: timeFromNanos(w.Opened + wall - elapsed),
-		Health: w.Health,
+		Health: w.Health, HealthCause: w.HealthCause,
 	}
 	for _, l := range runspec.ReplaceLabel(w.Labels, runspec.BroadcastLabel) {
 		setMapEntry(&info.Labels, l.Key, l.Value)

@@ -229,6 +229,12 @@ func withOverrides(p bridge.TestOverrides) Option {
 		}
 		c.TrailingBytes = cmp.Or(p.TrailingBytes, c.TrailingBytes)
 		c.MaxLevel = cmp.Or(p.MaxLevel, c.MaxLevel)
+		if p.Dispatch != nil {
+			c.AdjustDispatch = p.Dispatch
+		}
+		if p.Load != nil {
+			c.Load = p.Load
+		}
 		if p.SingleNode {
 			c.Cluster = nil
 		}

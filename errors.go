@@ -130,7 +130,7 @@ var (
 	ErrLeaseLost = worker.ErrLeaseLost // the run may have been reassigned
 	ErrTimeout   = worker.ErrTimeout   // the attempt timed out
 	ErrCanceled  = worker.ErrCanceled  // the run was canceled
-	ErrPreempted = worker.ErrPreempted // a more urgent run needs the slot, or the node's disk is failing
+	ErrPreempted = worker.ErrPreempted // a more urgent run needs the slot, the worker is overloaded, or the node's disk is failing
 	ErrShutdown  = worker.ErrShutdown  // the process is stopping
 	// ErrExpired means that a run did not start, or a [Signal] did not arrive, in time.
 	ErrExpired = errors.New("run expired before it started")

@@ -66,6 +66,9 @@ func Uses(resource string, n int) RunOption {
 // checkpoint and return. If it takes longer, it is left running and a different run is
 // preempted. A preempted run keeps its queue position and retry budget.
 // Runs are not preempted in their first 10 seconds or after three interruptions.
+//
+// In the same way, the run may be moved once from a worker whose [Worker].Health has been
+// poor for a minute to a healthy one that has room for it.
 func Preemptible() RunOption {
 	return runOption(func(s *runSettings) { s.spec.Preemptible = true })
 }
@@ -80,9 +83,9 @@ func Preemptible() RunOption {
 // its runs. c.Runs applies only to schedules and must be zero.
 //
 // An attempt counts against the canary if it returns an error, including [RetryAfter],
-// cannot decode its input, runs for longer than c.MaxLatency or loses its worker,
-// unless the worker was draining or the handler was waiting for another
-// run. After more than c.Failures such attempts, the version gets no runs while other
+// cannot decode its input or runs for longer than c.MaxLatency. The loss of its worker
+// counts if the process is known to have crashed, or only that version's workers keep being
+// lost. After more than c.Failures such attempts, the version gets no runs while other
 // workers are live, and [Scheduler.Health] reports this until [Scheduler.EndCanary].
 //
 // Errors: [ErrInvalid], [ErrUnknownTask] and the common write errors.

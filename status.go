@@ -194,7 +194,7 @@ type Event struct {
 	From   string    `json:"from,omitzero"`   // client address, for console requests
 	Action string    `json:"action,omitzero"` // such as "cancel", "pause queue" or "set schedule"
 	Target string    `json:"target,omitzero"` // ID or name of the first affected object
-	Detail string    `json:"detail,omitzero"`
+	Detail string    `json:"detail,omitzero"` // also why a [Preemptible] run was moved
 	Count  int       `json:"count,omitzero"`  // number of affected objects
 	Until  time.Time `json:"until,omitzero"`  // time of the last change in a bulk operation
 	Filter string    `json:"filter,omitzero"` // of a bulk operation, such as "state=failed task=mail"
@@ -271,7 +271,12 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 					yield(Event{}, opError(err, "events"))
 					return
 				}
-				if f.matches(&e) && !yield(publicEvent(&e), nil) {
+				if !f.matches(&e) {
+					continue
+				}
+				event := publicEvent(&e)
+				event.Detail = cmp.Or(event.Detail, componentsOf(s).node.Runs.EventDetail(&e))
+				if !yield(event, nil) {
 					return
 				}
 			}

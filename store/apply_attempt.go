@@ -139,7 +139,7 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 			break
 		}
 		n.setSucceeded(rep.Result)
-		h.finalizer.finishAt(r, &n, rep.Outcome, h.finishTime(r, rep))
+		h.finalizer.finishAt(r, &n, rep.Outcome, h.finalizer.scheduleHandler.successTime(r, rep))
 		h.finalizer.cancelIfOrphaned(n.ID) // still live if it has pending steps
 	case OutcomeSnoozed:
 		n.Snoozes++
@@ -156,6 +156,10 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 	case OutcomeInterrupted:
 		if r.Crashes+r.Interrupts == 0 { // progress has made the record obsolete
 			n.setQuarantine(nil)
+		}
+		if rep.Move != nil && format.Moves.Open(h) {
+			n.More = n.cloneMore()
+			n.More.Move = rep.Move
 		}
 		n.Interrupts++
 		h.fail(r, &n, rep, false)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -13,6 +14,7 @@ const Reverted = "reverted"
 // FailsCanary reports whether an attempt with this outcome counts against a canary, of a
 // schedule or of a worker release. The zero outcome stands for an attempt that is still
 // running. took is its duration so far and limit the canary's, in ns; 0 means no limit.
+// [OutcomeCrashed] also requires evidence that the version caused the loss.
 func (o Outcome) FailsCanary(took, limit int64) bool {
 	switch o {
 	case OutcomeReleased, OutcomeInterrupted, OutcomeCanceled, OutcomeWaits: // not the version's doing
@@ -119,6 +121,12 @@ func (h *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 	if c == nil || r.More.Version != c.Version || r.State == Canceled {
 		return
 	}
+	if h.excusesRun(n, r) {
+		next := *c
+		next.Retried = 0
+		n.Canary = &next
+		return
+	}
 
 	next := *c
 	next.Ended++
@@ -147,7 +155,7 @@ func (h *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 // until a run finishes, so that the errors which retries fix do not add up.
 func (h *scheduleCommandHandler) scoreRetry(r *Run, outcome Outcome) {
 	sc := h.canaryScheduleOf(r)
-	if sc == nil || !outcome.FailsCanary(sinceStart(r, h.meta.Wall), sc.Canary.MaxTook) {
+	if sc == nil || !outcome.FailsCanary(sinceStart(r, h.meta.Wall), sc.Canary.MaxTook) || h.excusesAttempt(r, outcome) {
 		return
 	}
 	n, next := *sc, *sc.Canary
@@ -156,6 +164,25 @@ func (h *scheduleCommandHandler) scoreRetry(r *Run, outcome Outcome) {
 		h.resolveCanary(&n, false, next.revertReason())
 	}
 	h.schedules.publish(&n)
+}
+
+// excusesAttempt reports whether an attempt of r was lost with its worker, and crash
+// isolation has not blamed its task.
+func (h *scheduleCommandHandler) excusesAttempt(r *Run, outcome Outcome) bool {
+	crashes, _ := h.taskCrashes(r.Spec.Task)
+	return format.CanaryBlame.Open(h) && outcome.abandoned() && crashes.BlamedUntil() <= h.meta.Elapsed
+}
+
+// excusesRun reports whether the finished run r shows nothing about the canary of sc.
+func (h *scheduleCommandHandler) excusesRun(sc *Schedule, r *Run) bool {
+	if r.State == Succeeded || !format.CanaryBlame.Open(h) {
+		return false
+	}
+	if r.Attempt == 0 && r.Steps() == nil { // only different options can have kept it from starting
+		return bytes.Equal(sc.Spec.Encode(), sc.Canary.Spec.Encode())
+	}
+	last := r.lastAttempt()
+	return last != nil && last.Fence == r.Fence && h.excusesAttempt(r, last.Outcome)
 }
 
 // scoreOverdue reverts a canary if it has failed once the running attempts of the given
@@ -194,6 +221,18 @@ func (h *scheduleCommandHandler) canaryScheduleOf(r *Run) *Schedule {
 		return sc
 	}
 	return nil
+}
+
+// successTime returns when the successful attempt of r finished, in ns wall. Under a canary's
+// latency limit it excludes even a short delay of the report, such as that of an election.
+func (h *scheduleCommandHandler) successTime(r *Run, rep *Report) int64 {
+	finished := h.finishTime(r, rep)
+	sc := h.canaryScheduleOf(r)
+	timed := sc != nil && sc.Canary.MaxTook > 0 && format.CanaryBlame.Open(h)
+	if timed && rep.plausibleFor(r) {
+		return min(finished, rep.Finished)
+	}
+	return finished
 }
 
 // sinceStart returns the time from the start of r's last attempt to end, or 0 if unknown.

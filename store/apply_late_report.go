@@ -13,11 +13,14 @@ const maxReportDelay = int64(1e9)
 // finishTime returns when the attempt of r that ended with rep finished, in ns wall. For a
 // report that an outage delayed, that is the worker's time, unless its clock is evidently wrong.
 func (s *stateMachineContext) finishTime(r *Run, rep *Report) int64 {
-	plausible := rep.Started != 0 && rep.Finished >= max(rep.Started, r.Created)
-	if plausible && rep.Finished < s.meta.Wall-maxReportDelay && format.LateReportKeepsTime.Open(s) {
+	if rep.plausibleFor(r) && rep.Finished < s.meta.Wall-maxReportDelay && format.LateReportKeepsTime.Open(s) {
 		return rep.Finished
 	}
 	return s.meta.Wall
+}
+
+func (rep *Report) plausibleFor(r *Run) bool {
+	return rep.Started != 0 && rep.Finished >= max(rep.Started, r.Created)
 }
 
 // markLost notes in n, the copy of a run whose lease is being revoked, that its worker may

@@ -280,6 +280,8 @@ type Report struct {
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; requires format level 3
 
 	Logged uint32 `msg:"lg,omitempty"` // OutcomeWaits: see [Steps]; ignored below format level 3
+
+	Move *Move `msg:"mv,omitempty"` // OutcomeInterrupted: stamped by the leader; requires format level 5
 }
 
 // LateResult replaces a lost attempt with the outcome that its worker delivered afterward;

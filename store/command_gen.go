@@ -5640,8 +5640,8 @@ func (z *RearmTick) Msgsize() (s int) {
 func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Started == 0 {
 		zb0001Len--
@@ -5694,6 +5694,10 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Logged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.Move == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -5800,6 +5804,19 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			o = msgp.AppendUint32(o, z.Logged)
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "mv"
+			o = append(o, 0xa2, 0x6d, 0x76)
+			if z.Move == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Move.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Move")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -5943,6 +5960,23 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Logged")
 				return
 			}
+		case "mv":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Move = nil
+			} else {
+				if z.Move == nil {
+					z.Move = new(Move)
+				}
+				bts, err = z.Move.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Move")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5967,7 +6001,12 @@ func (z *Report) Msgsize() (s int) {
 	} else {
 		s += z.Typed.Msgsize()
 	}
-	s += 3 + msgp.Uint32Size
+	s += 3 + msgp.Uint32Size + 3
+	if z.Move == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Move.Msgsize()
+	}
 	return
 }
 

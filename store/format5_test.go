@@ -19,6 +19,10 @@ func format5Records() map[string]record {
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level5, store.Level5
 
+	move := &store.Move{Fence: 1, From: "w", Cause: "cpu"}
+	records["moved-run"] = &store.RunMore{Move: move}
+	records["move-report"] = &store.Report{Run: id(1), Fence: 1, Outcome: store.OutcomeInterrupted, Move: move}
+
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level5
 

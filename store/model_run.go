@@ -162,6 +162,7 @@ type RunMore struct {
 	Progress *CheckpointProgress `msg:"cp,omitempty"` // nil without a checkpoint; level 3
 
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
+	Move  *Move        `msg:"mv,omitempty"` // level 5
 
 	Suspicion  *Suspicion  `msg:"su,omitempty"` // level 4; see [Run.Suspicion]
 	Quarantine *Quarantine `msg:"qu,omitempty"` // level 5; see [Run.Quarantine]
@@ -174,6 +175,14 @@ type RunMore struct {
 	Streams  *Streams  `msg:"sm,omitempty"` // level 3; see [Run.Streams]
 
 	evicted *evictedFailures // nil unless Attempts or Error is incomplete; see [Run.Evicted]
+}
+
+// A Move records that an attempt was interrupted because its worker was overloaded. It is
+// immutable.
+type Move struct {
+	Fence uint64 `msg:"g"`           // of the attempt
+	From  string `msg:"w"`           // the worker's name
+	Cause string `msg:"c,omitempty"` // "cpu" or "memory", if the worker reported it
 }
 
 // TypedErrors holds the errors, declared by the application, that a failure wraps. It is

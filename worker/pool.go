@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -63,7 +64,7 @@ type Pool struct {
 	slots      slotManager
 	prefetch   prefetchEstimator
 	resources  resourceAllocator
-	health     goroutineLatencySampler // has its own lock
+	health     load.Monitor // has its own lock
 	timers     poolWakeupTimes
 	executors  handlerGoroutinePool
 	deadline   attemptStartCutoff

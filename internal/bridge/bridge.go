@@ -11,6 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
@@ -109,6 +111,9 @@ type TestOverrides struct {
 	TrailingBytes int64  // log bytes retained for lagging followers
 	SingleNode    bool   // ignore WithCluster
 	MaxLevel      uint16 // highest format level the node agrees to
+
+	Dispatch func(*dispatch.Config) // adjusts the dispatcher's configuration
+	Load     func() load.Report     // replaces the measured load, also of a remote worker
 }
 
 var registered any

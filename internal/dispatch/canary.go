@@ -70,6 +70,7 @@ type canaryRolloutState struct {
 	record   uint64 // the version of its record
 	dirty    bool   // has failures that are not yet proposed
 	proposed []byte // record data in flight, or nil
+	losses   lossStreak
 }
 
 type canaryOrStable uint8

@@ -59,11 +59,18 @@ func (t *canaryTracker) sleep(elapsed, limit int64) int64 {
 }
 
 // isOverdue reports whether l's attempt counts against a canary with the given latency
-// limit, and schedules the next scan. A handler that waits for another run does not count.
-func (t *canaryTracker) isOverdue(l *leaseState, limit, elapsed int64) bool {
+// limit, and schedules the next scan. A handler that waits for another run does not count,
+// nor does one whose worker may have been lost before the limit.
+func (r *leaseTracker) isOverdue(l *leaseState, limit, elapsed int64) bool {
 	const running store.Outcome = 0
 	took := elapsed - l.since - overdueGrace
-	t.checkAt(elapsed + min(max(limit-took+1, overdueGrace), int64(idle)))
+	r.canaries.checkAt(elapsed + min(max(limit-took+1, overdueGrace), int64(idle)))
+	if r.workers[l.session] == nil {
+		return false
+	}
+	if aliveAt := r.heartbeatsOf(l.session).at; aliveAt != 0 {
+		took = min(took, aliveAt-l.since)
+	}
 	return l.place == store.PlaceHeld && running.FailsCanary(took, limit)
 }
 
@@ -85,7 +92,7 @@ func (r *leaseTracker) judgeOverdueRollouts(e *logEntryBuilder) {
 		if l.fence == 0 {
 			continue
 		}
-		if c := r.canaryOf(l.spec.Task, l.session); c != nil && c.MaxLatency > 0 && r.canaries.isOverdue(&l, int64(c.MaxLatency), e.elapsed) {
+		if c := r.canaryOf(l.spec.Task, l.session); c != nil && c.MaxLatency > 0 && r.isOverdue(&l, int64(c.MaxLatency), e.elapsed) {
 			overdue[c]++
 		}
 	}
@@ -106,7 +113,7 @@ func (r *leaseTracker) judgeOverdueSchedules(e *logEntryBuilder) {
 		c := sc.Canary
 		var overdue []store.RunID
 		for _, run := range sc.Live {
-			if l := r.leases[run]; l.fence != 0 && e.st.LiveRun(run).More.Version == c.Version && r.canaries.isOverdue(&l, c.MaxTook, e.elapsed) {
+			if l := r.leases[run]; l.fence != 0 && e.st.LiveRun(run).More.Version == c.Version && r.isOverdue(&l, c.MaxTook, e.elapsed) {
 				overdue = append(overdue, run)
 			}
 		}

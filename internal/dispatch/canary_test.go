@@ -110,44 +110,6 @@ func TestCanary_FallsBackWhileWorkerDrains(t *testing.T) {
 	}
 }
 
-func TestCanary_CountsLostWorkerOnlyWhileExecuting(t *testing.T) {
-	for name, c := range map[string]struct {
-		before func(g *store.Run) store.Command
-		counts bool
-	}{
-		"while it stops": {func(g *store.Run) store.Command {
-			return store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: g.Session}}
-		}, false},
-		"while its handler waits": {func(g *store.Run) store.Command {
-			return store.Command{Kind: store.KindYield, Yield: &store.Yield{Run: g.ID, Fence: g.Fence}}
-		}, false},
-		"while it works": {func(g *store.Run) store.Command {
-			return store.Command{Kind: store.KindCheckpoint, Checkpoint: &store.Checkpoint{Run: g.ID, Fence: g.Fence}}
-		}, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newFixture(t, 0)
-			other := w.machine("a", nil)
-			version := []store.Pair{{Key: "version", Value: "2"}}
-			lost := w.machine("b", version)
-			w.setCanary(dispatch.CanaryRollout{Version: "2", Tenants: []string{"beta"}})
-			w.batch(c.before(w.wantGranted(w.enqueue(spec(of("beta")), 0))[0].Run))
-
-			w.d.Detach(lost)
-			w.pass(time.Minute)
-			w.batch()
-			w.take() // the other release has the run now
-			want := w.machine("c", version)
-			if c.counts {
-				want = other
-			}
-			if g := w.wantGranted(w.enqueue(spec(of("beta")), 0))[0]; g.Run.Session != want {
-				t.Errorf("a run goes to session %d, want %d", g.Run.Session, want)
-			}
-		})
-	}
-}
-
 // Sampling is per tenant, or per run if there is no tenant.
 func TestCanary_Share(t *testing.T) {
 	w := newFixture(t, 0)

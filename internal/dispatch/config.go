@@ -80,6 +80,14 @@ type Config struct {
 	// Steady disables polling for wall clock steps.
 	Steady bool
 
+	// Only tests turn a defense off, to measure what it costs.
+	NoSuspension     bool // a failing worker stays in its task's group
+	NoFailureRouting bool // the choice of a worker ignores failures
+	NoHealthRouting  bool // or its health
+	NoMoves          bool // runs stay on an overloaded worker
+
+	MoveInterval time.Duration // replaces defaultMoveInterval in tests
+
 	Alarm     WakeTimer
 	Logger    *slog.Logger // called under locks: it must not block
 	Retention RetentionPolicy

@@ -74,6 +74,7 @@ func New(cfg Config) *Dispatcher {
 	}
 	d.trials = trialPlanner{ready: &d.ready, tracker: &d.tracker, quorum: quorumGuard{enabled: cfg.Voters != nil}}
 	d.shards = broadcastShardTracker{tracker: &d.tracker, detachedAt: make(map[uint64]int64)}
+	d.tracker.heartbeats = make(map[uint64]*heartbeatHistory)
 	d.pruner.keep = cfg.Retention
 	d.reset()
 	return d
@@ -100,6 +101,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
 	d.tracker.losses.lead(st, d.cfg.now().elapsed)
 	d.index.failures.byTask = nil
+	clear(d.tracker.heartbeats)
 	d.rebuildLocked(st, leading)
 	if leading {
 		d.shards.electedAt = d.cfg.now().elapsed

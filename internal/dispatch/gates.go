@@ -14,7 +14,8 @@ import (
 // points into the dispatcher's data, so it is valid only while the lock is held.
 type runStartCandidate struct {
 	clockReading
-	slots        uint64 // [store.State.Slots]
+	id           store.RunID // set only for a queued run
+	slots        uint64      // [store.State.Slots]
 	at           runPartitionKey
 	queue        *queueState
 	tenant       *tenantState
@@ -95,7 +96,7 @@ func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCandidate {
 	e := w.head()
 	return runStartCandidate{
 		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
-		prefetch: w.prefetch(), lastAttempt: e.lastAttempt, avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
+		id: e.id, prefetch: w.prefetch(), lastAttempt: e.lastAttempt, avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 

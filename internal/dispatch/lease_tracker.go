@@ -41,6 +41,9 @@ type leaseTracker struct {
 
 	victims     map[store.RunID]*preemptionVictim
 	lastPreempt int64 // last preemption check, elapsed ns
+	movesDue    bool  // an overloaded worker may have runs to move
+
+	heartbeats map[uint64]*heartbeatHistory // by session
 
 	took map[string]time.Duration // moving average of attempt duration, by task
 
@@ -201,6 +204,7 @@ func (r *leaseTracker) detach(session uint64) {
 		r.losses.leave(ses, r.cfg.now().elapsed)
 	}
 	r.trials.stale = true
+	r.canaries.workerLeft(ses)
 	r.orphanAll(session, func(store.RunID) int64 { return due })
 	if _, tracked := r.revoked[session]; tracked {
 		r.revoked[session] = due
@@ -291,7 +295,7 @@ func (r *leaseTracker) reserve(run store.RunID, input *runStartCandidate) {
 	w.count(&l, +1)
 	input.queue.advanceTurn(w)
 	r.ready.index.failures.leased(input)
-	if input.class == store.Critical {
+	if input.class == store.Critical || len(w.claims) > 0 {
 		input.consumeClaim()
 	}
 }
@@ -482,6 +486,10 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 		if !ok || l.fence != rep.Fence {
 			continue
 		}
+		rep.Move = r.moveOf(rep)
+		if rep.Move != nil { // no other run may take its permits before it is pending again
+			continue
+		}
 		r.limits.recordAttempt(&l, rep.Outcome)
 		r.release(rep.Run, l)
 		if r.attemptStats != nil {
@@ -530,15 +538,12 @@ func (r *leaseTracker) endLease(e *logEntryBuilder, o orphanedLease) {
 	if run == nil || run.Fence != o.fence {
 		return
 	}
-	// Do not blame the canary for a worker killed while draining, or for an idle handler.
-	if ses, _ := e.st.Session(o.session); !ses.Stops && run.Place == store.PlaceHeld {
-		r.judgeCanary(run.Spec.Task, o.session, &store.Report{Outcome: store.OutcomeCrashed, Error: "its process was lost"})
-	}
 	v := r.losses.verdicts(e, o.session)[o.fence]
 	end := &store.EndLease{Run: o.run, Fence: o.fence, Reason: store.WorkerLost, Suspicion: v.suspicion, Blame: v.blame, Quarantine: v.quarantine}
 	if v.quarantine == nil || !v.quarantine.Suspect { // a suspect has a pause instead
 		end.Backoff = run.Spec.Retry.Delay(min(run.Crashes+1, run.Spec.CrashBudget()), r.cfg.Random())
 	}
+	r.judgeLostCanary(e.st, run, end.Blame)
 	e.add(store.Command{Kind: store.KindEndLease, EndLease: end})
 }
 
@@ -546,6 +551,7 @@ func (r *leaseTracker) sessionForgotten(session uint64) {
 	delete(r.dead, session)
 	delete(r.losses.absent, session)
 	delete(r.sessions, session)
+	delete(r.heartbeats, session)
 	delete(r.silent, session)
 }
 

@@ -24,13 +24,20 @@ type preemptionVictim struct {
 	since     int64 // lease time, elapsed ns
 	requested int64 // time of the preemption request, or 0
 
-	claim *preemptionClaim // nil before the request
+	claim *preemptionClaim // nil unless a Critical run caused the request
+	move  *store.Move      // nil unless its worker's load did
+}
+
+// interruptible reports whether the victim's run may be asked to stop.
+func (g *preemptionVictim) interruptible(run *store.Run, elapsed int64) bool {
+	return g.requested == 0 && elapsed-g.since >= minVictimRunTime && run.Interrupts < maxPreemptions && run.Place == store.PlaceHeld
 }
 
 // A preemptionClaim reserves a slot and resources of one worker for the Critical run that
 // caused a preemption. Runs that have aged to the same rank would otherwise take them. Critical
 // runs with equal needs are interchangeable, so the most urgent of them gets the claim.
 type preemptionClaim struct {
+	run      store.RunID // if set, the claim is for this moving run instead
 	uses     []store.Use
 	until    int64 // elapsed ns
 	stopping int   // victims that still hold their leases
@@ -56,6 +63,9 @@ func (b *readyQueue) critical(st *store.State, now clockReading, yield func(w *r
 // argument if that is shorter. Both are in ns. Preemption is retried every second,
 // because a run can be preempted only after it has executed for a while.
 func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
+	if d.tracker.movesDue {
+		return 0
+	}
 	for _, w := range d.index.workers {
 		for _, c := range w.claims {
 			if now.elapsed <= c.until { // other runs may then use the slot
@@ -96,7 +106,7 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCandidate, want
 	slots, inProgress := 0, 0
 	for _, w := range l.group.workers {
 		slots += w.slots
-		w.claims = slices.DeleteFunc(w.claims, func(c *preemptionClaim) bool { return e.elapsed > c.until })
+		w.dropLapsedClaims(e.elapsed)
 		for _, c := range w.claims {
 			if c.isFor(l) {
 				wanted--
@@ -114,7 +124,7 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCandidate, want
 		w, run := r.workers[lease.session], e.st.LiveRun(id)
 		switch {
 		case w == nil || w.draining() || run == nil || run.Fence != lease.fence || !slices.Contains(l.group.workers, w):
-		case g.requested != 0, e.elapsed-g.since < minVictimRunTime, run.Interrupts >= maxPreemptions, run.Spec.Priority == store.Critical, run.Place != store.PlaceHeld:
+		case !g.interruptible(run, e.elapsed), run.Spec.Priority == store.Critical:
 		default:
 			eligible = append(eligible, run)
 		}
@@ -242,7 +252,16 @@ func (r *leaseTracker) forgetVictim(run store.RunID, session uint64) {
 	}
 }
 
+func (w *workerState) dropLapsedClaims(elapsed int64) {
+	w.claims = slices.DeleteFunc(w.claims, func(c *preemptionClaim) bool { return elapsed > c.until })
+}
+
+func (c *preemptionClaim) isMove() bool { return !c.run.IsZero() }
+
 func (c *preemptionClaim) isFor(l *runStartCandidate) bool {
+	if c.isMove() {
+		return c.run == l.id && l.elapsed <= c.until
+	}
 	return l.class == store.Critical && l.elapsed <= c.until && slices.Equal(c.uses, l.at.uses())
 }
 

@@ -6,12 +6,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Worker health in percent. Below poorHealth a worker is used only as a last resort.
-const (
-	fullHealth = 100
-	poorHealth = 30
-)
-
 // choose returns the best worker with capacity for the run, or nil.
 func (l *runStartCandidate) choose() *workerState {
 	if l.queue.Routing == store.RouteByKey && l.key != nil {
@@ -21,6 +15,9 @@ func (l *runStartCandidate) choose() *workerState {
 	workers, failures := l.group.workers, l.group.failures.of(l.at.task)
 	if failures != nil { // the group is not rebuilt during a pass
 		workers = failures.withoutPaused(workers)
+		if l.group.failures.tracker.cfg.NoFailureRouting {
+			failures, l.avoidSession = nil, 0
+		}
 	}
 	for _, w := range workers {
 		if w.accepts(l) && !l.reservation.excludes(w, l) && (best == nil || l.prefers(w, best, failures)) { // ties go to the oldest session
@@ -51,8 +48,8 @@ func (l *runStartCandidate) prefetchingWorkers(closed *runStartCondition) (worke
 // prefers reports whether w is a better choice than other under the queue's routing.
 // failures is nil unless the task has failed recently.
 func (l *runStartCandidate) prefers(w, other *workerState, failures *taskFailures) bool {
-	if a, b := l.avoids(w), l.avoids(other); a != b {
-		return b
+	if a, b := l.aversion(w), l.aversion(other); a != b {
+		return a < b
 	}
 
 	if l.group.class.kind != ordinaryRuns && l.crashHarm(w) != l.crashHarm(other) {
@@ -86,10 +83,21 @@ func (l *runStartCandidate) prefers(w, other *workerState, failures *taskFailure
 	return w.held*other.capacity*other.health < other.held*w.capacity*w.health
 }
 
-// avoids reports whether the run should go to w only as a last resort, because w is
-// unhealthy or has just failed the run.
-func (l *runStartCandidate) avoids(w *workerState) bool {
-	return w.health < poorHealth || l.avoidSession != 0 && l.avoidSession.distance(w) == 0
+// aversion counts the reasons to use w only as a last resort: it is unhealthy, or has just
+// failed the run. It is negative if the run is moving to w.
+func (l *runStartCandidate) aversion(w *workerState) (n int) {
+	for _, c := range w.claims {
+		if c.isMove() && c.isFor(l) {
+			return -1
+		}
+	}
+	if w.health < poorHealth {
+		n++
+	}
+	if l.avoidSession != 0 && l.avoidSession.distance(w) == 0 {
+		n++
+	}
+	return n
 }
 
 // An avoidedSession holds the low 31 bits of the session on which a run last failed, and
@@ -157,35 +165,4 @@ func (q *queueState) advanceTurn(w *workerState) {
 	}
 	q.last = q.turn(w)
 	q.turns[w.session] = q.last + 1/weight
-}
-
-// SetHealth sets a worker's health in percent.
-func (d *Dispatcher) SetHealth(session uint64, health int) {
-	d.mu.Lock()
-	defer d.unlock()
-	if w := d.tracker.workers[session]; w != nil {
-		w.health = min(max(health, 1), fullHealth)
-	}
-}
-
-// WorkerStatus is the load and health of an attached worker.
-type WorkerStatus struct {
-	Runs   int `json:"runs"`
-	Health int `json:"health"` // percent
-}
-
-// Attached returns the status of each worker registered through [Dispatcher.Attach],
-// keyed by the worker's session ID. It returns nil if this node is not the leader.
-func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return nil
-	}
-	all := make(map[uint64]WorkerStatus, len(d.tracker.workers))
-	for session, w := range d.tracker.workers {
-		all[session] = WorkerStatus{w.held, min(w.health, d.index.failures.healthOf(session, now.elapsed))}
-	}
-	return all
 }

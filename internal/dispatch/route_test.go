@@ -94,11 +94,11 @@ func TestRouting_ByKey(t *testing.T) {
 func TestRouting_AvoidsUnhealthyWorker(t *testing.T) {
 	for _, routing := range []string{store.RouteLeastLoaded, store.RouteInTurn, store.RouteByKey} {
 		f := newFleet(t, routing, 8, 2)
-		f.d.SetHealth(f.sessions[0], 20)
+		f.d.SetHealth(f.sessions[0], scored(20))
 		if a, b, c := f.run("k", false), f.run("k", false), f.run("k", false); a != 1 || b != 1 || c != 0 {
 			t.Errorf("%q: the runs went to %d, %d and %d, want 1, 1 and 0", routing, a, b, c)
 		}
-		f.d.SetHealth(f.sessions[0], 100)
+		f.d.SetHealth(f.sessions[0], scored(100))
 		if got := f.run("k", false); got != 0 {
 			t.Errorf("%q: after recovery the run went to %d, want 0", routing, got)
 		}

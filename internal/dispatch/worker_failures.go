@@ -60,6 +60,7 @@ type workerAttempts struct {
 
 	streakFrom, success, last uint64 // see taskFailures.attempts
 	failedAt                  int64  // elapsed ns
+	streakBegan, successBegan int64  // when those attempts were leased, elapsed ns
 	lastError                 string
 
 	suspended   bool
@@ -107,7 +108,7 @@ func (f *failureTracker) record(l *leaseState, rep *store.Report, elapsed int64)
 	}
 
 	t.attempts++
-	a.count(failed, t.attempts, elapsed)
+	a.count(failed, t.attempts, l.since, elapsed)
 	if failed {
 		t.failure, a.lastError = t.attempts, shortError(rep.Error)
 	}
@@ -131,18 +132,22 @@ func (f *failureTracker) record(l *leaseState, rep *store.Report, elapsed int64)
 	}
 }
 
-func (a *workerAttempts) count(failed bool, number uint64, elapsed int64) {
+func (a *workerAttempts) count(failed bool, number uint64, began, elapsed int64) {
 	const decay = 1 - 1.0/attemptWindow
 	a.failed, a.of, a.last = a.failed*decay, a.of*decay+1, number
 	if !failed {
 		if a.doubted() { // probes are few, so each one weighs more
 			a.failed /= 2
 		}
+		if a.streak >= judgeAfter && a.health == fullHealth { // an outage, which busy workers may have missed
+			a.failed, a.of = 0, 1
+		}
+		a.successBegan = max(a.successBegan, began)
 		a.streak, a.success, a.probeAt, a.pause = 0, number, elapsed, firstProbePause
 		return
 	}
 	if a.streak == 0 {
-		a.streakFrom = number
+		a.streakFrom, a.streakBegan = number, began
 	}
 	a.failed, a.streak, a.failedAt, a.probeAt = a.failed+1, a.streak+1, elapsed, elapsed+a.pause
 }
@@ -159,14 +164,18 @@ func (f *failureTracker) judge(task string, t *taskFailures, a *workerAttempts, 
 	}
 
 	var othersFailed, othersOf float64
-	others := false
+	others, overlapped := false, false
 	for _, w := range f.tracker.ready.index.workers {
 		b := t.bySession[w.session]
 		if b == a || !w.tasks[task] || b != nil && b.streak >= doubtAfter {
 			continue
 		}
-		if others = true; b != nil && b.success > since {
+		others = true
+
+		// An attempt that began before a's failures, or after them, may have missed an outage.
+		if b != nil && b.success > since && (since == 0 || b.successBegan >= a.streakBegan) {
 			othersFailed, othersOf = othersFailed+b.failed, othersOf+b.of
+			overlapped = overlapped || b.successBegan < a.failedAt
 		}
 	}
 
@@ -179,14 +188,15 @@ func (f *failureTracker) judge(task string, t *taskFailures, a *workerAttempts, 
 			health = max(int(fullHealth*ratio), 1)
 		}
 	}
-	if justFailed || a.suspended || health > a.health {
+	if justFailed || a.suspended && overlapped || health > a.health {
 		a.health = health
 	}
 
 	// Slow attempts elsewhere prove nothing yet, but a backlog would be lost before they end.
 	outlasted := others && othersOf == 0 && a.streak >= judgeAfter &&
 		(a.suspended || justFailed && a.streak%outlastEvery == 0 && f.runsElsewhere(task, t))
-	if suspend := a.health < poorHealth || outlasted; suspend != a.suspended {
+	suspend := (a.health < poorHealth || outlasted) && !f.tracker.cfg.NoSuspension
+	if suspend != a.suspended {
 		a.suspended, a.suspendedAt, a.paused = suspend, elapsed, suspend
 		f.regroup = true
 	}

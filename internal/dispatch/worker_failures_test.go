@@ -89,3 +89,25 @@ func TestRouting_RetryPrefersAnotherWorker(t *testing.T) {
 		t.Error("the retry went to the worker that had failed it")
 	}
 }
+
+func TestFailures_OutageThatBusyWorkerMissesPenalizesNobody(t *testing.T) {
+	f := newFleet(t, store.RouteLeastLoaded, 1, 8)
+	f.d.SetCapacity(f.sessions[0], 0, 0)
+	for range 8 {
+		f.enqueue(spec(), 0)
+	}
+	earlier := f.take()
+	f.d.SetCapacity(f.sessions[0], 1, 0)
+	f.pass(time.Second)
+
+	f.serve(20, 0)
+	for _, g := range earlier {
+		f.end(g, store.OutcomeSucceeded)
+	}
+	for range 10 {
+		f.serve(1)
+		if got := f.d.Attached()[f.sessions[0]].Health; got != 100 {
+			t.Fatalf("health = %d, want 100", got)
+		}
+	}
+}

@@ -35,6 +35,13 @@ const CrashEvidence Gate = 5
 // finished runs counted, and such a run blocked the schedule until its last retry.
 const CanaryAttempts Gate = 4
 
+// CanaryBlame keeps lost workers, backlogs and delayed reports from counting against a
+// schedule's canary. Before, every lost attempt did, and every run that never started.
+const CanaryBlame Gate = 5
+
+// Moves stores that a run was moved off an overloaded worker. Before, no run was.
+const Moves Gate = 5
+
 // DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
 // an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3

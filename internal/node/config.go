@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
@@ -37,6 +38,9 @@ type Config struct {
 	DiskReserve   *int64                                     // available bytes below which runs are rejected; nil means an estimate
 
 	MaxLevel uint16 // highest data format version to activate; 0 means [store.FormatLevel]
+
+	AdjustDispatch func(*dispatch.Config) // set only by tests
+	Load           func() load.Report     // replaces the measured load in tests
 
 	// The application's name and release number.
 	App        string

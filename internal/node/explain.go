@@ -86,6 +86,9 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 		err = r.explainPending(ctx, e)
 	}
 	e.Reason += r.pausedChildNote(run) + signalNotes(run) + optionNotes(run) + r.trouble.notes(run)
+	if reason := moveReason(run); reason != "" {
+		e.Reason += "; " + reason
+	}
 	return e, err
 }
 

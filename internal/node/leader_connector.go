@@ -58,6 +58,7 @@ func (c *dispatcherConnector) newClient() *session.Client {
 		Pool:    c.worker.pool,
 		Tasks:   slices.Sorted(maps.Keys(c.worker.cfg.Handlers)),
 		Slots:   c.worker.cfg.Slots,
+		Load:    c.worker.cfg.Load,
 		Now:     c.replica.Clock().Now,
 		Logger:  c.log,
 	})
@@ -123,16 +124,12 @@ func (c *dispatcherConnector) run(ctx context.Context) {
 		}
 		c.worker.pool.StartUntil(time.Time{})
 		c.worker.attach()
-		heartbeat := time.NewTicker(time.Second) // the heartbeat interval of remote sessions
 		for c.term.Load() != 0 && ctx.Err() == nil {
 			select {
 			case <-c.leaderChanged:
-			case <-heartbeat.C:
-				c.worker.dispatch.SetHealth(c.worker.session, c.worker.pool.Health())
 			case <-ctx.Done():
 			}
 		}
-		heartbeat.Stop()
 		c.worker.dispatch.Detach(c.worker.session)
 	}
 }

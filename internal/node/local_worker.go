@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/session"
@@ -173,6 +174,22 @@ func (w *localWorker) reportCapacity() {
 	}
 	w.dispatch.SetSlots(w.session, w.pool.Slots())
 	w.dispatch.SetCapacity(w.session, w.pool.Capacity(), w.pool.Reserved())
+}
+
+// reportHealth sends heartbeats to this node's dispatcher while it leads, until ctx is done.
+func (w *localWorker) reportHealth(ctx context.Context) {
+	measure := w.cfg.Load
+	if measure == nil {
+		if clock.Virtual() { // health is constant, and a timer would slow tests that skip months
+			return
+		}
+		measure = new(load.Monitor).Report
+	}
+	for clock.Sleep(ctx, time.Second) {
+		if w.replica.Raft().Leading() {
+			w.dispatch.SetHealth(w.session, dispatch.Heartbeat{Report: measure()})
+		}
+	}
 }
 
 // cancelWhenParked waits for the node to halt permanently, as after removal from the

@@ -125,6 +125,8 @@ type WorkerInfo struct {
 	Attached bool // to the leader; false if the leader is unreachable
 	Runs     int  // leases held
 	Health   int  // percent; 0 if unknown
+
+	HealthCause string
 }
 
 // Workers returns all workers, sorted by name.
@@ -138,7 +140,7 @@ func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 	for ses := range cluster.Walk(p.replica.Raft(), (*store.State).Sessions) {
 		if !ses.Ended && len(ses.Tasks) > 0 {
 			at, ok := attached[ses.ID]
-			all = append(all, WorkerInfo{ses, ok, at.Runs, at.Health})
+			all = append(all, WorkerInfo{ses, ok, at.Runs, at.Health, at.HealthCause})
 		}
 	}
 	slices.SortFunc(all, func(a, b WorkerInfo) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID, b.ID)) })

@@ -57,7 +57,7 @@ func (n *Node) openLog(ctx context.Context) error {
 	if n.cfg.Cluster != nil {
 		voters = n.voters
 	}
-	n.setDispatcher(dispatch.New(dispatch.Config{
+	cfg := dispatch.Config{
 		Voters:    voters,
 		Kick:      func() { n.Replica.Raft().Kick() },
 		Now:       func() (wall, elapsed int64) { return n.Replica.Raft().Now() },
@@ -70,7 +70,11 @@ func (n *Node) openLog(ctx context.Context) error {
 		Logger:    n.log,
 		Retention: n.cfg.Retention,
 		LostAfter: workerLossTimeout,
-	}))
+	}
+	if n.cfg.AdjustDispatch != nil {
+		n.cfg.AdjustDispatch(&cfg)
+	}
+	n.setDispatcher(dispatch.New(cfg))
 
 	// Open invokes callbacks before it returns, so the replica gets its Raft node
 	// through Setup.Opened.
@@ -245,8 +249,10 @@ func (n *Node) attachWorker() {
 	case n.worker.pool == nil:
 	case n.Replica.SingleNode():
 		n.worker.attach()
+		n.Go(n.worker.reportHealth)
 	default:
 		n.Go(n.connector.run)
+		n.Go(n.worker.reportHealth)
 		n.Go(n.worker.cancelWhenParked)
 		n.Go(n.worker.pauseWhileStalled)
 	}

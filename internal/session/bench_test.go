@@ -23,7 +23,7 @@ func (p *stubDispatcher) Attach(_ uint64, w dispatch.Worker, _ []string, _ int) 
 func (p *stubDispatcher) Detach(uint64)                                         {}
 func (p *stubDispatcher) SetCapacity(uint64, int, int)                          {}
 func (p *stubDispatcher) SetSlots(uint64, int)                                  {}
-func (p *stubDispatcher) SetHealth(uint64, int)                                 {}
+func (p *stubDispatcher) SetHealth(uint64, dispatch.Heartbeat)                  {}
 
 // connectPool attaches a pool over loopback TCP. It calls started for each attempt.
 func connectPool(b *testing.B, started func(run *store.Run), reported func(n int)) (dispatch.Worker, *worker.Pool) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -24,6 +25,8 @@ type ClientConfig struct {
 	Tasks          []string // tasks with a handler in the pool
 	Slots          int      // slots available to every priority class
 	ReportProgress bool     // send handler progress in pings; nodes are queried directly instead
+
+	Load func() load.Report // default: measure this process and its machine
 
 	// DeferLateRuns delays runs that arrive after TTL has expired until a pong
 	// renews it. On a slow link, a large input delays the pongs behind it, so the
@@ -96,6 +99,9 @@ type Client struct {
 func NewClient(cfg ClientConfig) *Client {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
+	}
+	if cfg.Load == nil {
+		cfg.Load = new(load.Monitor).Report
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 

@@ -24,8 +24,9 @@ type clientConn struct {
 	deferred   []*RunAssignmentFrame // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
 	ended      []RevokedLease        // as of the handshake
 
-	idle    atomic.Bool   // pinging at the idle interval
-	pingNow chan struct{} // capacity 1; requests an immediate ping
+	roundTrip atomic.Int64  // ns, of the last answered ping
+	idle      atomic.Bool   // pinging at the idle interval
+	pingNow   chan struct{} // capacity 1; requests an immediate ping
 }
 
 // attach performs the handshake. It sends the worker's leases to the leader, and
@@ -142,7 +143,11 @@ func (k *clientConn) write(ctx context.Context) error {
 const maxProgress = 256
 
 func (k *clientConn) ping() *Ping {
-	p := new(Ping)
+	health := k.cfg.Load()
+	p := &Ping{
+		Health: health.Score, HealthCause: health.Cause, RoundTrip: k.roundTrip.Load(),
+		MemoryUsed: health.MemoryUsed, MemoryAvailable: health.MemoryAvailable,
+	}
 	if k.cfg.IdlePingInterval > k.cfg.PingInterval {
 		k.idle.Store(true) // set first, so that a concurrent assignment triggers a ping
 		if len(k.cfg.Pool.Held()) == 0 {
@@ -152,7 +157,6 @@ func (k *clientConn) ping() *Ping {
 		}
 	}
 	p.Sent, p.Wall = k.clock.now(), k.cfg.Now().UnixNano()
-	p.Health = k.cfg.Pool.Health()
 	if !k.cfg.ReportProgress {
 		return p
 	}
@@ -250,11 +254,13 @@ func (k *clientConn) pong(f *Pong) error {
 
 	k.offset.observe(f.At, now)
 	k.extendDeadlines(f.Sent)
+	roundTrip := now - f.Sent - (f.At - f.Got)
+	k.roundTrip.Store(roundTrip)
 
 	if k.cfg.OnClockSample != nil {
 		outbound := f.GotWall - f.SentWall
 		back := f.GotWall + (f.At - f.Got) - k.cfg.Now().UnixNano()
-		k.cfg.OnClockSample(time.Duration((outbound+back)/2), time.Duration(now-f.Sent-(f.At-f.Got)))
+		k.cfg.OnClockSample(time.Duration((outbound+back)/2), time.Duration(roundTrip))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -28,7 +29,7 @@ type Dispatcher interface {
 	Detach(session uint64)
 	SetCapacity(session uint64, capacity, reserved int)
 	SetSlots(session uint64, slots int)
-	SetHealth(session uint64, health int)
+	SetHealth(session uint64, b dispatch.Heartbeat)
 }
 
 // ServerConfig configures a [Server].
@@ -124,9 +125,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 		switch f := f.(type) {
 		case *Ping:
 			l.progress.Store(&f.Progress)
-			if f.Health > 0 {
-				s.ifCurrent(l, func() { s.cfg.Dispatcher.SetHealth(l.session, f.Health) })
-			}
+			s.ifCurrent(l, func() { s.cfg.Dispatcher.SetHealth(l.session, f.heartbeat()) })
 			resp := &Pong{Sent: f.Sent, SentWall: f.Wall, Got: s.clock.now(), GotWall: s.cfg.Now().UnixNano()}
 			if reason := s.checkSession(l); reason != 0 {
 				l.push(queuedMessage{frame: &ConnectionRejectedFrame{reason}})
@@ -265,3 +264,8 @@ const (
 	keyEnded   = "ended"
 	keyError   = "error"
 )
+
+func (p *Ping) heartbeat() dispatch.Heartbeat {
+	health := load.Report{Score: p.Health, Cause: p.HealthCause, MemoryUsed: p.MemoryUsed, MemoryAvailable: p.MemoryAvailable}
+	return dispatch.Heartbeat{Report: health, RoundTrip: time.Duration(p.RoundTrip), Pause: time.Duration(max(p.Pause, 0))}
+}

@@ -56,7 +56,7 @@ func (d *fakeDispatcher) SetCapacity(session uint64, capacity, reserved int) {
 
 func (d *fakeDispatcher) SetSlots(uint64, int) {}
 
-func (d *fakeDispatcher) SetHealth(uint64, int) {}
+func (d *fakeDispatcher) SetHealth(uint64, dispatch.Heartbeat) {}
 
 func (d *fakeDispatcher) assign(session uint64, grants []dispatch.LeaseGrant) {
 	d.mu.Lock()

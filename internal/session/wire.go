@@ -60,7 +60,11 @@ type Ping struct {
 	Progress []HandlerProgress `msg:"n,omitempty"` // sent only by remote workers
 	Pause    int64             `msg:"p,omitempty"` // extra ns until an idle worker's next ping
 
-	Health int `msg:"h,omitempty"` // percent; 0 if not reported
+	Health          int    `msg:"h,omitempty"` // percent; 0 if not reported
+	HealthCause     string `msg:"c,omitempty"`
+	MemoryUsed      uint64 `msg:"u,omitempty"` // bytes
+	MemoryAvailable uint64 `msg:"a,omitempty"`
+	RoundTrip       int64  `msg:"r,omitempty"` // ns, of the last answered ping
 }
 
 // HandlerProgress is the progress reported by a running handler.

@@ -408,8 +408,8 @@ func (z *LeaseRevocationFrame) Msgsize() (s int) {
 func (z *Ping) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.Progress == nil {
 		zb0001Len--
@@ -422,6 +422,22 @@ func (z *Ping) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Health == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.HealthCause == "" {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.MemoryUsed == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.MemoryAvailable == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80
+	}
+	if z.RoundTrip == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -455,6 +471,26 @@ func (z *Ping) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			o = msgp.AppendInt(o, z.Health)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendString(o, z.HealthCause)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendUint64(o, z.MemoryUsed)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendUint64(o, z.MemoryAvailable)
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendInt64(o, z.RoundTrip)
 		}
 	}
 	return
@@ -549,6 +585,30 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Health")
 				return
 			}
+		case "c":
+			z.HealthCause, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "HealthCause")
+				return
+			}
+		case "u":
+			z.MemoryUsed, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MemoryUsed")
+				return
+			}
+		case "a":
+			z.MemoryAvailable, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MemoryAvailable")
+				return
+			}
+		case "r":
+			z.RoundTrip, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RoundTrip")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -567,7 +627,7 @@ func (z *Ping) Msgsize() (s int) {
 	for za0001 := range z.Progress {
 		s += 1 + msgp.Uint64Size + msgp.Float64Size + msgp.StringPrefixSize + len(z.Progress[za0001].Note)
 	}
-	s += 2 + msgp.Int64Size + 2 + msgp.IntSize
+	s += 2 + msgp.Int64Size + 2 + msgp.IntSize + 2 + msgp.StringPrefixSize + len(z.HealthCause) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size
 	return
 }
 

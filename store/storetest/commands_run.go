@@ -198,6 +198,8 @@ func (g *Generator) complete(s *store.State) store.Command {
 		switch {
 		case rep.Outcome == store.OutcomeSucceeded && g.oneIn(2):
 			rep.Result = []byte(`"done"`)[:6*g.rng.IntN(2)]
+		case rep.Outcome == store.OutcomeInterrupted && format.Moves.Open(s) && rep.Fence%2 == 0:
+			rep.Move = &store.Move{Fence: rep.Fence, From: "busy", Cause: "cpu"}
 		case rep.Outcome == store.OutcomeFailed:
 			rep.Error, rep.Panicked = "it broke", g.oneIn(3)
 			if g.Level >= store.Level4 && rep.Fence%4 > 0 { // long enough to be evicted

@@ -27,7 +27,7 @@ type stubLeader struct {
 func (g *stubLeader) Attach(_ uint64, w dispatch.Worker, _ []string, _ int) { g.attached <- w }
 func (g *stubLeader) Detach(uint64)                                         {}
 func (g *stubLeader) SetCapacity(uint64, int, int)                          {}
-func (g *stubLeader) SetHealth(uint64, int)                                 {}
+func (g *stubLeader) SetHealth(uint64, dispatch.Heartbeat)                  {}
 func (g *stubLeader) SetSlots(uint64, int)                                  {}
 
 func (g *stubLeader) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLeader]) error {

@@ -27,6 +27,8 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 		return toCredit(f.Credit)
 	case *pb.FromWorker_Ping:
 		p := &session.Ping{Sent: f.Ping.Sent, Wall: f.Ping.Wall, Pause: f.Ping.Pause, Health: int(min(f.Ping.Health, 100))}
+		p.HealthCause, p.RoundTrip = f.Ping.HealthCause, f.Ping.RoundTrip
+		p.MemoryUsed, p.MemoryAvailable = f.Ping.MemoryUsed, f.Ping.MemoryAvailable
 		for _, s := range f.Ping.Said {
 			at := s.Progress
 			if !(at >= 0) { // includes NaN, which JSON cannot encode
@@ -65,6 +67,8 @@ func toLeader(f session.Frame) *pb.FromWorker {
 		}}}
 	case *session.Ping:
 		p := &pb.Ping{Sent: f.Sent, Wall: f.Wall, Pause: f.Pause, Health: uint32(f.Health)}
+		p.HealthCause, p.RoundTrip = f.HealthCause, f.RoundTrip
+		p.MemoryUsed, p.MemoryAvailable = f.MemoryUsed, f.MemoryAvailable
 		for _, s := range f.Progress {
 			p.Said = append(p.Said, &pb.Said{Fence: s.Fence, Progress: s.Progress, Note: s.Note})
 		}

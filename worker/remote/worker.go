@@ -227,7 +227,7 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 
 	w.sessionClient.Store(session.NewClient(session.ClientConfig{
 		Dial: w.dial, Session: w.attachableSession, Pool: pool, ReportProgress: true, DeferLateRuns: true, ReportFirst: true, Now: w.opts.Clock.Now, Logger: w.log,
-		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval,
+		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval, Load: w.opts.Load,
 		OnClockSample: func(offset, roundTrip time.Duration) {
 			if roundTrip < streamTimeout { // a pong that queued behind inputs would skew the clock
 				w.clockOffset.Store(int64(offset))

@@ -1177,6 +1177,7 @@ export type Worker = {
   connected?: boolean;
   generation?: number;
   health?: number;
+  health_cause?: string;
   labels?: Record<string, string>;
   node: string;
   remote?: boolean;

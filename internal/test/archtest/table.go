@@ -64,7 +64,7 @@ var Escapement = ImportPolicy{
 		}},
 
 		// Gives other public packages access to the root's internals.
-		{Path: "internal/bridge", May: []string{"internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},
+		{Path: "internal/bridge", May: []string{"internal/dispatch", "internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
 		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge"}},
@@ -128,6 +128,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
 		{Path: "internal/chansync"},
+		{Path: "internal/load", May: []string{"internal/memlimit"}},
 		{Path: "internal/clock"},
 		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
@@ -216,7 +217,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

@@ -131,10 +131,10 @@ var mutants = []struct {
 		{"store/apply_quota.go", `for m := t.usage.ensure(requestRateKey(q)); n > 0; n-- {`, `for m := t.usage.ensure(requestRateKey(q)); n > 0; n = 0 {`},
 	}},
 	{"run is preempted immediately", tenantOverload, []patch{
-		{"internal/dispatch/preempt.go", `e.elapsed-g.since < minVictimRunTime, `, ``},
+		{"internal/dispatch/preempt.go", ` && elapsed-g.since >= minVictimRunTime`, ``},
 	}},
 	{"run is preempted without limit", tenantOverload, []patch{
-		{"internal/dispatch/preempt.go", `run.Interrupts >= maxPreemptions, `, ``},
+		{"internal/dispatch/preempt.go", ` && run.Interrupts < maxPreemptions`, ``},
 	}},
 	{"key permits leak", singleNode, []patch{
 		{"store/table_limit_usage.go", `u.permits--; t.idle(u)`, `u.permits -= r.Attempt & 1; t.idle(u)`},

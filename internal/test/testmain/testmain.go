@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/escapement-go/scheduler/internal/invariant"
+	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
@@ -24,9 +25,9 @@ func Run(m *testing.M) {
 	given := make(map[string]bool)
 	flag.Visit(func(f *flag.Flag) { given[f.Name] = true })
 
-	var err error
+	err := os.Setenv(load.IgnoreVariable, "1")
 	if !given["test.bench"] && !given["test.fuzz"] {
-		err = speedUp(given["test.parallel"])
+		err = errors.Join(err, speedUp(given["test.parallel"]))
 	}
 	if !given["test.run"] && !thorough.All() {
 		err = errors.Join(err, skipLongTests())

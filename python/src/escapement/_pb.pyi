@@ -138,7 +138,11 @@ class Ping(_Message):
     said: _abc.MutableSequence[Said]
     pause: _b.int
     health: _b.int
-    def __init__(self, *, sent: _b.int = ..., wall: _b.int = ..., said: _abc.Iterable[Said] = ..., pause: _b.int = ..., health: _b.int = ...) -> None: ...
+    health_cause: _b.str
+    memory_used: _b.int
+    memory_available: _b.int
+    round_trip: _b.int
+    def __init__(self, *, sent: _b.int = ..., wall: _b.int = ..., said: _abc.Iterable[Said] = ..., pause: _b.int = ..., health: _b.int = ..., health_cause: _b.str = ..., memory_used: _b.int = ..., memory_available: _b.int = ..., round_trip: _b.int = ...) -> None: ...
 
 class Said(_Message):
     fence: _b.int

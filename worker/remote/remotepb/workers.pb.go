@@ -1634,14 +1634,18 @@ func (x *Credit) GetSlots() uint32 {
 }
 
 type Ping struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sent          int64                  `protobuf:"varint,1,opt,name=sent,proto3" json:"sent,omitempty"` // worker's monotonic clock
-	Wall          int64                  `protobuf:"varint,2,opt,name=wall,proto3" json:"wall,omitempty"` // worker's Unix time
-	Said          []*Said                `protobuf:"bytes,3,rep,name=said,proto3" json:"said,omitempty"`
-	Pause         int64                  `protobuf:"varint,4,opt,name=pause,proto3" json:"pause,omitempty"`   // extra delay before an idle worker's next ping; both sides extend their timeouts by it
-	Health        uint32                 `protobuf:"varint,5,opt,name=health,proto3" json:"health,omitempty"` // percent; below 30 the worker is used only as a last resort; 0: unknown
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Sent            int64                  `protobuf:"varint,1,opt,name=sent,proto3" json:"sent,omitempty"` // worker's monotonic clock
+	Wall            int64                  `protobuf:"varint,2,opt,name=wall,proto3" json:"wall,omitempty"` // worker's Unix time
+	Said            []*Said                `protobuf:"bytes,3,rep,name=said,proto3" json:"said,omitempty"`
+	Pause           int64                  `protobuf:"varint,4,opt,name=pause,proto3" json:"pause,omitempty"`                                            // extra delay before an idle worker's next ping; both sides extend their timeouts by it
+	Health          uint32                 `protobuf:"varint,5,opt,name=health,proto3" json:"health,omitempty"`                                          // percent; below 30 the worker is used only as a last resort; 0: unknown
+	HealthCause     string                 `protobuf:"bytes,6,opt,name=health_cause,json=healthCause,proto3" json:"health_cause,omitempty"`              // what lowered health the most: "cpu" or "memory"
+	MemoryUsed      uint64                 `protobuf:"varint,7,opt,name=memory_used,json=memoryUsed,proto3" json:"memory_used,omitempty"`                // bytes in the worker's cgroup or machine, without the page cache; 0: unknown
+	MemoryAvailable uint64                 `protobuf:"varint,8,opt,name=memory_available,json=memoryAvailable,proto3" json:"memory_available,omitempty"` // bytes; 0: unknown
+	RoundTrip       int64                  `protobuf:"varint,9,opt,name=round_trip,json=roundTrip,proto3" json:"round_trip,omitempty"`                   // of the last answered Ping, without its time at the leader; 0: unknown
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Ping) Reset() {
@@ -1705,6 +1709,34 @@ func (x *Ping) GetPause() int64 {
 func (x *Ping) GetHealth() uint32 {
 	if x != nil {
 		return x.Health
+	}
+	return 0
+}
+
+func (x *Ping) GetHealthCause() string {
+	if x != nil {
+		return x.HealthCause
+	}
+	return ""
+}
+
+func (x *Ping) GetMemoryUsed() uint64 {
+	if x != nil {
+		return x.MemoryUsed
+	}
+	return 0
+}
+
+func (x *Ping) GetMemoryAvailable() uint64 {
+	if x != nil {
+		return x.MemoryAvailable
+	}
+	return 0
+}
+
+func (x *Ping) GetRoundTrip() int64 {
+	if x != nil {
+		return x.RoundTrip
 	}
 	return 0
 }
@@ -4979,13 +5011,19 @@ const file_workers_proto_rawDesc = "" +
 	"\x06Credit\x12\x10\n" +
 	"\x03any\x18\x01 \x01(\rR\x03any\x12\x1a\n" +
 	"\bcritical\x18\x02 \x01(\rR\bcritical\x12\x14\n" +
-	"\x05slots\x18\x03 \x01(\rR\x05slots\"\x85\x01\n" +
+	"\x05slots\x18\x03 \x01(\rR\x05slots\"\x93\x02\n" +
 	"\x04Ping\x12\x12\n" +
 	"\x04sent\x18\x01 \x01(\x03R\x04sent\x12\x12\n" +
 	"\x04wall\x18\x02 \x01(\x03R\x04wall\x12'\n" +
 	"\x04said\x18\x03 \x03(\v2\x13.escapement.v1.SaidR\x04said\x12\x14\n" +
 	"\x05pause\x18\x04 \x01(\x03R\x05pause\x12\x16\n" +
-	"\x06health\x18\x05 \x01(\rR\x06health\"L\n" +
+	"\x06health\x18\x05 \x01(\rR\x06health\x12!\n" +
+	"\fhealth_cause\x18\x06 \x01(\tR\vhealthCause\x12\x1f\n" +
+	"\vmemory_used\x18\a \x01(\x04R\n" +
+	"memoryUsed\x12)\n" +
+	"\x10memory_available\x18\b \x01(\x04R\x0fmemoryAvailable\x12\x1d\n" +
+	"\n" +
+	"round_trip\x18\t \x01(\x03R\troundTrip\"L\n" +
 	"\x04Said\x12\x14\n" +
 	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
 	"\bprogress\x18\x02 \x01(\x01R\bprogress\x12\x12\n" +

@@ -84,11 +84,24 @@ function Tasks({ list }: { list: string[] }) {
   );
 }
 
+const healthCauses: Record<string, Key> = {
+  cpu: 'low on CPU',
+  memory: 'low on memory',
+  heartbeat_latency: 'slow heartbeats',
+  missed_heartbeats: 'missed heartbeats',
+  failures: 'fails more than other workers',
+};
+
+function workerHealth({ health = 100, health_cause = '' }: Worker) {
+  const cause = t(healthCauses[health_cause] ?? 'low on CPU or memory');
+  return health < 100 && h(health < 30 ? 'div.c-ruby.small' : 'div.faint.small', t('health {n}%: {cause}', { n: num(health), cause }));
+}
+
 const worker = (w: Worker, before: Worker | undefined) =>
   h(
     'tr',
     { key: w.node + w.since },
-    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), (w.health ?? 100) < 30 && h('span.c-ruby.small', ` ${t('low on CPU or memory')}`), has(w) && h('div.faint.small', has(w))),
+    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w))),
     h('td.num.nowrap', t('{n} of {m}', { n: num(w.runs ?? 0), m: num(w.slots) })),
     h('td', !names(w) ? h('span.faint', t('none')) : names(w) === names(before) ? h('span.faint', t('same as above')) : h(Tasks, { list: w.tasks ?? [] })),
     h('td.hide-s', when(ms(w.since))),

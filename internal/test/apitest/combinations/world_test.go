@@ -138,6 +138,7 @@ func (w *world) play() {
 	}
 	w.settle()
 	w.contest()
+	w.checkMoves()
 	w.breakWorker()
 	w.list()
 	w.checkLookups()
@@ -221,6 +222,9 @@ func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 			w.locked(func() { w.logs = append(w.logs, fmt.Sprintf("%12v %s: %s", now(), h.name, r.Message)) })
 		}
 	}))))
+	if w.overloads() {
+		opts = append(opts, w.overloadOption(p))
+	}
 	if h.zone != "" {
 		opts = append(opts, scheduler.WithLabel(zoneLabel, h.zone))
 	}

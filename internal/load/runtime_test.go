@@ -1,4 +1,4 @@
-package worker
+package load
 
 import (
 	"runtime/metrics"
@@ -7,7 +7,7 @@ import (
 
 func TestHealthSampler_UsesDeltaSinceLastSample(t *testing.T) {
 	h := &metrics.Float64Histogram{Counts: []uint64{1000, 0, 0}, Buckets: []float64{0, 1e-3, 50e-3, 1}}
-	var v goroutineLatencySampler
+	var v runtimeSampler
 	if got := v.wait(h); got != shortWait {
 		t.Errorf("no waits: got %v s", got)
 	}
@@ -23,7 +23,7 @@ func TestHealthSampler_UsesDeltaSinceLastSample(t *testing.T) {
 
 func TestScore_Interpolates(t *testing.T) {
 	for x, want := range map[float64]int{0: 100, 0.7: 100, 0.825: 55, 0.95: 10, 2: 10} {
-		if got := score(x, highMemory, criticalMemory); got < want-1 || got > want {
+		if got := Score(x, highMemory, criticalMemory); got < want-1 || got > want {
 			t.Errorf("%v: got %d, want %d", x, got, want)
 		}
 	}
