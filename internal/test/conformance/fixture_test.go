@@ -111,6 +111,16 @@ func (f *fixture) serve(s *scheduler.Scheduler, address string, server *grpc.Ser
 	return stop
 }
 
+// proxyNetwork returns a network between "worker" and "node" that can be partitioned.
+func (f *fixture) proxyNetwork() *harness.ProxyNetwork {
+	f.Helper()
+	network, err := harness.NewProxyNetwork("worker", "node")
+	apitest.NoError(f.T, err)
+	f.Cleanup(func() { apitest.NoError(f.T, network.Close()) })
+	network.SetAddress("node", f.addresses[0])
+	return network
+}
+
 // startWorker starts a worker process. By default its leases outlast any stall of a busy machine.
 func (f *fixture) startWorker(c workerConfig) *process {
 	f.Helper()

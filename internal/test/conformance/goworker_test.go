@@ -39,6 +39,7 @@ type workerConfig struct {
 	Codec       bool
 	Patience    time.Duration
 	Drain       time.Duration
+	Dir         string // for undelivered results
 	Gates       string // directory
 	Async       bool   // Python only
 	Isolated    bool   // Python only
@@ -109,7 +110,7 @@ func runGoWorker(config string) error {
 	if err := json.Unmarshal([]byte(config), &c); err != nil {
 		return err
 	}
-	cfg := remote.Config{Addresses: c.Addresses, Name: c.Name, Token: c.Token, Patience: c.Patience}
+	cfg := remote.Config{Addresses: c.Addresses, Name: c.Name, Token: c.Token, Patience: c.Patience, Dir: c.Dir}
 	if c.Codec {
 		cfg.Codec = reverseCodec{}
 	}

@@ -168,10 +168,7 @@ func TestWorker_OutlastsItsChildren(t *testing.T) {
 func TestWorker_IsPartitioned(t *testing.T) {
 	conform(t, func(f *fixture) {
 		f.startNode()
-		network, err := harness.NewProxyNetwork("worker", "node")
-		apitest.NoError(f.T, err)
-		f.Cleanup(func() { apitest.NoError(f.T, network.Close()) })
-		network.SetAddress("node", f.addresses[0])
+		network := f.proxyNetwork()
 
 		w := f.startWorker(workerConfig{Addresses: []string{network.Address("worker", "node")}, Patience: shortestPatience})
 		exclusive, ordinary := f.enqueue(script{Name: "exclusive", Hold: true}, scheduler.Exclusive()), f.enqueue(script{Name: "ordinary", Hold: true})
@@ -190,6 +187,42 @@ func TestWorker_IsPartitioned(t *testing.T) {
 		apitest.WantEqual(f.T, "attempt", result(f, exclusive).Attempt, 2)
 		apitest.WantEqual(f.T, "attempt", result(f, ordinary).Attempt, 2)
 	})
+}
+
+func TestWorker_DeliversResultsAfterOutage(t *testing.T) {
+	conform(t, func(f *fixture) { f.finishDuringOutage("") })
+}
+
+func TestWorker_DeliversSavedResultsAfterCrash(t *testing.T) {
+	conform(t, func(f *fixture) { f.finishDuringOutage(f.TempDir()) })
+}
+
+// finishDuringOutage checks that handlers which return during a partition are not
+// repeated after their leases expire. With a directory, it also kills the worker.
+func (f *fixture) finishDuringOutage(dir string) {
+	f.startNode()
+	network := f.proxyNetwork()
+	config := workerConfig{Addresses: []string{network.Address("worker", "node")}, Patience: shortestPatience, Dir: dir}
+	w := f.startWorker(config)
+	ordinary := f.enqueue(script{Name: "ordinary", Hold: true})
+	once := apitest.Enqueue(f.T, f.s, pay, script{Name: "once", Hold: true})
+	w.await("started ordinary 1")
+	w.await("started once 1")
+
+	network.Isolate("worker")
+	f.open("ordinary")
+	f.open("once")
+	f.until("the leases to expire", func() bool { return f.get(ordinary).Crashes > 0 && f.get(once).OutcomeUnknown })
+	if dir != "" {
+		w.kill()
+		f.startWorker(config)
+	}
+
+	network.Heal()
+	apitest.WantEqual(f.T, "attempt", result(f, ordinary).Attempt, 1)
+	f.until("the late result", func() bool { return !f.get(once).OutcomeUnknown })
+	apitest.WantEqual(f.T, "attempt", result(f, once).Attempt, 1)
+	result(f, f.enqueue(script{}))
 }
 
 func TestWorker_Drains(t *testing.T) {

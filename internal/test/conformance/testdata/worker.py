@@ -38,6 +38,7 @@ worker = escapement.Worker(
     labels=CONFIG["Labels"],
     resources=CONFIG["Resources"],
     patience=CONFIG["Patience"] / 1e9,
+    directory=CONFIG["Dir"] or None,
     drain_timeout=CONFIG["Drain"] / 1e9,
     **access,
 )
