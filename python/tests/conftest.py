@@ -21,6 +21,7 @@ class Stream:
 
     def __init__(self, attach):
         self.attach = attach
+        self.pings = queue.SimpleQueue()
         self.credits, self.pings = queue.SimpleQueue(), queue.SimpleQueue()
         self.outgoing = queue.SimpleQueue()
 
@@ -35,6 +36,7 @@ class Stream:
         try:
             for message in requests:
                 if message.HasField("ping"):
+                    self.pings.put(message.ping)
                     self.send(pong=pb.Pong(sent=message.ping.sent))
                     self.pings.put(message.ping)
                 elif message.HasField("credit"):

@@ -16,6 +16,7 @@ from ._blocking import POLL, Check, Closed, Supervisor, now, sleep, spawn
 from ._connection import MAX_MESSAGE, Backoff, Connection, error_of, logger
 from ._errors import Error
 from ._executor import Executor
+from ._load import Monitor
 from ._pool import Pool
 from ._schedules import Schedules
 
@@ -34,6 +35,7 @@ class _Stream:
         self.opened = self.heard = now()
         self.attached = self.retiring = False
         self.credit, self.next_ping = attach.credit, 0.0
+        self.round_trip = 0  # ns, of the last answered ping
         self.send(pb.FromWorker(attach=attach))
         self.node, call = connection.work(iter(self._outgoing.get, None))
         self._call: Any = call
@@ -80,6 +82,7 @@ class Session:
     ) -> None:
         self._connection, self._request, self._schedules = connection, request, schedules
         self._pool, self._executor = pool, executor
+        self._load = Monitor()
         self.id = 0
         self.retired = threading.Event()
         self._retiring = False
@@ -115,6 +118,7 @@ class Session:
         self._threads = [
             supervisor.spawn("session", self._maintain),
             supervisor.spawn("heartbeat", self._heartbeat),
+            supervisor.spawn("load", self._measure_load),
         ]
 
     def retire(self) -> None:
@@ -200,6 +204,7 @@ class Session:
             self._pool.revoke(message.cancel.ended)
         elif frame == "pong":
             pong = message.pong
+            stream.round_trip = int(now() * 1e9) - pong.sent - (pong.at - pong.got)
             self._pool.renew(pong.sent / 1e9)
             if now() - pong.sent / 1e9 < _STREAM_TIMEOUT:  # a delayed pong would skew the clock
                 outbound = pong.got_wall - pong.sent_wall
@@ -207,6 +212,11 @@ class Session:
                 self._executor.clock_offset = (outbound + inbound) // 2
         elif frame == "retired":
             self.retired.set()
+
+    def _measure_load(self) -> None:
+        # Each file read waits for the GIL again, which would delay the heartbeat thread.
+        while not self._closed.wait(_PING_INTERVAL):
+            self._load.sample(now())
 
     def _heartbeat(self) -> None:
         last = now()
@@ -231,6 +241,8 @@ class Session:
         if now() >= stream.next_ping:
             stream.next_ping = now() + _PING_INTERVAL
             ping = pb.Ping(sent=int(now() * 1e9), wall=time.time_ns(), said=self._pool.progress())
+            ping.round_trip = stream.round_trip
+            self._load.describe(ping)
             stream.send(pb.FromWorker(ping=ping))
         if (credit := self._pool.credit()) != stream.credit:
             stream.credit = credit
