@@ -323,6 +323,7 @@ func TestLongIncrementalBackup_RestoresWithoutLostHistoryFile(t *testing.T) {
 		if noError(t, err); len(report.Problems) != 1 || !strings.Contains(report.Problems[0], ".seg") {
 			t.Errorf("problems: %q, want the history file", report.Problems)
 		}
+		wantText(t, "were not restored: ", report.Warnings...)
 		restored := apitest.Start(t, apitest.Quiet, scheduler.WithDataDir(dir))
 		apitest.WantEqual(t, "pending runs", apitest.Live(t, restored), 5)
 		lost := slices.DeleteFunc(slices.Clone(s.finished), func(id scheduler.RunID) bool { return apitest.ErrOf(restored.Get(t.Context(), id)) == nil })
