@@ -170,7 +170,8 @@ def test_schedule_moved_from_file_to_cli(d):
     d.upgrade_node()
     write_schedules(d, YEARLY, {**YEARLY, "id": "added"})
     d.await_listed("added", "schedules", "list")  # the start's pruning is over
-    d.observe("schedules", "show", "report")
+    schedule = d.observe("schedules", "show", "report")
+    schedule.pop("findings", None)  # ce73d4f1 wrongly advised deleting it
 
 
 def check_job_variables(d, variables):
