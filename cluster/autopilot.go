@@ -118,7 +118,9 @@ func (a *raftAutopilot) logContactChanges(members raft.Configuration) {
 	a.peerStatuses.silent = make(map[string]bool)
 	for _, s := range members.Servers {
 		id := string(s.ID)
-		silent := a.outOfContactFor(id) > 0
+		// An election restarts the timeout, so only a status report ends the silence.
+		_, reported := a.peerStatuses.recent(id)
+		silent := a.outOfContactFor(id) > 0 || wasSilent[id] && !reported
 		a.peerStatuses.silent[id] = silent
 		if silent && !wasSilent[id] {
 			a.log.Warn("lost contact with node", keyPeer, id)
