@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"runtime"
@@ -73,6 +74,58 @@ func TestCommands_KeepLastValidVersion(t *testing.T) {
 			requests <- syscall.SIGHUP
 			want("c", "command_unavailable")
 		}
+	})
+}
+
+func TestCommands_StartFromFallback(t *testing.T) {
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		const path, typo = "commands.conf", "commands: [{task: a, timeuot: 1m}]\n"
+		load := func(fallback string) (*reload.Commands, error) {
+			read := func() ([]byte, error) { return os.ReadFile(path) }
+			return reload.Load(t.Context(), reload.Config{Path: path, Fallback: fallback, Read: read, Logger: slog.New(slog.DiscardHandler)})
+		}
+		wantInvalid := func(fallback string) {
+			t.Helper()
+			if _, err := load(fallback); !errors.As(err, new(*reload.InvalidError)) {
+				t.Errorf("with fallback %q: got %v, want an InvalidError", fallback, err)
+			}
+		}
+		// startAndRepair expects a start with the saved task, and then writes a valid file.
+		startAndRepair := func(saved, repaired string) {
+			t.Helper()
+			commands, err := load("saved.conf")
+			apitest.NoError(t, err)
+			node := apitest.Root.Node(apitest.Start(t, commands.Option()))
+			apitest.WantEqual(t, "task", string(commands.File().Commands[0].Task), saved)
+			apitest.WantEqual(t, "problem", node.Health().Problems[0].Kind, "commands_file_rejected")
+
+			writeText(t, path, requestsFile(repaired))
+			ctx, stop := context.WithTimeout(t.Context(), 3*time.Second)
+			defer stop()
+			commands.Watch(ctx, nil)
+			apitest.WantEqual(t, "task", string(commands.File().Commands[0].Task), repaired)
+			apitest.WantEqual(t, "problems", len(node.Health().Problems), 0)
+		}
+
+		writeText(t, path, typo)
+		wantInvalid("saved.conf")
+		writeText(t, path, requestsFile("a"))
+		wantInvalid("./" + path)
+		apitest.NoError(t, apitest.ErrOf(load("no-such-directory/saved.conf")))
+		apitest.NoError(t, apitest.ErrOf(load("saved.conf")))
+
+		writeText(t, path, typo)
+		wantInvalid("")
+		startAndRepair("a", "a")
+		apitest.NoError(t, os.Remove(path))
+		startAndRepair("a", "b")
+		writeText(t, path, typo)
+		startAndRepair("b", "c")
+
+		writeText(t, path, typo)
+		writeText(t, "saved.conf", "commands: [")
+		wantInvalid("saved.conf")
 	})
 }
 

@@ -25,6 +25,7 @@ import (
 // serveVariables are the settings that serve has besides those of every service.
 var serveVariables = []service.Variable{
 	{Name: "COMMANDS", Usage: "`file` that declares shell, container and HTTP tasks; reloaded when it changes"},
+	{Name: "COMMANDS_FALLBACK", Usage: "`file` in which to save the last valid commands, for a start with invalid ones"},
 }
 
 func (a *app) serveCommand() *cobra.Command {
@@ -87,7 +88,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) 
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	commands, err := a.loadCommands(ctx, cfg, env.Get("COMMANDS"), log)
+	commands, err := a.loadCommands(ctx, cfg, env, log)
 	if err != nil {
 		return err
 	}
@@ -122,9 +123,10 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) 
 	}})
 }
 
-func (a *app) loadCommands(ctx context.Context, cfg *service.Config, path string, log *slog.Logger) (*reload.Commands, error) {
+func (a *app) loadCommands(ctx context.Context, cfg *service.Config, env *service.Env, log *slog.Logger) (*reload.Commands, error) {
+	path, fallback := env.Get("COMMANDS"), env.Get("COMMANDS_FALLBACK")
 	read := func() ([]byte, error) { return readText(path, a.Stdin) }
-	commands, err := reload.Load(ctx, reload.Config{Path: path, Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log})
+	commands, err := reload.Load(ctx, reload.Config{Path: path, Fallback: fallback, Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log})
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
 		err = &exitError{err, exitUsage}
 	}

@@ -41,12 +41,16 @@ const (
 // Config locates a commands file.
 type Config struct {
 	Path   string                 // may be empty
-	Read   func() ([]byte, error) // returns its text; called again only for a regular file
+	Read   func() ([]byte, error) // returns its text; called only once for a pipe
 	Getenv func(string) string    // supplies secrets
 	Logger *slog.Logger
 
 	// Slots, if set, returns the concurrency for commands whose max_running add up to n.
 	Slots func(n int) int
+
+	// Fallback, if set, is where to keep a copy of the last valid version. [Load] uses the
+	// copy if the file is missing or invalid.
+	Fallback string
 }
 
 // Commands holds the last valid version of a commands file.
@@ -54,9 +58,10 @@ type Commands struct {
 	cfg     Config
 	feed    *node.HandlerFeed
 	file    atomic.Pointer[commandfile.File]
-	watched bool // it is a regular file, which unlike a pipe can be read again
+	watched bool // unlike a pipe, it can be read again
 
 	// Owned by Watch.
+	initial     snapshot // the file at startup
 	writes      settle.Tracker
 	observers   []func(*commandfile.File)
 	text        []byte           // of file
@@ -68,17 +73,26 @@ type Commands struct {
 // Load reads a commands file. A command that this machine cannot execute is not an error:
 // it is reported, and its runs fail. Load waits while the file is being written.
 func Load(ctx context.Context, cfg Config) (*Commands, error) {
-	c := &Commands{cfg: cfg}
-	var text []byte
-	if cfg.Path != "" {
-		info, err := os.Stat(cfg.Path)
-		c.watched = err == nil && info.Mode().IsRegular() && cfg.Path != "-"
-		if text, err = c.readInitial(ctx); err != nil {
-			return nil, err
-		}
+	if cfg.Fallback != "" && sameFile(cfg.Path, cfg.Fallback) {
+		return nil, &InvalidError{cfg.Path, errors.New("the commands file cannot be its own fallback")}
 	}
 
-	set, err := c.accept(text)
+	c := &Commands{cfg: cfg}
+	if cfg.Path != "" {
+		info, err := os.Stat(cfg.Path)
+		c.watched = cfg.Path != "-" && (err != nil || info.Mode().IsRegular())
+		c.initial.text, c.initial.err = c.readInitial(ctx)
+	}
+
+	var set *node.HandlerSet
+	err := c.initial.err
+	if err == nil {
+		set, err = c.accept(c.initial.text)
+	}
+	hasFallback := c.watched && cfg.Fallback != ""
+	if err != nil && hasFallback && ctx.Err() == nil {
+		set, err = c.acceptFallback(err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +166,7 @@ func (c *Commands) Watch(ctx context.Context, requests <-chan os.Signal) {
 	defer poll.Stop()
 	defer hostCheck.Stop()
 
-	handled := snapshot{text: c.text}
+	handled := c.initial
 	for previous := handled; ; {
 		select {
 		case <-ctx.Done():
@@ -258,6 +272,7 @@ func (c *Commands) accept(text []byte) (set *node.HandlerSet, err error) {
 	}
 	c.writes.Accept()
 	c.text, c.set = text, set
+	c.saveFallback()
 	c.file.Store(file)
 	for _, f := range c.observers {
 		f(file)

@@ -1,0 +1,56 @@
+package reload
+
+import (
+	"bytes"
+	"errors"
+	"os"
+
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/node"
+)
+
+// acceptFallback makes the saved copy the current version, in place of a file that was
+// rejected at startup. Without a usable copy, it returns rejected.
+func (c *Commands) acceptFallback(rejected error) (*node.HandlerSet, error) {
+	text, err := os.ReadFile(c.cfg.Fallback)
+	var set *node.HandlerSet
+	if err == nil {
+		set, err = c.accept(text)
+	}
+	if err != nil {
+		c.cfg.Logger.Warn("no usable copy of the commands file", keyPath, c.cfg.Fallback, keyError, err)
+		return nil, rejected
+	}
+
+	c.cfg.Logger.Error("commands file rejected; starting with its last valid version", keyPath, c.cfg.Path, keyError, rejected)
+	c.rejected = rejected
+	c.writes.EndStartup()
+	return set, nil
+}
+
+// saveFallback atomically replaces the saved copy with the current version. If that
+// fails, it deletes the copy, so that a restart cannot bring back replaced commands.
+func (c *Commands) saveFallback() {
+	path := c.cfg.Fallback
+	if path == "" || !c.watched {
+		return
+	}
+	if saved, err := os.ReadFile(path); err == nil && bytes.Equal(saved, c.text) {
+		return
+	}
+
+	err := disk.WriteFile(path+".tmp", bytes.NewReader(c.text))
+	if err == nil {
+		err = os.Rename(path+".tmp", path)
+	}
+	if err != nil {
+		err = errors.Join(err, os.Remove(path))
+		c.cfg.Logger.Error("failed to save a copy of the commands file", keyPath, path, keyError, err)
+	}
+}
+
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
