@@ -47,6 +47,7 @@ type Config struct {
 	retention       scheduler.Retention
 	webhooks        []console.Webhook
 	cluster         cluster.Config
+	statefulSet     *statefulSetMember // nil unless the node follows one
 	backup          backupConfig
 }
 
@@ -142,6 +143,7 @@ func LoadConfig(env *Env) (*Config, error) {
 	case mode == "worker" && len(cfg.grpc.nodes) == 0:
 		env.errorf("MODE=worker requires NODES")
 	}
+	cfg.statefulSet = loadStatefulSetMember(env, cfg)
 	checkNodeID(env, cfg)
 	if cfg.cluster.Handover {
 		env.requiredBy("CLUSTER_ADDR", "CLUSTER_HANDOVER")
@@ -209,13 +211,18 @@ func checkNodeID(env *Env, cfg *Config) {
 	for _, peer := range cfg.cluster.Peers {
 		ids = append(ids, peer.ID)
 	}
-	if cfg.Worker || len(ids) == 0 || slices.Contains(ids, cfg.nodeID) {
+	if cfg.Worker || cfg.statefulSet != nil || len(ids) == 0 || slices.Contains(ids, cfg.nodeID) {
+		return
+	}
+	if cfg.nodeID != "" {
+		env.errorf("node %q is not in CLUSTER_PEERS (%s): to add it to the cluster, list it there or use CLUSTER_JOIN instead; otherwise correct NODE_ID (--node-id)",
+			cfg.nodeID, strings.Join(ids, ", "))
 		return
 	}
 
 	entries, err := os.ReadDir(cfg.dataDir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "lost+found" })
-	if isNew := errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0; isNew || cfg.nodeID != "" {
+	if isNew := errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0; isNew {
 		env.errorf("set NODE_ID (--node-id) to this node's ID in CLUSTER_PEERS, one of %s", strings.Join(ids, ", "))
 	}
 }

@@ -24,6 +24,9 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	defer web.Close() //nolint:errcheck // the process is exiting
 
 	opts = slices.Concat(opts, app.Declarations, app.nodeOptions(cfg))
+	if cfg.statefulSet != nil {
+		opts = append(opts, cfg.statefulSet.options(ctx, cfg.cluster, app.Logger)...)
+	}
 	s, err := scheduler.New(append(opts, stopAfterDrain(web))...)
 	if err != nil {
 		return err
@@ -50,7 +53,12 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 		defer server.Stop()
 		endpoints = append(endpoints, serverEndpoint{cfg.grpc.addr, server.Serve})
 	}
-	return app.serveDuring(ctx, s.Run, endpoints...)
+
+	run := s.Run
+	if cfg.statefulSet != nil {
+		run = func(ctx context.Context) error { return cfg.statefulSet.run(ctx, s) }
+	}
+	return app.serveDuring(ctx, run, endpoints...)
 }
 
 func (app *App) nodeOptions(cfg *Config) []scheduler.Option {

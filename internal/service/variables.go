@@ -34,6 +34,7 @@ var Variables = []Variable{
 	{"CLUSTER_PEERS", "initial `members`, each as id=host:port"},
 	{"CLUSTER_JOIN", "`addresses` of a cluster to join"},
 	{"CLUSTER_HANDOVER", "hand a single node's data over to its replacement"},
+	{"STATEFULSET", "`name` of the Kubernetes StatefulSet whose pods are the cluster's nodes"},
 	{"GRPC_ADDR", "listen `address` for workers; needs WORKER_TOKEN"},
 	{"NODES", "`addresses` that a worker connects to"},
 	{"PATIENCE", "`time` for which a disconnected worker keeps its runs, from 10s (default) to 24h"},
