@@ -2,6 +2,7 @@ package combinations_test
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -17,17 +18,19 @@ func (w *world) overloads() bool { return w.drawn["Preemptible"] && len(w.hosts)
 // overloadOption makes p report poor health while it executes a slow run, so the load
 // follows a run that moves.
 func (w *world) overloadOption(p *process) scheduler.Option {
+	var busy atomic.Bool
 	slow := func(x *execution) bool { return x.process == p && x.to == never && now()-x.from > 3*time.Second }
 	return apitest.Root.Override(bridge.TestOverrides{
 		Dispatch: func(c *dispatch.Config) { c.MoveInterval = time.Second },
 		Load: func() load.Report {
-			health := load.Report{Score: 100}
-			w.locked(func() {
-				if slices.ContainsFunc(w.executions, slow) {
-					health.Lower(10, load.CPU)
-				}
-			})
-			return health
+			if w.mu.TryLock() { // checkers hold it while time passes, and waiting would stop the clock
+				busy.Store(slices.ContainsFunc(w.executions, slow))
+				w.mu.Unlock()
+			}
+			if busy.Load() {
+				return load.Report{Score: 10, Cause: load.CPU}
+			}
+			return load.Report{Score: 100}
 		},
 	})
 }
