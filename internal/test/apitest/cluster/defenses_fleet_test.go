@@ -362,12 +362,15 @@ func (f *fleet) count(result *fleetResult) {
 
 // awaitEndless checks that no endless run is left waiting, which the counts would not show.
 func (f *fleet) awaitEndless() {
-	s, ctx := f.liveNodes()[0], apitest.Context(f.t)
+	const limit = 61 * time.Minute // a suspect pauses for up to an hour
+	s := f.liveNodes()[0]
+	ctx, cancel := context.WithTimeout(f.t.Context(), limit)
+	defer cancel()
 	for r, err := range s.Runs(f.t.Context(), scheduler.RunFilter{Tasks: []string{endlessTask.Name()}}) {
 		for err == nil && r.State != scheduler.Running && !r.State.Final() {
 			if !clock.Sleep(ctx, time.Second) {
 				why, _ := s.Explain(f.t.Context(), r.ID)
-				f.t.Fatalf("a run is still waiting %v after the last fault: %s", apitest.HangTimeout, why.Reason)
+				f.t.Fatalf("a run is still waiting %v after the last fault: %s", limit, why.Reason)
 			}
 			r, err = s.Get(f.t.Context(), r.ID)
 		}

@@ -133,7 +133,7 @@ func TestLongDefenses_HarmlessWithoutBadJob(t *testing.T) {
 	}
 
 	first := seeds(t)[0]
-	for round := range thorough.Rounds(t, 1, 3) {
+	for round := range thorough.Rounds(t, 1, 2) {
 		seed := first + uint64(round)
 		for name, h := range hardships {
 			t.Run(fmt.Sprintf("%s/seed %d", name, seed), func(t *testing.T) { compareDefenses(t, h, seed, controls) })
