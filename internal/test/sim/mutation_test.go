@@ -28,7 +28,7 @@ var mutants = []struct {
 		{"store/apply_attempt.go", `r.State != Running || r.Fence != rep.Fence || r.Session != session {`, `r.State != Running {`},
 	}},
 	{"loss of a stopping worker counts as a crash", "./store TestEndLease_StoppingWorkerIsNotACrash", []patch{
-		{"store/apply_attempt.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
+		{"store/apply_attempt.go", `wasWaiting || ses != nil && ses.Stops`, `wasWaiting || ses != nil && ses.Slots > 1<<20`},
 	}},
 	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/workflows TestLongCleanup_WaitsForInterruptedWork", []patch{
 		{"store/apply_followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
