@@ -48,6 +48,27 @@ func ExampleWithLogger() {
 	// level=ERROR msg="run failed permanently" task=email.send attempt=2
 }
 
+func ExampleWithCrashReports() {
+	ctx := context.Background()
+	dir, err := os.MkdirTemp("", "scheduler")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+
+	s := begin(scheduler.WithDataDir(dir), scheduler.WithCrashReports(), scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+
+	// If a run crashed the previous process, its attempt now has the stack.
+	for _, p := range s.Health(ctx).Problems {
+		if p.Kind == "task_crashing" {
+			fmt.Println(p.Reason)
+		}
+	}
+	fmt.Println("recording")
+	// Output: recording
+}
+
 func ExampleWithMiddleware() {
 	ctx := context.Background()
 	s := begin(

@@ -88,6 +88,19 @@ func WithDrainTimeout(d time.Duration) Option {
 	})
 }
 
+// WithCrashReports records how this process dies, and reports it at the next start. An
+// unrecovered panic or fatal error in a goroutine that a run started is then charged to that
+// run alone, whose attempt shows the stack. Reboots and out-of-memory kills are reported as
+// such. The option needs [WithDataDir], or Config.Dir on a remote worker, and has no effect
+// otherwise. It may differ between nodes.
+//
+// It is off by default because it changes the whole process while the scheduler runs: it
+// replaces any [runtime/debug.SetCrashOutput], and adds tracebacklabels=1 to GODEBUG, so that
+// stack traces include profiler labels.
+func WithCrashReports() Option {
+	return optionFunc(func(c *schedulerConfig) { c.CrashReports = true })
+}
+
 // WithMiddleware wraps every attempt on this node in f. If the option is repeated,
 // the first function is outermost. [Current] identifies the run.
 //

@@ -365,6 +365,11 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 		v.Result = nil // holds the error's record for replay
 	}
 	for _, a := range m.Attempts {
+		for _, lost := range m.Lost {
+			if lost.Fence == a.Fence && lost.Error != "" {
+				a.Outcome, a.Error = store.OutcomeCrashed, lost.Error
+			}
+		}
 		v.Attempts = append(v.Attempts, Attempt{
 			Number: int(a.Number), Fence: a.Fence, Started: timeFromNanos(a.Started), Finished: timeFromNanos(a.Finished),
 			Outcome: a.Outcome.String(), Error: a.Error, Worker: a.Worker,

@@ -35,6 +35,7 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 // blameTitles holds, by kind of problem, what follows the subject in its alert's title.
 var blameTitles = map[string]string{
 	health.ScheduleRetrying.Kind(): "is failing", health.ScheduleStarved.Kind(): "cannot start", health.TaskFailing.Kind(): "keeps failing",
+	health.ProcessCrashed.Kind(): "crashed", health.ProcessOutOfMemory.Kind(): "ran out of memory",
 	health.SlotsHeld.Kind(): "is holding a worker's slots", health.WorkflowOversized.Kind(): "keeps adding steps", health.TaskCrashing.Kind(): "crashes its process",
 	health.TaskCrashHold.Kind(): "is held",
 }

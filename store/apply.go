@@ -22,6 +22,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 
 	s.queueTable.usage.sweep()
 	s.expireOmittedSteps()
+	s.expireExits()
 	clear(s.events)
 	s.events = s.events[:0]
 	s.admission.changes = s.admission.changes[:0]
@@ -125,7 +126,7 @@ func (s *State) execute(c *Command) Result {
 	case KindPutQueue:
 		return s.putQueue(c.Queue, c.QueuePart)
 	case KindOpenSession:
-		return s.sessionTable.open(c.Open)
+		return s.attempts.openSession(c.Open)
 	case KindSetDefaults:
 		return s.sessionTable.setDefaults(c.Defaults)
 	case KindEndSession:

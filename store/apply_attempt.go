@@ -228,6 +228,7 @@ func (h *attemptCommandHandler) recordFailure(r, n *Run, rep *Report) int64 {
 	}
 	if r.Spec.AtMostOnce && rep.Outcome.abandoned() {
 		n.More.Error, n.More.Typed = outcomeUnknown, nil
+		n.More.Panicked = n.More.Panicked && rep.Outcome != OutcomeCrashed // only the attempt keeps the stack
 	}
 	if h.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
 		n.More.FailedAttempts++
@@ -303,6 +304,9 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 	hasSteps := r.Steps() != nil && (r.Steps().Added > 0 || !h.AtLevel(Level2))
 	wasWaiting := r.Place != PlaceHeld && r.Interrupts < maxFreeInterrupts && (r.Spec.CrashBudget() > 1 || hasSteps)
 	ses := h.sessions.byID[r.Session]
+	if ses != nil {
+		rep.Error, rep.Panicked = ses.Exit.describe(e.Reason, r.Spec.Task, r.Fence)
+	}
 	spared := wasWaiting || ses != nil && ses.Stops
 	if format.Quarantine.Open(h) {
 		n.setQuarantine(e.Quarantine)
@@ -311,12 +315,14 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 	if spared {
 		rep.Outcome = OutcomeInterrupted
 		n.Interrupts++
+		h.recordLoss(r, &n, e)
 		h.fail(r, &n, &rep, false)
 		return Result{}
 	}
 
 	final := h.chargeCrash(r, &n, e)
-	if final {
+	h.recordLoss(r, &n, e)
+	if final && !rep.Panicked {
 		rep.Error += crashAdvice
 	}
 	h.fail(r, &n, &rep, final)

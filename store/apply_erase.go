@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"github.com/escapement-go/scheduler/internal/format"
 )
 
@@ -54,6 +56,7 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 		s.audit.redact(signaled)
 	}
 	if len(c.Runs) > 0 {
+		s.eraseExits(func(id RunID) bool { return slices.ContainsFunc(c.Runs, func(d DeletedRun) bool { return d.ID == id }) })
 		s.noteDeletion()
 		s.emit(Event{Kind: EventPruned})
 	}
@@ -98,6 +101,7 @@ func (s *stateMachineContext) noteDeletion() {
 func (s *State) purge(p *Purge) Result {
 	s.meta.Purge, s.meta.PurgeDue, s.meta.Unpurged = s.meta.Index, s.after(p.Delay), 0
 	s.meta.PurgeRedacts = format.AuditRedaction.Open(s)
+	s.eraseExits(func(id RunID) bool { return s.LiveRun(id) == nil })
 	s.emit(Event{Kind: EventPruned})
 	return Result{N: s.meta.Index}
 }

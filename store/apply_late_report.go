@@ -114,6 +114,9 @@ func (r *Run) withoutLostAttempt(attempts []Attempt) Run {
 	if last := len(attempts) - 1; last > 0 {
 		m.Attempts = slices.Clone(attempts[:last])
 	}
+	if at := r.findLoss(r.Fence); at >= 0 {
+		m.Lost = append([]LostAttempt(nil), m.Lost[:at]...)
+	}
 
 	if r.lastAttempt().Outcome == OutcomeInterrupted {
 		n.Interrupts -= min(n.Interrupts, 1)

@@ -531,6 +531,7 @@ type OpenSession struct {
 	Resources []Use  `msg:"rs,omitempty"` // worker capacity
 
 	Defaults *SetDefaults `msg:"td,omitempty"` // of its tasks; requires format level 3
+	Exit     *ProcessExit `msg:"ex,omitempty"` // of the previous process; requires format level 5
 
 	// These fields describe a remote worker. Node then holds the worker's name, in
 	// a separate namespace.

@@ -4402,8 +4402,8 @@ func (z *NewRun) Msgsize() (s int) {
 func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -4449,20 +4449,24 @@ func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Worker == false {
+	if z.Exit == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Process == 0 {
+	if z.Worker == false {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Patience == 0 {
+	if z.Process == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Patience == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -4556,16 +4560,29 @@ func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "ex"
+			o = append(o, 0xa2, 0x65, 0x78)
+			if z.Exit == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Exit.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Exit")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBool(o, z.Worker)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendUint64(o, z.Process)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendInt64(o, z.Patience)
@@ -4740,6 +4757,23 @@ func (z *OpenSession) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ex":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Exit = nil
+			} else {
+				if z.Exit == nil {
+					z.Exit = new(ProcessExit)
+				}
+				bts, err = z.Exit.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Exit")
+					return
+				}
+			}
 		case "w":
 			z.Worker, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -4772,7 +4806,7 @@ func (z *OpenSession) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *OpenSession) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Node) + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Node) + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Tasks {
 		s += msgp.StringPrefixSize + len(z.Tasks[za0001])
 	}
@@ -4797,6 +4831,12 @@ func (z *OpenSession) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Defaults.Msgsize()
+	}
+	s += 3
+	if z.Exit == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Exit.Msgsize()
 	}
 	s += 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.Int64Size
 	return

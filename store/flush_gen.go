@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(28)
-	var zb0001Mask uint32 /* 28 bits */
+	zb0001Len := uint32(29)
+	var zb0001Mask uint32 /* 29 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -322,25 +322,29 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Losses == nil {
+	if z.Exits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Cluster == "" {
+	if z.Losses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -483,6 +487,18 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+			// string "ex"
+			o = append(o, 0xa2, 0x65, 0x78)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
+			for za0003 := range z.Exits {
+				o, err = z.Exits[za0003].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Exits", za0003)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Losses == nil {
@@ -495,24 +511,24 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
-			for za0003 := range z.Nodes {
-				o, err = z.Nodes[za0003].MarshalMsg(o)
+			for za0004 := range z.Nodes {
+				o, err = z.Nodes[za0004].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0003)
+					err = msgp.WrapError(err, "Nodes", za0004)
 					return
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -527,7 +543,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -759,6 +775,25 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ex":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Exits")
+				return
+			}
+			if cap(z.Exits) >= int(zb0004) {
+				z.Exits = (z.Exits)[:zb0004]
+			} else {
+				z.Exits = make([]ProcessExit, zb0004)
+			}
+			for za0003 := range z.Exits {
+				bts, err = z.Exits[za0003].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Exits", za0003)
+					return
+				}
+			}
 		case "ls":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -783,21 +818,21 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "m":
-			var zb0004 uint32
-			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Nodes")
 				return
 			}
-			if cap(z.Nodes) >= int(zb0004) {
-				z.Nodes = (z.Nodes)[:zb0004]
+			if cap(z.Nodes) >= int(zb0005) {
+				z.Nodes = (z.Nodes)[:zb0005]
 			} else {
-				z.Nodes = make([]NodeRecord, zb0004)
+				z.Nodes = make([]NodeRecord, zb0005)
 			}
-			for za0003 := range z.Nodes {
-				bts, err = z.Nodes[za0003].UnmarshalMsg(bts)
+			for za0004 := range z.Nodes {
+				bts, err = z.Nodes[za0004].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0003)
+					err = msgp.WrapError(err, "Nodes", za0004)
 					return
 				}
 			}
@@ -812,14 +847,14 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Origin == nil {
 					z.Origin = new(Origin)
 				}
-				var zb0005 uint32
-				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0006 uint32
+				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Origin")
 					return
 				}
-				for zb0005 > 0 {
-					zb0005--
+				for zb0006 > 0 {
+					zb0006--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Origin")
@@ -904,6 +939,10 @@ func (z *Meta) Msgsize() (s int) {
 	for za0002 := range z.Crashing {
 		s += z.Crashing[za0002].Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0003 := range z.Exits {
+		s += z.Exits[za0003].Msgsize()
+	}
 	s += 3
 	if z.Losses == nil {
 		s += msgp.NilSize
@@ -911,8 +950,8 @@ func (z *Meta) Msgsize() (s int) {
 		s += z.Losses.Msgsize()
 	}
 	s += 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
-	for za0003 := range z.Nodes {
-		s += z.Nodes[za0003].Msgsize()
+	for za0004 := range z.Nodes {
+		s += z.Nodes[za0004].Msgsize()
 	}
 	s += 2
 	if z.Origin == nil {

@@ -34,6 +34,10 @@ func format5Records() map[string]record {
 	records["quarantined-run"] = &store.RunMore{Quarantine: &quarantine}
 	records["quarantine-end-lease"] = &store.EndLease{Run: id(1), Fence: 2, Quarantine: &quarantine}
 	records["loss-meta"] = &store.Meta{Losses: &store.LossHistory{Unexplained: 1, Recent: []int64{2}, Tasks: tasks, CrashedAt: 3, Cooldown: 4}}
+	exit := store.ProcessExit{Session: 1, Cause: store.ExitCrash, Summary: "panic", Task: "t", Queue: "q", Node: "n", Until: 2}
+	records["exit-open-session"] = &store.OpenSession{Node: "n", Exit: &exit}
+	records["exit-meta"] = &store.Meta{Exits: []store.ProcessExit{exit}}
+	records["exit-run"] = &store.RunMore{Lost: []store.LostAttempt{{Fence: 1, Shared: true, Interrupted: true, Blamed: true, Error: "panic"}}}
 	records["lost-session"] = &store.Session{Lost: true, Exit: &store.ProcessExit{Cause: store.ExitCrash, Report: "panic", Lived: 1, Run: id(2), Fence: 3, Task: "t"}}
 	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindLoseSession, Lose: &store.LoseSession{ID: 1, At: 2, Explained: true, Cooldown: 3, Tasks: tasks}})
 	lost := &store.Run{ID: store.RunID{1}, Spec: &store.Spec{Task: "pay"}, Fence: 7, More: &store.RunMore{LostFence: 7}}

@@ -35,35 +35,176 @@ func (z ExitCause) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *ProcessExit) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *LostAttempt) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
-	if z.Cause == 0 {
-		zb0001Len--
-		zb0001Mask |= 0x1
-	}
-	if z.Report == "" {
+	if z.Shared == false {
 		zb0001Len--
 		zb0001Mask |= 0x2
 	}
-	if z.Lived == 0 {
+	if z.Interrupted == false {
 		zb0001Len--
 		zb0001Mask |= 0x4
 	}
-	if z.Run.IsZero() {
+	if z.Blamed == false {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Fence == 0 {
+	if z.Error == "" {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Task == "" {
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "g"
+		o = append(o, 0xa1, 0x67)
+		o = msgp.AppendUint64(o, z.Fence)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendBool(o, z.Shared)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendBool(o, z.Interrupted)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			o = msgp.AppendBool(o, z.Blamed)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendString(o, z.Error)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LostAttempt) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "g":
+			z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fence")
+				return
+			}
+		case "s":
+			z.Shared, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Shared")
+				return
+			}
+		case "i":
+			z.Interrupted, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Interrupted")
+				return
+			}
+		case "b":
+			z.Blamed, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Blamed")
+				return
+			}
+		case "e":
+			z.Error, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Error")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LostAttempt) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Error)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *ProcessExit) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
+	_ = zb0001Mask
+	if z.Session == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Cause == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Summary == "" {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Report == "" {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Lived == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.Run.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Fence == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.Task == "" {
+		zb0001Len--
+		zb0001Mask |= 0x80
+	}
+	if z.Queue == "" {
+		zb0001Len--
+		zb0001Mask |= 0x100
+	}
+	if z.Node == "" {
+		zb0001Len--
+		zb0001Mask |= 0x200
+	}
+	if z.Until == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -71,21 +212,31 @@ func (z *ProcessExit) MarshalMsg(b []byte) (o []byte, err error) {
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
 		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendUint64(o, z.Session)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			o = msgp.AppendUint8(o, uint8(z.Cause))
 		}
-		if (zb0001Mask & 0x2) == 0 { // if not omitted
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendString(o, z.Summary)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendString(o, z.Report)
 		}
-		if (zb0001Mask & 0x4) == 0 { // if not omitted
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendInt64(o, z.Lived)
 		}
-		if (zb0001Mask & 0x8) == 0 { // if not omitted
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o, err = z.Run.MarshalMsg(o)
@@ -94,15 +245,30 @@ func (z *ProcessExit) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x10) == 0 { // if not omitted
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint64(o, z.Fence)
 		}
-		if (zb0001Mask & 0x20) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			o = msgp.AppendString(o, z.Task)
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendString(o, z.Queue)
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendString(o, z.Node)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendInt64(o, z.Until)
 		}
 	}
 	return
@@ -126,6 +292,12 @@ func (z *ProcessExit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			return
 		}
 		switch msgp.UnsafeString(field) {
+		case "s":
+			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Session")
+				return
+			}
 		case "c":
 			{
 				var zb0002 uint8
@@ -135,6 +307,12 @@ func (z *ProcessExit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 				z.Cause = ExitCause(zb0002)
+			}
+		case "m":
+			z.Summary, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Summary")
+				return
 			}
 		case "e":
 			z.Report, bts, err = msgp.ReadStringBytes(bts)
@@ -166,6 +344,24 @@ func (z *ProcessExit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Task")
 				return
 			}
+		case "q":
+			z.Queue, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Queue")
+				return
+			}
+		case "n":
+			z.Node, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Node")
+				return
+			}
+		case "u":
+			z.Until, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Until")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -180,6 +376,6 @@ func (z *ProcessExit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *ProcessExit) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Report) + 2 + msgp.Int64Size + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Task)
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint8Size + 2 + msgp.StringPrefixSize + len(z.Summary) + 2 + msgp.StringPrefixSize + len(z.Report) + 2 + msgp.Int64Size + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Node) + 2 + msgp.Int64Size
 	return
 }

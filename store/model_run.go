@@ -168,7 +168,8 @@ type RunMore struct {
 	Quarantine *Quarantine `msg:"qu,omitempty"` // level 5; see [Run.Quarantine]
 	Resolution *Resolution `msg:"rv,omitempty"` // level 4
 
-	LostFence uint64 `msg:"lf,omitempty"` // of the last lease that a remote worker lost; level 5
+	LostFence uint64        `msg:"lf,omitempty"` // of the last lease that a remote worker lost; level 5
+	Lost      []LostAttempt `msg:"la,omitempty"` // the last attempts that lost their worker; level 5
 
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
@@ -358,6 +359,9 @@ func (r *Run) storedSize() int64 {
 		}
 		evicted, resident := m.historyBytes()
 		n += evicted + resident
+		for i := range m.Lost {
+			n += len(m.Lost[i].Error)
+		}
 		if m.Resolution != nil {
 			n += 24 + len(m.Resolution.By) + len(m.Resolution.Note)
 		}

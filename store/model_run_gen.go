@@ -1174,8 +1174,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(39)
-	var zb0001Mask uint64 /* 39 bits */
+	zb0001Len := uint32(40)
+	var zb0001Mask uint64 /* 40 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1321,17 +1321,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Attempts == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1622,18 +1626,30 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
 		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
-			// string "a"
-			o = append(o, 0xa1, 0x61)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
-			for za0003 := range z.Attempts {
-				o, err = z.Attempts[za0003].MarshalMsg(o)
+			// string "la"
+			o = append(o, 0xa2, 0x6c, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
+			for za0003 := range z.Lost {
+				o, err = z.Lost[za0003].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Attempts", za0003)
+					err = msgp.WrapError(err, "Lost", za0003)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
+			for za0004 := range z.Attempts {
+				o, err = z.Attempts[za0004].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Attempts", za0004)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1646,7 +1662,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2068,22 +2084,41 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "LostFence")
 				return
 			}
-		case "a":
+		case "la":
 			var zb0007 uint32
 			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Lost")
+				return
+			}
+			if cap(z.Lost) >= int(zb0007) {
+				z.Lost = (z.Lost)[:zb0007]
+			} else {
+				z.Lost = make([]LostAttempt, zb0007)
+			}
+			for za0003 := range z.Lost {
+				bts, err = z.Lost[za0003].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Lost", za0003)
+					return
+				}
+			}
+		case "a":
+			var zb0008 uint32
+			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Attempts")
 				return
 			}
-			if cap(z.Attempts) >= int(zb0007) {
-				z.Attempts = (z.Attempts)[:zb0007]
+			if cap(z.Attempts) >= int(zb0008) {
+				z.Attempts = (z.Attempts)[:zb0008]
 			} else {
-				z.Attempts = make([]Attempt, zb0007)
+				z.Attempts = make([]Attempt, zb0008)
 			}
-			for za0003 := range z.Attempts {
-				bts, err = z.Attempts[za0003].UnmarshalMsg(bts)
+			for za0004 := range z.Attempts {
+				bts, err = z.Attempts[za0004].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Attempts", za0003)
+					err = msgp.WrapError(err, "Attempts", za0004)
 					return
 				}
 			}
@@ -2185,9 +2220,13 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Resolution.Msgsize()
 	}
-	s += 3 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
-	for za0003 := range z.Attempts {
-		s += z.Attempts[za0003].Msgsize()
+	s += 3 + msgp.Uint64Size + 3 + msgp.ArrayHeaderSize
+	for za0003 := range z.Lost {
+		s += z.Lost[za0003].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0004 := range z.Attempts {
+		s += z.Attempts[za0004].Msgsize()
 	}
 	s += 3
 	if z.Steps == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -62,7 +63,8 @@ type batchHandlerCall[In, Out any] struct {
 
 type batchItem[In, Out any] struct {
 	x      *Execution
-	inCall bool // guarded by the pool's mu
+	labels context.Context //nolint:containedctx // holds the profiler labels of x
+	inCall bool            // guarded by the pool's mu
 	in     In
 	out    Out
 	err    error
@@ -70,7 +72,7 @@ type batchItem[In, Out any] struct {
 
 // Do adds in to a batch and returns its result. ctx must derive from the handler's context.
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
-	m := &batchItem[In, Out]{x: Current(ctx), in: in}
+	m := &batchItem[In, Out]{x: Current(ctx), labels: ctx, in: in}
 	m.x.endPreparing(ctx)
 	resume := m.x.pauseHeartbeat() // while the batch collects
 	defer resume()
@@ -206,6 +208,7 @@ func (b *Batch[In, Out]) execute(g *batchHandlerCall[In, Out]) {
 		return
 	}
 	g.call.handler = func(ctx context.Context, _ *Execution) ([]byte, error) {
+		ctx = postmortem.LabelBatch(ctx, g.members[0].labels, len(in))
 		out, errs = b.call(g.context(ctx), in)
 		return nil, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -182,7 +183,7 @@ func panicStack(stack []byte) []byte {
 			return stack
 		}
 	}
-	return append(append(bytes.Clone(head), '\n'), below...)
+	return append([]byte(postmortem.PlainHeader(string(head))+"\n"), below...)
 }
 
 func (p *Pool) logFinished(x *Execution, rep *store.Report, took time.Duration) {

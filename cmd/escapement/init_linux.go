@@ -3,10 +3,19 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
 	"syscall"
+
+	"github.com/escapement-go/scheduler/internal/postmortem"
+)
+
+// If supervisedVariable is set, the descriptor supervisorFD is a pipe to the first process.
+const (
+	supervisedVariable = "_ESCAPEMENT_SUPERVISED"
+	supervisorFD       = 3
 )
 
 // actAsInit runs "escapement serve" as a child if this is the first process of a
@@ -15,6 +24,10 @@ import (
 // The first process inherits every orphan and must reap it. The scheduler cannot do that
 // itself: waiting for any child would take exit statuses from os/exec.
 func actAsInit() {
+	if os.Getppid() == 1 && os.Getenv(supervisedVariable) != "" {
+		syscall.CloseOnExec(supervisorFD)
+		postmortem.SetSupervisor(os.NewFile(supervisorFD, "supervisor"))
+	}
 	if os.Getpid() != 1 || !slices.Contains(os.Args[1:], "serve") {
 		return
 	}
@@ -38,8 +51,18 @@ func superviseSelf() (code int, err error) {
 	signal.Notify(signals, forwarded...)
 	defer signal.Stop(signals)
 
+	fromChild, toParent, err := os.Pipe()
+	if err != nil {
+		return 0, err
+	}
+
 	// In this session, a terminal would send the child its own copy of each signal.
-	pid, err := syscall.ForkExec(self, os.Args, &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}, Sys: &syscall.SysProcAttr{Setsid: true}})
+	pid, err := syscall.ForkExec(self, os.Args, &syscall.ProcAttr{
+		Env:   append(os.Environ(), supervisedVariable+"=1"),
+		Files: []uintptr{0, 1, 2, supervisorFD: toParent.Fd()},
+		Sys:   &syscall.SysProcAttr{Setsid: true},
+	})
+	_ = toParent.Close() // the child has its own copy
 	if err != nil {
 		return 0, err
 	}
@@ -56,9 +79,24 @@ func superviseSelf() (code int, err error) {
 			return 1, nil // no child is left
 		case reaped != pid:
 		case status.Signaled():
+			if status.Signal() == syscall.SIGKILL {
+				recordKill(fromChild)
+			}
 			return 128 + int(status.Signal()), nil
 		default:
 			return status.ExitStatus(), nil
 		}
+	}
+}
+
+// recordKill records whether the killed child ran out of memory, in the directory that it
+// has written to the pipe, if any.
+func recordKill(fromChild io.Reader) {
+	dir, err := io.ReadAll(fromChild)
+	if err == nil && len(dir) > 0 {
+		err = postmortem.RecordKill(string(dir))
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "Warning: cannot record why the scheduler was killed:", err)
 	}
 }

@@ -162,6 +162,8 @@ func details(omit ...string) tableRenderer {
 				case slices.Contains(omit, path):
 				case slices.Contains(userFields, name):
 					rows = append(rows, []string{path + ":", string(value)})
+				case name == "error" && string(jsonField(object, "panicked")) == "true":
+					rows = append(rows, stackRows(path+":", fieldText(name, value))...)
 				case bytes.HasPrefix(value, []byte("{")):
 					visit(path+".", value)
 				case bytes.HasPrefix(value, []byte("[{")):
@@ -178,6 +180,15 @@ func details(omit ...string) tableRenderer {
 		visit("", doc)
 		return appendSection(rows, tables)
 	}
+}
+
+// stackRows gives each line of a panic and its stack a row, of which the first has the label.
+func stackRows(label, text string) (rows [][]string) {
+	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' }) {
+		rows = append(rows, []string{label, strings.ReplaceAll(line, "\t", "    ")})
+		label = ""
+	}
+	return rows
 }
 
 // fieldText formats a field's value for display. It rewords "error" and "reason"

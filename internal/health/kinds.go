@@ -127,7 +127,15 @@ var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, Slot
 
 // urgent lists the kinds for which [Problem.Urgent] is true. Such a problem must derive
 // from the replicated state, so that it neither flickers nor ends with a restart.
-var urgent = []*Definition{TaskCrashing, TaskCrashHold, WorkersLost, WorkflowOversized}
+var urgent = []*Definition{TaskCrashing, TaskCrashHold, WorkersLost, WorkflowOversized, ProcessCrashed, ProcessOutOfMemory}
+
+// Deaths of processes that left a record.
+var (
+	TaskCrashedWith    = define("task_crashing/panic", Warning, Task, message.TaskCrashedWith)
+	ProcessCrashed     = define("process_crashed", Warning, Peer, message.ProcessCrashed)
+	ProcessCrashedWith = define("process_crashed/panic", Warning, Peer, message.ProcessCrashedWith)
+	ProcessOutOfMemory = define("out_of_memory", Warning, Peer, message.ProcessOutOfMemory)
+)
 
 // The node's other components.
 var (

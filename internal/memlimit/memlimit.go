@@ -1,4 +1,5 @@
-// Package memlimit measures how close the process is to its memory limit.
+// Package memlimit measures how close the process is to its memory limit, and counts the
+// kills that enforce it.
 package memlimit
 
 import (

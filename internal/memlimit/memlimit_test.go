@@ -64,3 +64,20 @@ func TestUsage_AnticipatesHeapGrowth(t *testing.T) {
 		}
 	}
 }
+
+func TestOOMCounter_ReadsOwnCgroup(t *testing.T) {
+	for _, c := range []struct{ group, fsType, file, text string }{
+		{"0::/a", "cgroup2", "memory.events", "oom 5\noom_kill 2\noom_group_kill 0\n"},
+		{"4:memory:/a", "cgroup", "memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n"},
+	} {
+		root := fstest.MapFS{
+			"proc/self/cgroup":    {Data: []byte(c.group)},
+			"proc/self/mountinfo": {Data: []byte("30 24 0:26 / /cg rw - " + c.fsType + " none rw")},
+			"cg/" + c.file:        {Data: []byte("oom_kill 9")},
+			"cg/a/" + c.file:      {Data: []byte(c.text)},
+		}
+		if got, ok := readOOMCounter(root, findOOMCounter(root)); got != 2 || !ok {
+			t.Errorf("%s: got %d, %t; want 2", c.fsType, got, ok)
+		}
+	}
+}

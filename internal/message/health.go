@@ -156,3 +156,11 @@ const (
 	MoreUnschedulableTasks = "additional tasks without a worker: %d"
 	MoreStuckHandlers      = "additional handlers ignoring context cancellation: %d"
 )
+
+// Deaths of processes that left a record.
+const (
+	TaskCrashedWith    = "task %q crashed its process in the last hour (crashes: %d): %s"
+	ProcessCrashed     = "the process of %q restarted after a crash outside any run; see its log"
+	ProcessCrashedWith = "the process of %q restarted after a crash outside any run: %s"
+	ProcessOutOfMemory = "the process of %q restarted after running out of memory; raise its memory limit or lower its concurrency"
+)

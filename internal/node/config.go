@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -66,6 +67,10 @@ type Config struct {
 	Offsite      backup.OffsiteUploader // nil if disabled
 	BackupKeys   crypt.Keys             // for every kind of backup
 	AutoRestore  bool                   // restore the latest backup instead of creating an empty cluster
+
+	// CrashReports makes a node or remote worker that has a directory set Recorder.
+	CrashReports bool
+	Recorder     *postmortem.Recorder
 
 	// Declare stores the schedules and other settings declared in the application's
 	// code. It runs after the node has joined and before it accepts calls.

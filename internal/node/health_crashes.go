@@ -18,7 +18,7 @@ func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Proble
 		if c.BlamedUntil() <= now {
 			continue
 		}
-		p := health.TaskCrashing.New(c.Task, c.Task, c.Crashes)
+		p := d.describeCrashes(c)
 		if !c.Run.IsZero() {
 			p.Run = c.Run.String()
 		}

@@ -62,8 +62,19 @@ func (w *localWorker) openSession(ctx context.Context) error {
 	if !stores {
 		w.unregistered, open.Defaults = open.Defaults, nil
 	}
-	if w.session, err = w.replica.Raft().OpenSession(ctx, open); err != nil || w.journal == nil {
+	exit, clusterID := w.cfg.Recorder.Previous()
+	open.Exit, err = storableExit(ctx, w.replica, exit, clusterID)
+	if err != nil {
 		return err
+	}
+
+	w.session, err = w.replica.Raft().OpenSession(ctx, open)
+	if err != nil {
+		return err
+	}
+	w.cfg.Recorder.Start(ctx, w.replica.Meta().Cluster, w.session)
+	if w.journal == nil {
+		return nil
 	}
 	return w.journal.SetSession(w.session)
 }

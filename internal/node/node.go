@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
@@ -71,6 +72,9 @@ func New(cfg Config) (*Node, error) {
 	tel, err := telemetry.New(cfg.Meters, cfg.Tracers, cfg.LogHandler)
 	if err != nil {
 		return nil, fmt.Errorf("telemetry: %w", err)
+	}
+	if cfg.CrashReports {
+		cfg.Recorder = postmortem.New(cfg.Dir, tel.Logger())
 	}
 	n := &Node{
 		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(),

@@ -26,7 +26,7 @@ func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 	handlers := make(map[string]worker.Handler, len(c.Handlers))
 	for task, f := range c.Handlers {
 		if task != store.Locks { // internal handler
-			f = tracer.wrap(withMiddleware(f, c.Middleware))
+			f = withCrashLabel(tracer.wrap(withMiddleware(f, c.Middleware)), c.Recorder)
 		}
 		handlers[task] = f
 	}

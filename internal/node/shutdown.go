@@ -89,6 +89,7 @@ func (n *Node) stopLoops(context.Context) error {
 const closeTimeout = 10 * time.Second
 
 func (n *Node) closeLog(ctx context.Context) (err error) {
+	n.cfg.Recorder.Stop() // while the directory is still locked
 	if n.Replica.Raft() != nil {
 		graceCtx, cancel := withGrace(ctx, closeTimeout)
 		defer cancel()

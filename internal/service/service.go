@@ -59,6 +59,7 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 	opts := []scheduler.Option{
 		scheduler.WithApp(app.Name, cfg.generation),
 		scheduler.WithLogger(app.Logger),
+		scheduler.WithCrashReports(),
 		scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(exporter), metric.WithCardinalityLimit(0))),
 		scheduler.WithConcurrency(cfg.concurrency),
 		scheduler.WithDrainTimeout(cfg.drainTimeout),

@@ -221,6 +221,23 @@ func (g *Generator) complete(s *store.State) store.Command {
 	return store.Command{Kind: store.KindComplete, Complete: c}
 }
 
+// reportExit generates a session whose predecessor died with r, or with a run that has
+// already lost its lease.
+func (g *Generator) reportExit(s *store.State, r *store.Run) store.Command {
+	if _, pending := g.pickRunInState(s, store.Scheduled); pending != nil && pending.Fence != 0 {
+		r = pending
+	}
+	c := g.openSession()
+	c.Open.Exit = &store.ProcessExit{Session: r.Session, Cause: store.ExitCause(g.rng.IntN(4))}
+	if !g.oneIn(3) {
+		c.Open.Exit = &store.ProcessExit{
+			Session: r.Session, Cause: store.ExitCrash, Summary: "panic", Report: "panic and stack",
+			Task: r.Spec.Task, Queue: r.Spec.Queue, Run: r.ID, Fence: r.Fence,
+		}
+	}
+	return c
+}
+
 func (g *Generator) endLease(s *store.State) store.Command {
 	id, r := g.pickRunInState(s, store.Running)
 	e := &store.EndLease{Run: id, Reason: "worker lost", Backoff: g.rng.Int64N(1e9)}
@@ -240,6 +257,8 @@ func (g *Generator) endLease(s *store.State) store.Command {
 			return store.Command{Kind: store.KindLoseSession, Lose: lose}
 		case 1, 2:
 			e.Quarantine = &q
+		case 3, 4:
+			return g.reportExit(s, r)
 		}
 	}
 	return store.Command{Kind: store.KindEndLease, EndLease: e}

@@ -43,7 +43,7 @@ type Config struct {
 	// unreliable networks. Range: 10 s (the default) to [MaxPatience].
 	Patience time.Duration
 	// Dir is a directory for results that no node has acknowledged yet, so that
-	// they survive a restart. It also stores the generated Name.
+	// they survive a restart. It also stores the generated Name and crash reports.
 	// Each worker needs its own. Default: results are buffered in memory.
 	Dir string
 	// Codec must match the application's [scheduler.WithCodec]. Default: none.

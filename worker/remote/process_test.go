@@ -40,6 +40,8 @@ func runRole(as, address, dir string) error {
 		stop()
 	}()
 	switch as {
+	case "reporting":
+		return runReportingProcess(ctx, address, dir)
 	case "crashing", "frozen", "dies before", "dies after":
 		return runFaultyWorker(ctx, as, address)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
@@ -98,6 +99,9 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 
 	client := newClient(cfg, nodes)
 	set.Codec = client.recordCodec
+	if set.CrashReports {
+		set.Recorder = postmortem.New(cfg.Dir, tel.Logger())
+	}
 	w := &Worker{
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, declarations: declarations, client: client,
 		spool: &runResultSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
@@ -163,6 +167,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	}
 	w.tel.Start()
 	defer func() {
+		w.opts.Recorder.Stop()
 		w.client.Close()
 		if err = errors.Join(err, w.tel.Close()); err != nil {
 			err = fmt.Errorf("remote: worker %q: %w", w.name, err)
@@ -253,7 +258,7 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(current.Handlers)), Slots: uint32(w.opts.Slots),
 		Queues: current.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: len(w.opts.Batched) > 0,
 		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
-		DefaultRecords: defaults,
+		DefaultRecords: defaults, PreviousExit: encodeExit(w.opts.Recorder.Previous()),
 	}
 	for _, l := range w.opts.WorkerLabels() {
 		req.Labels[l.Key] = l.Value
@@ -270,6 +275,7 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		if err == nil {
 			w.session.Store(res.Session)
 			w.cluster = res.Cluster
+			w.opts.Recorder.Start(ctx, res.Cluster, res.Session)
 			if res.DefaultsStored {
 				w.lacksDefaults.Store(0)
 			} else {

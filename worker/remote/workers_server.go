@@ -61,9 +61,13 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
+	exit, err := w.previousExit(ctx, q)
+	if err != nil {
+		return nil, statusOf(err)
+	}
 	id, stored, err := w.node.RemoteWorkers.OpenWorker(ctx, store.OpenSession{
 		Node: q.Name, Process: q.Process, Tasks: q.Tasks, Slots: q.Slots, Packs: q.Packs, Uses: q.Queues, App: q.App, Gen: q.Generation,
-		Patience: q.Patience, Labels: labels, Resources: resources, Defaults: defaults,
+		Patience: q.Patience, Labels: labels, Resources: resources, Defaults: defaults, Exit: exit,
 	}, q.Last)
 	if err != nil {
 		return nil, statusOf(err)

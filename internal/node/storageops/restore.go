@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/disk"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -106,6 +107,7 @@ const (
 var leftoverPatterns = []string{
 	restoringFile, StateFile, HistoryDir, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
 	JournalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile, restoreWarningsFile, catchUpFile,
+	postmortem.StatusFile, postmortem.CrashFile,
 }
 
 // removeLeftovers deletes the files that an interrupted restore left in dir. If dir

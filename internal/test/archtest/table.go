@@ -45,7 +45,7 @@ var Escapement = ImportPolicy{
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
 			"internal/node/...", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
-			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/stall", "internal/workerbridge",
+			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/postmortem", "internal/stall", "internal/workerbridge",
 			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/backup/replay",
 		}},
 
@@ -59,6 +59,7 @@ var Escapement = ImportPolicy{
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "worker", "internal/runspec", "internal/workflow", "internal/workflow/retryplan",
 		}},
 		{Path: "internal/node/storageops", May: []string{
+			"internal/postmortem",
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "store/boltstore", "store/memstore",
 			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/throttle",
 		}},
@@ -96,7 +97,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/seglog"},
 		{Path: "internal/typederr", May: []string{"store"}},
 		{Path: "internal/workerbridge", May: []string{"store"}},
-		{Path: "worker", May: []string{"store", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
+		{Path: "worker", May: []string{"store", "internal/postmortem", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "internal/format", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},
@@ -133,13 +134,14 @@ var Escapement = ImportPolicy{
 		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
 		{Path: "internal/spawn"},
+		{Path: "internal/postmortem", May: []string{"store", "internal/memlimit"}},
 		{Path: "internal/stall"},
 		{Path: "internal/telemetry", May: []string{"store"}},
 
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
@@ -175,7 +177,7 @@ var Escapement = ImportPolicy{
 		}},
 
 		// The command-line tool.
-		{Path: "cmd/escapement", May: []string{"internal/cli"}},
+		{Path: "cmd/escapement", May: []string{"internal/cli", "internal/postmortem"}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
 			"internal/commandfile", "internal/reload", "internal/service", "internal/runspec",

@@ -49,7 +49,21 @@ class OpenRequest(_Message):
     packs: _b.bool
     defaults: _abc.Mapping[_b.str, _b.str]
     default_records: _b.bytes
-    def __init__(self, *, name: _b.str = ..., tasks: _abc.Iterable[_b.str] = ..., slots: _b.int = ..., process: _b.int = ..., last: _b.int = ..., patience: _b.int = ..., app: _b.str = ..., generation: _b.int = ..., queues: _abc.Iterable[_b.str] = ..., level: _b.int = ..., labels: _abc.Mapping[_b.str, _b.str] = ..., resources: _abc.Mapping[_b.str, _b.int] = ..., packs: _b.bool = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ...) -> None: ...
+    previous_exit: ProcessExit
+    def __init__(self, *, name: _b.str = ..., tasks: _abc.Iterable[_b.str] = ..., slots: _b.int = ..., process: _b.int = ..., last: _b.int = ..., patience: _b.int = ..., app: _b.str = ..., generation: _b.int = ..., queues: _abc.Iterable[_b.str] = ..., level: _b.int = ..., labels: _abc.Mapping[_b.str, _b.str] = ..., resources: _abc.Mapping[_b.str, _b.int] = ..., packs: _b.bool = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ..., previous_exit: ProcessExit = ...) -> None: ...
+
+class ProcessExit(_Message):
+    cluster: _b.str
+    session: _b.int
+    cause: _b.int
+    lived: _b.int
+    summary: _b.str
+    report: _b.str
+    task: _b.str
+    queue: _b.str
+    run: _b.bytes
+    fence: _b.int
+    def __init__(self, *, cluster: _b.str = ..., session: _b.int = ..., cause: _b.int = ..., lived: _b.int = ..., summary: _b.str = ..., report: _b.str = ..., task: _b.str = ..., queue: _b.str = ..., run: _b.bytes = ..., fence: _b.int = ...) -> None: ...
 
 class OpenResponse(_Message):
     session: _b.int

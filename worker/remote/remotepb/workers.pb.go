@@ -115,7 +115,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22, 0}
+	return file_workers_proto_rawDescGZIP(), []int{23, 0}
 }
 
 type Ended_Why int32
@@ -170,7 +170,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29, 0}
+	return file_workers_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Report_Outcome int32
@@ -246,7 +246,7 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30, 0}
+	return file_workers_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type AppendItemsRequest struct {
@@ -576,6 +576,7 @@ type OpenRequest struct {
 	// If workers disagree, app, generation and last decide; see docs/workers.md.
 	Defaults       map[string]string `protobuf:"bytes,30,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	DefaultRecords []byte            `protobuf:"bytes,31,opt,name=default_records,json=defaultRecords,proto3" json:"default_records,omitempty"` // replaces defaults with an encoded command; Go workers only
+	PreviousExit   *ProcessExit      `protobuf:"bytes,40,opt,name=previous_exit,json=previousExit,proto3" json:"previous_exit,omitempty"`       // optional; ignored if it is invalid or the cluster cannot store it
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -715,6 +716,131 @@ func (x *OpenRequest) GetDefaultRecords() []byte {
 	return nil
 }
 
+func (x *OpenRequest) GetPreviousExit() *ProcessExit {
+	if x != nil {
+		return x.PreviousExit
+	}
+	return nil
+}
+
+// ProcessExit describes the death of the worker's previous process. It may be repeated.
+type ProcessExit struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"` // from the OpenResponse of that process, like session
+	Session uint64                 `protobuf:"varint,2,opt,name=session,proto3" json:"session,omitempty"`
+	Cause   uint32                 `protobuf:"varint,3,opt,name=cause,proto3" json:"cause,omitempty"`    // 0: unknown; 1: crash; 2: out of memory; 3: reboot
+	Lived   int64                  `protobuf:"varint,4,opt,name=lived,proto3" json:"lived,omitempty"`    // upper bound of the time from Open to its death; 0: unknown
+	Summary string                 `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"` // of a crash, in one line; cut to 512 bytes
+	Report  string                 `protobuf:"bytes,6,opt,name=report,proto3" json:"report,omitempty"`   // the error and stack of a crash; cut to 4 KiB
+	// The attempt that caused the crash, if that is certain. Omit run and fence for a batch.
+	Task          string `protobuf:"bytes,7,opt,name=task,proto3" json:"task,omitempty"`
+	Queue         string `protobuf:"bytes,8,opt,name=queue,proto3" json:"queue,omitempty"`
+	Run           []byte `protobuf:"bytes,9,opt,name=run,proto3" json:"run,omitempty"`
+	Fence         uint64 `protobuf:"varint,10,opt,name=fence,proto3" json:"fence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProcessExit) Reset() {
+	*x = ProcessExit{}
+	mi := &file_workers_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProcessExit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProcessExit) ProtoMessage() {}
+
+func (x *ProcessExit) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProcessExit.ProtoReflect.Descriptor instead.
+func (*ProcessExit) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ProcessExit) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *ProcessExit) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *ProcessExit) GetCause() uint32 {
+	if x != nil {
+		return x.Cause
+	}
+	return 0
+}
+
+func (x *ProcessExit) GetLived() int64 {
+	if x != nil {
+		return x.Lived
+	}
+	return 0
+}
+
+func (x *ProcessExit) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *ProcessExit) GetReport() string {
+	if x != nil {
+		return x.Report
+	}
+	return ""
+}
+
+func (x *ProcessExit) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *ProcessExit) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *ProcessExit) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *ProcessExit) GetFence() uint64 {
+	if x != nil {
+		return x.Fence
+	}
+	return 0
+}
+
 type OpenResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Session    uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -730,7 +856,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +868,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +881,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{6}
+	return file_workers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OpenResponse) GetSession() uint64 {
@@ -797,7 +923,7 @@ type SetDefaultsRequest struct {
 
 func (x *SetDefaultsRequest) Reset() {
 	*x = SetDefaultsRequest{}
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +935,7 @@ func (x *SetDefaultsRequest) String() string {
 func (*SetDefaultsRequest) ProtoMessage() {}
 
 func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +948,7 @@ func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{7}
+	return file_workers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetDefaultsRequest) GetSession() uint64 {
@@ -854,7 +980,7 @@ type SetDefaultsResponse struct {
 
 func (x *SetDefaultsResponse) Reset() {
 	*x = SetDefaultsResponse{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +992,7 @@ func (x *SetDefaultsResponse) String() string {
 func (*SetDefaultsResponse) ProtoMessage() {}
 
 func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +1005,7 @@ func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{9}
 }
 
 // DeclareRequest lists everything that an application declares.
@@ -898,7 +1024,7 @@ type DeclareRequest struct {
 
 func (x *DeclareRequest) Reset() {
 	*x = DeclareRequest{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1036,7 @@ func (x *DeclareRequest) String() string {
 func (*DeclareRequest) ProtoMessage() {}
 
 func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1049,7 @@ func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
 func (*DeclareRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeclareRequest) GetSession() uint64 {
@@ -987,7 +1113,7 @@ type ScheduleFile struct {
 
 func (x *ScheduleFile) Reset() {
 	*x = ScheduleFile{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1125,7 @@ func (x *ScheduleFile) String() string {
 func (*ScheduleFile) ProtoMessage() {}
 
 func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1138,7 @@ func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
 func (*ScheduleFile) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ScheduleFile) GetName() string {
@@ -1039,7 +1165,7 @@ type ScheduleRecord struct {
 
 func (x *ScheduleRecord) Reset() {
 	*x = ScheduleRecord{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1177,7 @@ func (x *ScheduleRecord) String() string {
 func (*ScheduleRecord) ProtoMessage() {}
 
 func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1190,7 @@ func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
 func (*ScheduleRecord) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ScheduleRecord) GetCommand() []byte {
@@ -1091,7 +1217,7 @@ type DeclareResponse struct {
 
 func (x *DeclareResponse) Reset() {
 	*x = DeclareResponse{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1229,7 @@ func (x *DeclareResponse) String() string {
 func (*DeclareResponse) ProtoMessage() {}
 
 func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1242,7 @@ func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
 func (*DeclareResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeclareResponse) GetWarnings() []string {
@@ -1148,7 +1274,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1286,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1299,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -1265,7 +1391,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1403,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1416,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -1421,7 +1547,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1559,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1572,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -1481,7 +1607,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1619,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1632,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -1584,7 +1710,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1722,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1735,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -1650,7 +1776,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1788,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1801,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -1753,7 +1879,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1765,7 +1891,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1904,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -1811,7 +1937,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +1949,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +1962,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 type Attached struct {
@@ -1849,7 +1975,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1987,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +2000,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -1901,7 +2027,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2039,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2052,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -1947,7 +2073,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1959,7 +2085,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1972,7 +2098,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -2028,7 +2154,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2166,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2179,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -2192,7 +2318,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2330,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2343,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -2240,7 +2366,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2252,7 +2378,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2265,7 +2391,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -2312,7 +2438,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2450,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2463,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 type Lease struct {
@@ -2350,7 +2476,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2488,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2501,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -2403,7 +2529,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2415,7 +2541,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2428,7 +2554,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -2470,7 +2596,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2608,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2621,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Report) GetRun() []byte {
@@ -2579,7 +2705,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2717,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2730,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -2637,7 +2763,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2775,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2788,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -2684,7 +2810,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2822,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2835,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -2748,7 +2874,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2886,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2899,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 type SayRequest struct {
@@ -2786,7 +2912,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2798,7 +2924,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2811,7 +2937,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -2842,7 +2968,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +2980,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +2993,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -2918,7 +3044,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3056,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3069,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -2989,7 +3115,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3127,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3140,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 type WaitRequest struct {
@@ -3030,7 +3156,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3042,7 +3168,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3055,7 +3181,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -3102,7 +3228,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3114,7 +3240,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3127,7 +3253,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -3161,7 +3287,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3299,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3312,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -3373,7 +3499,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3385,7 +3511,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3398,7 +3524,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -3473,7 +3599,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3611,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3624,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -3516,7 +3642,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3528,7 +3654,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3667,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -3560,7 +3686,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3572,7 +3698,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3585,7 +3711,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -3632,7 +3758,7 @@ type NamedRun struct {
 
 func (x *NamedRun) Reset() {
 	*x = NamedRun{}
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3770,7 @@ func (x *NamedRun) String() string {
 func (*NamedRun) ProtoMessage() {}
 
 func (x *NamedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3783,7 @@ func (x *NamedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
 func (*NamedRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{46}
+	return file_workers_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *NamedRun) GetId() []byte {
@@ -3719,7 +3845,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3857,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3870,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{47}
+	return file_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
@@ -3772,7 +3898,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3784,7 +3910,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3797,7 +3923,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{48}
+	return file_workers_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -3830,7 +3956,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +3968,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +3981,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{49}
+	return file_workers_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -3876,7 +4002,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +4014,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +4027,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{50}
+	return file_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FindRequest) GetTask() string {
@@ -3934,7 +4060,7 @@ type FindResponse struct {
 
 func (x *FindResponse) Reset() {
 	*x = FindResponse{}
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4072,7 @@ func (x *FindResponse) String() string {
 func (*FindResponse) ProtoMessage() {}
 
 func (x *FindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4085,7 @@ func (x *FindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
 func (*FindResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{51}
+	return file_workers_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FindResponse) GetRun() []byte {
@@ -3981,7 +4107,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3993,7 +4119,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4006,7 +4132,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{52}
+	return file_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WatchRequest) GetRun() []byte {
@@ -4041,7 +4167,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4053,7 +4179,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4066,7 +4192,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{53}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WatchResponse) GetNext() *WatchRequest {
@@ -4099,7 +4225,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4111,7 +4237,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4124,7 +4250,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{54}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -4144,7 +4270,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4156,7 +4282,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4169,7 +4295,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{55}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -4194,7 +4320,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4332,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4345,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{56}
+	return file_workers_proto_rawDescGZIP(), []int{57}
 }
 
 type SignalRequest struct {
@@ -4234,7 +4360,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4246,7 +4372,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4259,7 +4385,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{57}
+	return file_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -4303,7 +4429,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4315,7 +4441,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4328,7 +4454,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{58}
+	return file_workers_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -4369,7 +4495,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4381,7 +4507,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4394,7 +4520,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{59}
+	return file_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -4420,7 +4546,7 @@ type UpdateResponse struct {
 
 func (x *UpdateResponse) Reset() {
 	*x = UpdateResponse{}
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4432,7 +4558,7 @@ func (x *UpdateResponse) String() string {
 func (*UpdateResponse) ProtoMessage() {}
 
 func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4445,7 +4571,7 @@ func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
 func (*UpdateResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{60}
+	return file_workers_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *UpdateResponse) GetRun() []byte {
@@ -4466,7 +4592,7 @@ type AwaitReplyRequest struct {
 
 func (x *AwaitReplyRequest) Reset() {
 	*x = AwaitReplyRequest{}
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4604,7 @@ func (x *AwaitReplyRequest) String() string {
 func (*AwaitReplyRequest) ProtoMessage() {}
 
 func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4617,7 @@ func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{61}
+	return file_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AwaitReplyRequest) GetRun() []byte {
@@ -4524,7 +4650,7 @@ type AwaitReplyResponse struct {
 
 func (x *AwaitReplyResponse) Reset() {
 	*x = AwaitReplyResponse{}
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4536,7 +4662,7 @@ func (x *AwaitReplyResponse) String() string {
 func (*AwaitReplyResponse) ProtoMessage() {}
 
 func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4549,7 +4675,7 @@ func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{62}
+	return file_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AwaitReplyResponse) GetReply() []byte {
@@ -4571,7 +4697,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4583,7 +4709,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4596,7 +4722,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{63}
+	return file_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -4637,7 +4763,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4649,7 +4775,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4662,7 +4788,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{64}
+	return file_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -4686,7 +4812,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4698,7 +4824,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4711,7 +4837,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{65}
+	return file_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Fault) GetName() string {
@@ -4761,7 +4887,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4773,7 +4899,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4786,7 +4912,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{66}
+	return file_workers_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -4819,7 +4945,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4831,7 +4957,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4844,7 +4970,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{67}
+	return file_workers_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -4862,7 +4988,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5000,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5013,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{68}
+	return file_workers_proto_rawDescGZIP(), []int{69}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
@@ -4915,7 +5041,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05value\x18\x04 \x01(\fR\x05value\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x05 \x01(\rR\n" +
-	"checkpoint\"\xbb\x05\n" +
+	"checkpoint\"\xfc\x05\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05tasks\x18\x02 \x03(\tR\x05tasks\x12\x14\n" +
@@ -4934,7 +5060,8 @@ const file_workers_proto_rawDesc = "" +
 	"\tresources\x18\f \x03(\v2).escapement.v1.OpenRequest.ResourcesEntryR\tresources\x12\x14\n" +
 	"\x05packs\x18\r \x01(\bR\x05packs\x12D\n" +
 	"\bdefaults\x18\x1e \x03(\v2(.escapement.v1.OpenRequest.DefaultsEntryR\bdefaults\x12'\n" +
-	"\x0fdefault_records\x18\x1f \x01(\fR\x0edefaultRecords\x1a9\n" +
+	"\x0fdefault_records\x18\x1f \x01(\fR\x0edefaultRecords\x12?\n" +
+	"\rprevious_exit\x18( \x01(\v2\x1a.escapement.v1.ProcessExitR\fpreviousExit\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
@@ -4943,7 +5070,19 @@ const file_workers_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a;\n" +
 	"\rDefaultsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8c\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x01\n" +
+	"\vProcessExit\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
+	"\asession\x18\x02 \x01(\x04R\asession\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\rR\x05cause\x12\x14\n" +
+	"\x05lived\x18\x04 \x01(\x03R\x05lived\x12\x18\n" +
+	"\asummary\x18\x05 \x01(\tR\asummary\x12\x16\n" +
+	"\x06report\x18\x06 \x01(\tR\x06report\x12\x12\n" +
+	"\x04task\x18\a \x01(\tR\x04task\x12\x14\n" +
+	"\x05queue\x18\b \x01(\tR\x05queue\x12\x10\n" +
+	"\x03run\x18\t \x01(\fR\x03run\x12\x14\n" +
+	"\x05fence\x18\n" +
+	" \x01(\x04R\x05fence\"\x8c\x01\n" +
 	"\fOpenResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1f\n" +
 	"\vmax_payload\x18\x02 \x01(\rR\n" +
@@ -5325,7 +5464,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
@@ -5336,169 +5475,171 @@ var file_workers_proto_goTypes = []any{
 	(*ReadStreamResponse)(nil),  // 6: escapement.v1.ReadStreamResponse
 	(*StreamItem)(nil),          // 7: escapement.v1.StreamItem
 	(*OpenRequest)(nil),         // 8: escapement.v1.OpenRequest
-	(*OpenResponse)(nil),        // 9: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),  // 10: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil), // 11: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),      // 12: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),        // 13: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),      // 14: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),     // 15: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),          // 16: escapement.v1.FromWorker
-	(*FromLeader)(nil),          // 17: escapement.v1.FromLeader
-	(*Fragment)(nil),            // 18: escapement.v1.Fragment
-	(*Attach)(nil),              // 19: escapement.v1.Attach
-	(*Credit)(nil),              // 20: escapement.v1.Credit
-	(*Ping)(nil),                // 21: escapement.v1.Ping
-	(*Said)(nil),                // 22: escapement.v1.Said
-	(*Retire)(nil),              // 23: escapement.v1.Retire
-	(*Attached)(nil),            // 24: escapement.v1.Attached
-	(*Refused)(nil),             // 25: escapement.v1.Refused
-	(*Assign)(nil),              // 26: escapement.v1.Assign
-	(*Assignment)(nil),          // 27: escapement.v1.Assignment
-	(*Cancel)(nil),              // 28: escapement.v1.Cancel
-	(*Pong)(nil),                // 29: escapement.v1.Pong
-	(*Retired)(nil),             // 30: escapement.v1.Retired
-	(*Lease)(nil),               // 31: escapement.v1.Lease
-	(*Ended)(nil),               // 32: escapement.v1.Ended
-	(*Report)(nil),              // 33: escapement.v1.Report
-	(*ReportRequest)(nil),       // 34: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),      // 35: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),   // 36: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),  // 37: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),          // 38: escapement.v1.SayRequest
-	(*Speech)(nil),              // 39: escapement.v1.Speech
-	(*Line)(nil),                // 40: escapement.v1.Line
-	(*SayResponse)(nil),         // 41: escapement.v1.SayResponse
-	(*WaitRequest)(nil),         // 42: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),        // 43: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),        // 44: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),       // 45: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),        // 46: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),       // 47: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),      // 48: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),            // 49: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),     // 50: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),          // 51: escapement.v1.RunRequest
-	(*RunResponse)(nil),         // 52: escapement.v1.RunResponse
-	(*FindRequest)(nil),         // 53: escapement.v1.FindRequest
-	(*FindResponse)(nil),        // 54: escapement.v1.FindResponse
-	(*WatchRequest)(nil),        // 55: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),       // 56: escapement.v1.WatchResponse
-	(*ListRequest)(nil),         // 57: escapement.v1.ListRequest
-	(*ListResponse)(nil),        // 58: escapement.v1.ListResponse
-	(*CancelResponse)(nil),      // 59: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),       // 60: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),      // 61: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),      // 62: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),      // 63: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),   // 64: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),  // 65: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),         // 66: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 67: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 68: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 69: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 70: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 71: escapement.v1.RescheduleResponse
-	nil,                         // 72: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 73: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 74: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 75: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 76: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 77: escapement.v1.Assignment.MetaEntry
-	nil,                         // 78: escapement.v1.Assignment.UsesEntry
+	(*ProcessExit)(nil),         // 9: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),        // 10: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),  // 11: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil), // 12: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),      // 13: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),        // 14: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),      // 15: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),     // 16: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),          // 17: escapement.v1.FromWorker
+	(*FromLeader)(nil),          // 18: escapement.v1.FromLeader
+	(*Fragment)(nil),            // 19: escapement.v1.Fragment
+	(*Attach)(nil),              // 20: escapement.v1.Attach
+	(*Credit)(nil),              // 21: escapement.v1.Credit
+	(*Ping)(nil),                // 22: escapement.v1.Ping
+	(*Said)(nil),                // 23: escapement.v1.Said
+	(*Retire)(nil),              // 24: escapement.v1.Retire
+	(*Attached)(nil),            // 25: escapement.v1.Attached
+	(*Refused)(nil),             // 26: escapement.v1.Refused
+	(*Assign)(nil),              // 27: escapement.v1.Assign
+	(*Assignment)(nil),          // 28: escapement.v1.Assignment
+	(*Cancel)(nil),              // 29: escapement.v1.Cancel
+	(*Pong)(nil),                // 30: escapement.v1.Pong
+	(*Retired)(nil),             // 31: escapement.v1.Retired
+	(*Lease)(nil),               // 32: escapement.v1.Lease
+	(*Ended)(nil),               // 33: escapement.v1.Ended
+	(*Report)(nil),              // 34: escapement.v1.Report
+	(*ReportRequest)(nil),       // 35: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),      // 36: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),   // 37: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),  // 38: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),          // 39: escapement.v1.SayRequest
+	(*Speech)(nil),              // 40: escapement.v1.Speech
+	(*Line)(nil),                // 41: escapement.v1.Line
+	(*SayResponse)(nil),         // 42: escapement.v1.SayResponse
+	(*WaitRequest)(nil),         // 43: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),        // 44: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),        // 45: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),       // 46: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),        // 47: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),       // 48: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),      // 49: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),            // 50: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),     // 51: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),          // 52: escapement.v1.RunRequest
+	(*RunResponse)(nil),         // 53: escapement.v1.RunResponse
+	(*FindRequest)(nil),         // 54: escapement.v1.FindRequest
+	(*FindResponse)(nil),        // 55: escapement.v1.FindResponse
+	(*WatchRequest)(nil),        // 56: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),       // 57: escapement.v1.WatchResponse
+	(*ListRequest)(nil),         // 58: escapement.v1.ListRequest
+	(*ListResponse)(nil),        // 59: escapement.v1.ListResponse
+	(*CancelResponse)(nil),      // 60: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),       // 61: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),      // 62: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),      // 63: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),      // 64: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),   // 65: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),  // 66: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),         // 67: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 68: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 69: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 70: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 71: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 72: escapement.v1.RescheduleResponse
+	nil,                         // 73: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 74: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 75: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 76: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 77: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 78: escapement.v1.Assignment.MetaEntry
+	nil,                         // 79: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
-	72, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	73, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	74, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	75, // 4: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	13, // 5: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	14, // 6: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	76, // 7: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	19, // 8: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	20, // 9: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	21, // 10: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	23, // 11: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	24, // 12: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	25, // 13: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	26, // 14: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	28, // 15: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	29, // 16: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	30, // 17: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	18, // 18: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	20, // 19: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	31, // 20: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	22, // 21: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	32, // 22: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 23: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	27, // 24: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	77, // 25: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	78, // 26: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	32, // 27: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 28: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 29: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	33, // 30: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	39, // 31: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	40, // 32: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	49, // 33: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	69, // 34: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	55, // 35: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
-	61, // 36: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	39, // 37: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	8,  // 38: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	16, // 39: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	34, // 40: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	36, // 41: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	38, // 42: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	42, // 43: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	44, // 44: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	46, // 45: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	10, // 46: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	12, // 47: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	48, // 48: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	51, // 49: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	51, // 50: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	57, // 51: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	51, // 52: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	60, // 53: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	66, // 54: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	70, // 55: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 56: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 57: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	53, // 58: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	55, // 59: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	60, // 60: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	64, // 61: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	9,  // 62: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	17, // 63: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	35, // 64: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	37, // 65: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	41, // 66: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	43, // 67: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	45, // 68: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	47, // 69: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	11, // 70: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	15, // 71: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	50, // 72: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	52, // 73: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	52, // 74: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	58, // 75: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	59, // 76: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	62, // 77: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	67, // 78: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	71, // 79: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 80: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 81: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	54, // 82: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	56, // 83: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	63, // 84: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	65, // 85: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	62, // [62:86] is the sub-list for method output_type
-	38, // [38:62] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	73, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	74, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	75, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	9,  // 4: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
+	76, // 5: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	14, // 6: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	15, // 7: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	77, // 8: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	20, // 9: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	21, // 10: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	22, // 11: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	24, // 12: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	25, // 13: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	26, // 14: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	27, // 15: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	29, // 16: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	30, // 17: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	31, // 18: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	19, // 19: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	21, // 20: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	32, // 21: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	23, // 22: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	33, // 23: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 24: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	28, // 25: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	78, // 26: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	79, // 27: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	33, // 28: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 29: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 30: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	34, // 31: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	40, // 32: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	41, // 33: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	50, // 34: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	70, // 35: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	56, // 36: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	62, // 37: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	40, // 38: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	8,  // 39: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	17, // 40: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	35, // 41: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	37, // 42: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	39, // 43: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	43, // 44: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	45, // 45: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	47, // 46: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	11, // 47: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	13, // 48: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	49, // 49: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	52, // 50: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	52, // 51: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	58, // 52: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	52, // 53: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	61, // 54: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	67, // 55: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	71, // 56: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 57: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 58: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	54, // 59: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	56, // 60: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	61, // 61: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	65, // 62: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	10, // 63: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	18, // 64: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	36, // 65: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	38, // 66: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	42, // 67: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	44, // 68: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	46, // 69: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	48, // 70: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	12, // 71: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	16, // 72: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	51, // 73: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	53, // 74: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	53, // 75: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	59, // 76: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	60, // 77: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	63, // 78: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	68, // 79: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	72, // 80: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 81: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 82: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	55, // 83: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	57, // 84: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	64, // 85: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	66, // 86: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	63, // [63:87] is the sub-list for method output_type
+	39, // [39:63] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -5506,13 +5647,13 @@ func file_workers_proto_init() {
 	if File_workers_proto != nil {
 		return
 	}
-	file_workers_proto_msgTypes[13].OneofWrappers = []any{
+	file_workers_proto_msgTypes[14].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_workers_proto_msgTypes[14].OneofWrappers = []any{
+	file_workers_proto_msgTypes[15].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -5521,7 +5662,7 @@ func file_workers_proto_init() {
 		(*FromLeader_Retired)(nil),
 		(*FromLeader_Fragment)(nil),
 	}
-	file_workers_proto_msgTypes[41].OneofWrappers = []any{
+	file_workers_proto_msgTypes[42].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -5538,7 +5679,7 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   76,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

@@ -105,8 +105,9 @@ var guarantees = map[string]guarantee{
 	"WithCodec":        checkedBy("workflows"),
 	"WithOnFailed":     checkedBy("outcomes"),
 	"WithCluster":      checkedBy("found"), "WithDataDir": checkedBy("found"),
-	"WithRouter":   unchecked(onlyPlaces),
-	"WithRunCache": unchecked(noEffect), "WithMaxPayload": unchecked(noEffect), "WithDiskReserve": unchecked(noEffect),
+	"WithCrashReports": unchecked(noEffect),
+	"WithRouter":       unchecked(onlyPlaces),
+	"WithRunCache":     unchecked(noEffect), "WithMaxPayload": unchecked(noEffect), "WithDiskReserve": unchecked(noEffect),
 	"WithMiddleware": unchecked(noEffect), "WithMeterProvider": unchecked(noEffect), "WithTracerProvider": unchecked(noEffect),
 
 	"WithFunc":       notDrawn("it calls WithHandler"),

@@ -66,9 +66,10 @@ var extraOptions = map[string]struct {
 	remote bool // remote workers accept it
 	option func(*world) scheduler.Option
 }{
-	"WithRunCache":    {false, func(*world) scheduler.Option { return apitest.TinyRunCache }},
-	"WithMaxPayload":  {false, func(*world) scheduler.Option { return scheduler.WithMaxPayload(8 << 10) }},
-	"WithDiskReserve": {false, func(*world) scheduler.Option { return scheduler.WithDiskReserve(0) }},
+	"WithRunCache":     {false, func(*world) scheduler.Option { return apitest.TinyRunCache }},
+	"WithMaxPayload":   {false, func(*world) scheduler.Option { return scheduler.WithMaxPayload(8 << 10) }},
+	"WithDiskReserve":  {false, func(*world) scheduler.Option { return scheduler.WithDiskReserve(0) }},
+	"WithCrashReports": {true, func(*world) scheduler.Option { return scheduler.WithCrashReports() }},
 	"WithRouter": {false, func(*world) scheduler.Option {
 		return scheduler.WithRouter(func(_ context.Context, _ string, candidates []scheduler.RouteCandidate) ([]float64, error) {
 			scores := make([]float64, len(candidates))
