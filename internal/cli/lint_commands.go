@@ -76,7 +76,7 @@ func (l *scheduleLinter) lintCommands(path string, text []byte) error {
 	for _, v := range file.PlainSecrets() {
 		f := scheduler.Finding{Where: fmt.Sprintf("%s:%d", path, v.Line)}
 		f.Severity, f.Rule = scheduler.Note, rulePlainSecret // a name is only a hint
-		f.Text = fmt.Sprintf("task %q has %s under env; its value is masked in output, but to keep it out of this file, write secrets: {%[2]s: {file: PATH}}", v.Task, v.Name)
+		f.Text = fmt.Sprintf("task %q has %s under env; if it is a secret, keep it out of this file and the output with secrets: {%[2]s: {file: PATH}}", v.Task, v.Name)
 		l.Findings = append(l.Findings, f)
 	}
 

@@ -50,6 +50,12 @@ func TestOptions_RunPrograms(t *testing.T) {
     env: {PGPASSWORD: correct-horse, TOKEN_FILE: /run/token, API_TOKEN: ""}
     params: {who: word}
     user: %[1]s
+  - task: data
+    shell: echo $SORT_KEY $SECRET_NAME $MAX_TOKENS $PAGE_TOKEN $AUTH $SSH_PRIVATE_KEY $AWS_SECRET_ACCESS_KEY $GH_TOKEN
+    env: {SORT_KEY: created, SECRET_NAME: shop-db, MAX_TOKENS: 100000, PAGE_TOKEN: page-12, AUTH: kerberos,
+      SSH_PRIVATE_KEY: /keys/id.pem, AWS_SECRET_ACCESS_KEY: /Jal/rXUtn, GH_TOKEN: abcdefgh}
+    params: {who: word}
+    user: %[1]s
   - {task: program, path: echo, args: ["{who}", "~"], params: {who: word}, user: %[1]s, timeout: 1m}
 `, me.Username, keyFile))
 	apitest.NoError(t, err)
@@ -58,6 +64,7 @@ func TestOptions_RunPrograms(t *testing.T) {
 	for _, c := range []struct{ task, who, want string }{
 		{"script", "$(id)", me.Username + " 007 abc unset $(id)\n"},
 		{"leak", "you", "*** 13 /run/token []\n"},
+		{"data", "you", "created shop-db 100000 page-12 kerberos /keys/id.pem *** ***\n"},
 		{"program", "you", "you ~\n"},
 		{"program", "-n", ""},
 	} {

@@ -3,6 +3,7 @@ package commandfile
 import (
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/escapement-go/scheduler/worker/exec"
@@ -29,11 +30,27 @@ func (f *File) PlainSecrets() (found []PlainSecret) {
 	return found
 }
 
-// redactPlainSecrets turns the variables that are named like secrets into secrets. The
+// Programs consume a command's output, so redacting it takes more evidence than [Mask] needs.
+// The name must end in a word for a credential, unlike SORT_KEY, SECRET_NAME or PAGE_TOKEN.
+var (
+	credentialName = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE|CODE)|(^|_)PASS|_PWD?|SECRET|TOKEN|SECRET_KEY_BASE|` +
+		`(API|APP|ACCESS|AUTH|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER|LICENSE)_?KEY)(_?\d+)?$`)
+	dataName = regexp.MustCompile(`(?i)(^|_)(PAGE|PAGINATION|NEXT|CONTINUATION|SYNC|RESUME|IDEMPOTENCY|START|STOP|END)_?TOKEN|` +
+		`(^|_)(FIRST|SECOND|LAST|RENDER)_PASS$`)
+
+	// filePath matches the location of a key. Base64 may start with a slash, but has no dot.
+	filePath = regexp.MustCompile(`^(/(etc|run|var|home|root|opt|srv|mnt)/|[~.]?/.*\.)[\w./-]+$`)
+)
+
+func isCredential(name, value string) bool {
+	return credentialName.MatchString(name) && !dataName.MatchString(name) && !filePath.MatchString(value)
+}
+
+// redactPlainSecrets turns the variables that clearly hold credentials into secrets. The
 // program gets the same environment, but their values are removed from its output.
 func redactPlainSecrets(p *exec.Program) {
 	for name, value := range p.Env {
-		if isSecretName(name) && p.Secrets[name] == nil { // a name in both remains an error
+		if isCredential(name, value) && p.Secrets[name] == nil { // a name in both remains an error
 			delete(p.Env, name)
 			p.Secrets[name] = func(context.Context) (string, error) { return value, nil }
 		}
