@@ -39,8 +39,8 @@ type Webhook struct {
 	// concurrently.
 	Filter func(Need) bool
 
-	// OmitOutput leaves Command, Description and Output out of each [Notification]. The
-	// alert still has the run's error, which for a command quotes its last line of stderr.
+	// OmitOutput leaves Command, Description and Output out of each [Notification], and
+	// also the errors of runs, which may quote their output.
 	OmitOutput bool
 
 	// Header is added to each request, for example for authorization.

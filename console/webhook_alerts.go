@@ -130,6 +130,17 @@ func (n *Need) forWebhook() Need {
 	return out
 }
 
+// removeRunErrors removes the texts that may quote the error of a run. A health problem
+// of a job keeps only its kind and subject.
+func (n *Need) removeRunErrors() {
+	n.Proof = ""
+	v := &n.Values
+	aboutJob := v.Task != "" || v.Schedule != "" || !v.Run.IsZero()
+	if n.Kind == "health" && aboutJob {
+		n.Text = v.Problem + ": " + v.Subject
+	}
+}
+
 // key identifies the problem behind an alert, regardless of counts and times.
 func (n *Need) key() string {
 	subject := map[string]string{

@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -85,14 +86,29 @@ func TestLongJobs_FailureIsSentWithCommandAndOutput(t *testing.T) {
 	})
 }
 
-func TestLongJobs_OmitOutputSendsOnlyTheError(t *testing.T) {
+func TestLongJobs_OmitOutputSendsNoError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hook webhookReceiver
 		_, commands := backupCommand()
 		apitest.Start(t, commands, hook.option(console.Webhook{Slack: true, OmitOutput: true}),
 			scheduler.WithCron("backup", "1 0 * * *", func(ctx context.Context) error { return scheduler.Permanent(failBackup(ctx)) }))
 		time.Sleep(2 * time.Minute)
-		apitest.WantLines(t, "messages", hook.Take(), "[FIRING] backup failed\nThe run failed and will not be retried.\nexit code 3")
+		apitest.WantLines(t, "messages", hook.Take(), "[FIRING] backup failed\nThe run failed and will not be retried.")
+	})
+}
+
+func TestLongWebhook_OmitOutputCoversHealthAlerts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		s := apitest.Start(t, hook.option(console.Webhook{Slack: true, OmitOutput: true}))
+		remove := apitest.Root.Node(s).AddHealthCheck(func() []health.Problem {
+			return []health.Problem{health.ScheduleFailed.New("pay", "pay", 1, "exit code 1: private")}
+		})
+		time.Sleep(time.Minute)
+		remove()
+		time.Sleep(time.Minute)
+		apitest.WantLines(t, "messages", hook.Take(),
+			"[FIRING] pay is failing\nschedule_failing: pay", "[RESOLVED] pay is failing\nschedule_failing: pay")
 	})
 }
 

@@ -193,6 +193,9 @@ func (n *alertNotifier) send(ctx context.Context, send notificationSender, incid
 		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem,
 	}
 	msg.Alert.Proof = internals.Node(n.sched).Commands().MaskOutput(msg.Alert.Values.Task, msg.Alert.Proof) // it may quote stderr
+	if n.omitOutput {
+		msg.Alert.removeRunErrors()
+	}
 	run := msg.Alert.Values.Run
 	if !run.IsZero() && n.consoleURL != "" {
 		msg.RunURL, _ = url.JoinPath(n.consoleURL, "runs", run.String()) // empty if the URL is invalid

@@ -28,7 +28,7 @@ var Variables = []Variable{
 	{"CONSOLE_ALLOW_DELETE", "let console users delete finished runs and purge their data"},
 	{"CONSOLE_ALLOW_RESOLVE", "let console users record the result of a failed run"},
 	{"CONSOLE_URL", "`URL` of the console, for links in notifications"},
-	{"WEBHOOK_OMIT_OUTPUT", "send webhooks a failed job's error, but not its command and output"},
+	{"WEBHOOK_OMIT_OUTPUT", "keep a failed job's command, output and error out of webhooks"},
 	{"CLUSTER_ADDR", "Raft listen `address`; without it, this is a single node"},
 	{"CLUSTER_ADVERTISE", "Raft `address` that peers dial"},
 	{"CLUSTER_PEERS", "initial `members`, each as id=host:port"},
