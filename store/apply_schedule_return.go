@@ -49,8 +49,29 @@ func (h *scheduleCommandHandler) restore(tombstone, n *Schedule, p *PutSchedule)
 	if h.schedules.byID[n.ID] == nil { // the update changed nothing
 		h.schedules.publish(old)
 	}
+	if p.SkipGap {
+		h.skipGap(p)
+	}
 	h.pause(&PauseSchedule{ID: n.ID, Paused: p.Schedule.Paused})
 	return res
+}
+
+// skipGap records the overdue ticks of the schedule that p has restored as missed.
+func (h *scheduleCommandHandler) skipGap(p *PutSchedule) {
+	const reason = "the schedule was deleted"
+	sc := *h.schedules.Schedule(p.Schedule.ID)
+	if !SameTrigger(&sc.Trigger, &p.Schedule.Trigger) {
+		return // a rename does not copy a manual edit, so these ticks have not run
+	}
+
+	h.dropQueuedTicks(&sc, reason)
+	now := h.now(sc.Trigger.TickClock())
+	if sc.Next != 0 && sc.Next <= now {
+		h.dropOverdueTicks(&sc, reason)
+		sc.Next = p.Next
+		sc.startDecidedSpan(now)
+	}
+	h.schedules.publish(&sc)
 }
 
 // fromTombstone returns the schedule that p brings back, without storing it.

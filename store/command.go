@@ -395,6 +395,10 @@ type PutSchedule struct {
 	// Canary, if set, deploys the new spec, input and metadata as a canary with the
 	// given Share, Allowed, MaxTook and Need. No other part of the definition may change.
 	Canary *Canary `msg:"c,omitempty"`
+
+	// SkipGap makes a pruned schedule return without catching up, because its ticks may
+	// have run under another ID. They are recorded as missed. Level 5.
+	SkipGap bool `msg:"g,omitempty" json:",omitempty"`
 }
 
 // EndCanary promotes or reverts a schedule's canary version.

@@ -5244,8 +5244,8 @@ func (z *PutCalendar) Msgsize() (s int) {
 func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
 	_ = zb0001Mask
 	if z.Next == 0 {
 		zb0001Len--
@@ -5282,6 +5282,10 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Canary == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.SkipGap == false {
+		zb0001Len--
+		zb0001Mask |= 0x400
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -5347,6 +5351,11 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendBool(o, z.SkipGap)
 		}
 	}
 	return
@@ -5441,6 +5450,12 @@ func (z *PutSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "g":
+			z.SkipGap, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SkipGap")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5461,6 +5476,7 @@ func (z *PutSchedule) Msgsize() (s int) {
 	} else {
 		s += z.Canary.Msgsize()
 	}
+	s += 2 + msgp.BoolSize
 	return
 }
 

@@ -14,6 +14,7 @@ func format5Records() map[string]record {
 	pruned := &store.PrunedSchedule{Spec: &store.Spec{Task: "t"}, Input: []byte("1"), Meta: []store.Pair{{Key: "k", Value: "v"}}, Next: 2}
 	pruned.Canary = &store.Canary{Version: 3, Spec: pruned.Spec}
 	records["pruned-schedule"] = &store.Schedule{ID: "s", Deleted: 1, Pruned: pruned}
+	records["skip-gap"] = &store.PutSchedule{SkipGap: true}
 	records["session-slots"] = &store.SetDefaults{Update: &store.SessionUpdate{Slots: 1}}
 
 	meta := records["meta"].(*store.Meta)

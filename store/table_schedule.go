@@ -136,6 +136,9 @@ func (t *scheduleTable) NumSchedules() int { return len(t.byID) }
 // trigger, version and tick state, or nil.
 func (t *scheduleTable) DeletedSchedule(id string) *Schedule { return t.deleted[id] }
 
+// ScheduleTombstones yields the tombstones of deleted schedules, in no order.
+func (t *scheduleTable) ScheduleTombstones() iter.Seq[*Schedule] { return maps.Values(t.deleted) }
+
 // DeletedSchedules returns all tombstones in order of deletion.
 func (t *scheduleTable) DeletedSchedules() []*Schedule {
 	return slices.SortedFunc(maps.Values(t.deleted), func(a, b *Schedule) int {

@@ -83,6 +83,7 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 		p.Declared = uint64(1 + g.rng.IntN(3))
 	}
 	p.Keep = g.oneIn(10)
+	p.SkipGap = format.ReturningSchedules.Open(s) && s.Meta().Index%2 == 0
 	return store.Command{Kind: store.KindPutSchedule, Schedule: p}
 }
 

@@ -84,10 +84,7 @@ func (r *Reconciler) findWithheld(ctx context.Context, defs []*ScheduleDefinitio
 	}
 
 	// Code and files can have different generations. An unreadable file only defers more.
-	sources := newCachedSources(r.cfg.Sources)
-	_ = refreshSources(ctx, sources)
-	files, _ := r.cfg.ReadFiles(r.cfg.File, sources...)
-	newer = findNewer(newer, declaring, r.cfg.InCode(), files)
+	newer = findNewer(newer, declaring, r.cfg.InCode(), r.readableFiles(ctx))
 
 	for _, d := range missing {
 		i := slices.IndexFunc(newer, func(sc *store.Schedule) bool { return sc.Spec.Task == d.Schedule.Spec.Task })
@@ -96,6 +93,14 @@ func (r *Reconciler) findWithheld(ctx context.Context, defs []*ScheduleDefinitio
 		}
 	}
 	return withheld, nil
+}
+
+// readableFiles returns the schedules of the files and sources that can be read now.
+func (r *Reconciler) readableFiles(ctx context.Context) *DeclaredSchedules {
+	sources := newCachedSources(r.cfg.Sources)
+	_ = refreshSources(ctx, sources)
+	files, _ := r.cfg.ReadFiles(r.cfg.File, sources...)
+	return files
 }
 
 // newerNodeRunning reports whether any node or worker runs a newer release of this application.

@@ -168,11 +168,13 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 
 	defer r.warnOfRecreated(r.findRecreated())
 
+	renamed := r.findRenamedBack(ctx, defs)
 	timeout := triggereval.Timeout
 	var errs []error
 	for _, d := range defs {
 		attempt := *d
 		attempt.Timeout = timeout
+		attempt.SkipGap = renamed[d.Schedule.ID]
 		if err = withheld[d.Schedule.ID]; err == nil {
 			err = r.declare(ctx, &attempt)
 		}

@@ -74,6 +74,40 @@ func TestLongReturningSchedule_CatchesUp(t *testing.T) {
 	}
 }
 
+func TestLongReturningSchedule_RenameRepeatsNoTick(t *testing.T) {
+	const ticks = "cron: '2,30 0 * * *', catch_up: all"
+	a, b := jobEntry("a", ticks), jobEntry("b", ticks)
+	for name, tc := range map[string]struct {
+		edits [][]string // five minutes apart
+		want  string
+	}{
+		"renamed":             {[][]string{{b}, {a}}, "missed ran"},
+		"with its task":       {[][]string{{strings.Replace(b, "job", "other", 1)}, {a}}, "missed ran"},
+		"copy removed first":  {[][]string{{b}, {}, {a}}, "missed ran"},
+		"copy never ran":      {[][]string{{jobEntry("b", ticks+", paused: true")}, {a}}, "ran ran"},
+		"copy stays":          {[][]string{{b}, {a, b}}, "ran ran"},
+		"another job is gone": {[][]string{{strings.Replace(b, "input: 0", "input: 1", 1)}, {a}}, "ran ran"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start := time.Now()
+				s, set := startWithSource(t, []string{a}, returning("other", ""))
+				for _, entries := range tc.edits {
+					set(entries...)
+					time.Sleep(4 * time.Minute)
+				}
+				time.Sleep(25 * time.Minute)
+
+				var got []string
+				for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "a", start, time.Now())) {
+					got = append(got, tick.Outcome.String())
+				}
+				apitest.WantEqual(t, "ticks", strings.Join(got, " "), tc.want)
+			})
+		})
+	}
+}
+
 func TestReturningSchedule_KeepsChangesOfOperators(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		entries := []string{jobEntry("edited", "every: 24h"), jobEntry("paused", "every: 24h"), jobEntry("resumed", "every: 24h, paused: true")}
