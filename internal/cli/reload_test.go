@@ -137,7 +137,7 @@ func urlFile(path string) string {
 func loadCommands(t *testing.T) *reload.Commands {
 	t.Helper()
 	read := func() ([]byte, error) { return os.ReadFile("commands.conf") }
-	commands, err := reload.Load(t.Context(), reload.Config{Path: "commands.conf", Read: read, Logger: slog.New(slog.DiscardHandler)})
+	commands, err := reload.Load(t.Context(), reload.Config{Path: "commands.conf", StateFile: "state", Read: read, Logger: slog.New(slog.DiscardHandler)})
 	apitest.NoError(t, err)
 	return commands
 }
@@ -168,6 +168,37 @@ func TestLongCommands_WaitForFileThatLooksCutOff(t *testing.T) {
 				apitest.WantEqual(t, "applied early", commands.File() != before, false)
 				time.Sleep(3 * time.Second)
 				apitest.WantEqual(t, "applied", commands.File() != before, true)
+			})
+		})
+	}
+}
+
+func TestLongCommands_RestartKeepsWaiting(t *testing.T) {
+	for name, tc := range map[string]struct {
+		atStop, atStart string
+		running, want   time.Duration
+	}{
+		"truncated":        {"/a", "/a", 4 * time.Minute, 6 * time.Minute},
+		"stopped at once":  {"/a", "/a", 0, 10 * time.Minute},
+		"repaired":         {"/a", "/a/c", time.Minute, 0},
+		"no final newline": {"/c", "/c", 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			synctest.Test(t, func(t *testing.T) {
+				writeText(t, "commands.conf", urlFile("/a/b\n"))
+				commands := loadCommands(t)
+				writeText(t, "commands.conf", urlFile(tc.atStop))
+				ctx, stop := context.WithTimeout(t.Context(), tc.running)
+				defer stop()
+				commands.Watch(ctx, nil)
+
+				writeText(t, "commands.conf", urlFile(tc.atStart))
+				start := time.Now()
+				loadCommands(t)
+				apitest.WantEqual(t, "wait", time.Since(start).Round(10*time.Second), tc.want)
+				_, err := os.Stat("state")
+				apitest.WantEqual(t, "state removed", os.IsNotExist(err), true)
 			})
 		})
 	}

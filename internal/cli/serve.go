@@ -126,7 +126,10 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) 
 func (a *app) loadCommands(ctx context.Context, cfg *service.Config, env *service.Env, log *slog.Logger) (*reload.Commands, error) {
 	path, fallback := env.Get("COMMANDS"), env.Get("COMMANDS_FALLBACK")
 	read := func() ([]byte, error) { return readText(path, a.Stdin) }
-	commands, err := reload.Load(ctx, reload.Config{Path: path, Fallback: fallback, Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log})
+	commands, err := reload.Load(ctx, reload.Config{
+		Path: path, Fallback: fallback, StateFile: cfg.StatePath("commands.incomplete"),
+		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log,
+	})
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
 		err = &exitError{err, exitUsage}
 	}

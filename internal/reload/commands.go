@@ -51,6 +51,8 @@ type Config struct {
 	// Fallback, if set, is where to keep a copy of the last valid version. [Load] uses the
 	// copy if the file is missing or invalid.
 	Fallback string
+
+	StateFile string // see [settle.Tracker]
 }
 
 // Commands holds the last valid version of a commands file.
@@ -77,7 +79,7 @@ func Load(ctx context.Context, cfg Config) (*Commands, error) {
 		return nil, &InvalidError{cfg.Path, errors.New("the commands file cannot be its own fallback")}
 	}
 
-	c := &Commands{cfg: cfg}
+	c := &Commands{cfg: cfg, writes: settle.Tracker{StateFile: cfg.StateFile}}
 	if cfg.Path != "" {
 		info, err := os.Stat(cfg.Path)
 		c.watched = cfg.Path != "-" && (err != nil || info.Mode().IsRegular())
@@ -170,6 +172,7 @@ func (c *Commands) Watch(ctx context.Context, requests <-chan os.Signal) {
 	for previous := handled; ; {
 		select {
 		case <-ctx.Done():
+			_ = c.checkComplete(c.read()) // records a copy that failed just before a restart
 			return
 		case <-hostCheck.C:
 			c.report()

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -202,6 +203,18 @@ func parsePatience(text string) (time.Duration, error) {
 		return 0, errors.New("must be a duration from 10s to 24h")
 	}
 	return d, nil
+}
+
+// StatePath returns the path of a file in the node's or worker's directory, or "" if the
+// worker has none.
+func (c *Config) StatePath(name string) string {
+	switch {
+	case !c.Worker:
+		return filepath.Join(c.dataDir, name)
+	case c.workerDir != "":
+		return filepath.Join(c.workerDir, name)
+	}
+	return ""
 }
 
 // checkNodeID requires a new node to be one of its peers. Otherwise it would store a

@@ -27,6 +27,10 @@ var ErrIncomplete = errors.New("may be incomplete")
 // A Tracker compares each reading of a set of files with the last one that it accepted.
 // The zero value is ready for the reading at startup. It is not safe for concurrent use.
 type Tracker struct {
+	// StateFile, if set, is where the wait for a truncated file is kept across restarts.
+	StateFile string
+
+	cutOff   cutOffRecord
 	accepted map[string]version // by path; nil at startup
 	latest   map[string]version
 }
@@ -41,7 +45,12 @@ type version struct {
 // should read them again later. Otherwise the caller must confirm that they are unchanged,
 // since a writer may have finished after they were read, and call [Tracker.Accept].
 func (t *Tracker) Check(files map[string][]byte) error {
+	if t.latest == nil {
+		t.loadCutOff()
+	}
+
 	var errs []error
+	cutOff := make(cutOffRecord)
 	latest := make(map[string]version, len(files))
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		text, _ := textparse.UTF8(files[path]) // the parser reports an invalid encoding
@@ -49,13 +58,23 @@ func (t *Tracker) Check(files map[string][]byte) error {
 		if last, ok := t.latest[path]; ok && bytes.Equal(last.text, text) && last.open == v.open {
 			v.since = last.since
 		}
+		if since, ok := t.cutOff[digest(text)]; ok && t.latest == nil && since.Before(v.since) {
+			v.since = since
+		}
 		latest[path] = v
 
-		if reason := t.reasonToWait(t.accepted[path], v); reason != "" {
-			errs = append(errs, fmt.Errorf("%s %w: %s", path, ErrIncomplete, reason))
+		old := t.accepted[path]
+		reason := t.reasonToWait(old, v)
+		if reason == "" {
+			continue
+		}
+		errs = append(errs, fmt.Errorf("%s %w: %s", path, ErrIncomplete, reason))
+		if t.delay(old, v) == truncatedDelay {
+			cutOff[digest(text)] = v.since
 		}
 	}
 	t.latest = latest
+	errs = append(errs, t.saveCutOff(cutOff))
 	return errors.Join(errs...)
 }
 
@@ -81,15 +100,24 @@ func (t *Tracker) reasonToWait(old, v version) string {
 			return ""
 		}
 		return "a process has it open for writing"
-	case starting || !EndsMidLine(v.text):
-		return ""
 	}
 
-	delay := cutOffDelay(old.text, v.text)
+	delay := t.delay(old, v)
 	if age >= delay {
 		return ""
 	}
 	return fmt.Sprintf("it ends in the middle of a line, so it is applied only after %v without a change (add a final newline if it is complete)", delay)
+}
+
+// delay returns how long v must stay unchanged, once closed, before it replaces old.
+func (t *Tracker) delay(old, v version) time.Duration {
+	if _, recorded := t.cutOff[digest(v.text)]; recorded {
+		return truncatedDelay
+	}
+	if t.accepted == nil || !EndsMidLine(v.text) {
+		return 0
+	}
+	return cutOffDelay(old.text, v.text)
 }
 
 // cutOffDelay returns how long to wait before text, which ends in mid-line, replaces old.
