@@ -204,6 +204,23 @@ func TestLongCommands_RestartKeepsWaiting(t *testing.T) {
 	}
 }
 
+func TestLongCommands_FallbackReplacesTruncatedFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		writeText(t, "saved.conf", urlFile("/a/b\n"))
+		writeText(t, "commands.conf", urlFile("/a"))
+		read := func() ([]byte, error) { return os.ReadFile("commands.conf") }
+		commands, err := reload.Load(t.Context(), reload.Config{Path: "commands.conf", Fallback: "saved.conf", Read: read, Logger: slog.New(slog.DiscardHandler)})
+		apitest.NoError(t, err)
+		go commands.Watch(t.Context(), nil)
+
+		for _, want := range []string{"/a/b", "/a"} {
+			time.Sleep(9 * time.Minute)
+			apitest.WantEqual(t, "URL", string(commands.File().Commands[0].HTTP.URL), "http://127.0.0.1:1"+want)
+		}
+	})
+}
+
 func TestLongCommands_WaitForWriter(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux can detect writers")

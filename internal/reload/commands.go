@@ -49,7 +49,7 @@ type Config struct {
 	Slots func(n int) int
 
 	// Fallback, if set, is where to keep a copy of the last valid version. [Load] uses the
-	// copy if the file is missing or invalid.
+	// copy if the file is missing, invalid or truncated.
 	Fallback string
 
 	StateFile string // see [settle.Tracker]
@@ -115,6 +115,9 @@ func (c *Commands) readInitial(ctx context.Context) ([]byte, error) {
 		current := c.read()
 		if current.err != nil {
 			return nil, current.err
+		}
+		if err := c.compareWithFallback(current.text); err != nil {
+			return nil, err
 		}
 		err := c.checkComplete(current)
 		stable := current.equal(previous) || !settle.EndsMidLine(current.text)

@@ -3,11 +3,23 @@ package reload
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/settle"
 )
+
+// compareWithFallback returns a [settle.ErrIncomplete] if the saved copy shows that text
+// is truncated.
+func (c *Commands) compareWithFallback(text []byte) error {
+	saved, err := os.ReadFile(c.cfg.Fallback)
+	if err == nil && settle.Truncated(saved, text) {
+		return fmt.Errorf("%s %w: add a final newline if it is complete", c.cfg.Path, settle.ErrIncomplete)
+	}
+	return nil
+}
 
 // acceptFallback makes the saved copy the current version, in place of a file that was
 // rejected at startup. Without a usable copy, it returns rejected.
@@ -24,7 +36,7 @@ func (c *Commands) acceptFallback(rejected error) (*node.HandlerSet, error) {
 
 	c.cfg.Logger.Error("commands file rejected; starting with its last valid version", keyPath, c.cfg.Path, keyError, rejected)
 	c.rejected = rejected
-	c.writes.EndStartup()
+	c.writes.SetBaseline(c.cfg.Path, text)
 	return set, nil
 }
 

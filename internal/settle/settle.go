@@ -81,6 +81,11 @@ func (t *Tracker) Check(files map[string][]byte) error {
 // Accept makes the files of the last Check the baseline for later ones.
 func (t *Tracker) Accept() { t.accepted = t.latest }
 
+// SetBaseline makes every later reading of path count as an edit of text.
+func (t *Tracker) SetBaseline(path string, text []byte) {
+	t.accepted = map[string]version{path: {text: text}}
+}
+
 // EndStartup makes every later reading count as an edit, even if none was accepted.
 func (t *Tracker) EndStartup() {
 	if t.accepted == nil {
@@ -118,6 +123,11 @@ func (t *Tracker) delay(old, v version) time.Duration {
 		return 0
 	}
 	return cutOffDelay(old.text, v.text)
+}
+
+// Truncated reports whether text ends with a part of a line of old.
+func Truncated(old, text []byte) bool {
+	return EndsMidLine(text) && cutOffDelay(old, text) == truncatedDelay
 }
 
 // cutOffDelay returns how long to wait before text, which ends in mid-line, replaces old.
