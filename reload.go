@@ -11,21 +11,26 @@ func newHandlerSet(handlers []Option) (*node.HandlerSet, error) {
 	return &node.HandlerSet{Registry: c.nodeConfig(nil).Registry, Source: c}, nil
 }
 
-// withHandlerFeed makes a node or remote worker take all its handlers from feed. It also
-// makes the schedule files authoritative; see reconcile.Config.
+// withHandlerFeed makes a node or remote worker take handlers from feed. It must precede
+// those registered in code, so that a duplicate is reported.
 func withHandlerFeed(feed *node.HandlerFeed) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.Feed = feed
-		initial := c.handlerSource()
+		initial := feed.Installed().Source.(*schedulerConfig)
 		for task, h := range initial.Handlers {
 			c.Handlers[task], c.taskDefaults[task], c.inputs[task] = h, initial.taskDefaults[task], initial.inputs[task]
 		}
 	})
 }
 
-// handlerSource returns the configuration that holds the current handlers.
-func (c *schedulerConfig) handlerSource() *schedulerConfig {
-	if c.Feed == nil {
+// hasAuthoritativeFiles reports whether files define all jobs; see reconcile.Config.
+func (c *schedulerConfig) hasAuthoritativeFiles() bool {
+	return c.Feed != nil && !c.Feed.Supplemental && len(c.schedules) == 0
+}
+
+// handlerSource returns the configuration that holds the current handler of task.
+func (c *schedulerConfig) handlerSource(task string) *schedulerConfig {
+	if !c.FromFeed(task) {
 		return c
 	}
 	return c.Feed.Installed().Source.(*schedulerConfig)

@@ -226,9 +226,9 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
-		Queues: c.Queues, Tenants: c.Tenants, Authoritative: c.Feed != nil,
+		Queues: c.Queues, Tenants: c.Tenants, Authoritative: c.hasAuthoritativeFiles(),
 		Task: func(name string) *reconcile.TaskDefaults {
-			c := c.handlerSource()
+			c := c.handlerSource(name)
 			base := c.taskDefaults[name]
 			if base == nil {
 				return nil
@@ -236,7 +236,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: c.inputs[name].decodes, UnknownFields: c.inputs[name].unknownFields}
 		},
 		HasTask: func(task string) bool {
-			return c.handlerSource().Handlers[task] != nil || slices.Contains(c.Tasks, task)
+			return c.handlerSource(task).Handlers[task] != nil || slices.Contains(c.Tasks, task)
 		},
 		NoTasks: len(c.Handlers)+len(c.Tasks) == 0,
 	}

@@ -3,9 +3,11 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A HandlerSet is one version of all the handlers of a process. It is immutable.
+// A HandlerSet is one version of the handlers of a feed. It is immutable.
 type HandlerSet struct {
 	Registry        // only Handlers, Defaults and HandlerQueues are used
 	Digest   string // of the file that declares them; empty without one
@@ -25,9 +27,14 @@ type HandlerSet struct {
 	Source   any    // the root package's configuration of these handlers
 }
 
-// A HandlerFeed replaces the handlers of one running node or remote worker. Attempts
-// that have started keep their handler. It is safe for concurrent use.
+// A HandlerFeed replaces handlers of one running node or remote worker, other than those
+// registered in code. Attempts that have started keep their handler. It is safe for
+// concurrent use.
 type HandlerFeed struct {
+	// Supplemental means that the application also defines jobs in code, so its schedule
+	// files are not authoritative. Set it before the feed is used.
+	Supplemental bool
+
 	initial   *HandlerSet
 	latest    atomic.Pointer[HandlerSet]
 	installed atomic.Pointer[HandlerSet]
@@ -73,13 +80,18 @@ func (f *HandlerFeed) describeProblems() (problems []health.Problem) {
 	return append(problems, *f.problems.Load()...)
 }
 
-// handlers returns the registry that holds c's current handlers, without the built-in ones
-// if they come from a feed.
-func (c *Config) handlers() *Registry {
-	if c.Feed == nil {
-		return &c.Registry
+// FromFeed reports whether c's feed decides the handler of task. It does not for one that
+// is built in or registered in code.
+func (c *Config) FromFeed(task string) bool {
+	return c.Feed != nil && (c.Handlers[task] == nil || c.Feed.initial.Handlers[task] != nil)
+}
+
+// currentDefaults returns the defaults of a locally handled task, or nil.
+func (c *Config) currentDefaults(task string) *store.TaskDefaults {
+	if c.FromFeed(task) {
+		return c.Feed.Installed().Defaults[task]
 	}
-	return &c.Feed.Installed().Registry
+	return c.Defaults[task]
 }
 
 // WithInstalled returns c with the handlers that its feed has installed. It returns c
@@ -93,13 +105,34 @@ func (c *Config) WithInstalled() *Config {
 
 func (c *Config) withHandlers(set *HandlerSet) *Config {
 	next := *c
-	next.Handlers, next.Defaults, next.HandlerQueues = maps.Clone(set.Handlers), set.Defaults, set.HandlerQueues
+	next.Handlers = maps.Clone(set.Handlers)
+	next.Defaults = maps.Clone(set.Defaults)
+	next.HandlerQueues = slices.Clone(set.HandlerQueues)
 	for task, h := range c.Handlers {
-		if c.Defaults[task] == nil { // built in
-			next.Handlers[task] = h
+		if c.FromFeed(task) {
+			continue
+		}
+		next.Handlers[task] = h
+		defaults := c.Defaults[task]
+		if defaults == nil { // built in
+			continue
+		}
+		next.Defaults[task] = defaults
+		if defaults.Spec != nil && slices.Contains(c.HandlerQueues, defaults.Spec.Queue) {
+			next.HandlerQueues = append(next.HandlerQueues, defaults.Spec.Queue)
 		}
 	}
 	return &next
+}
+
+// checkDistinct returns an error if set has a task that c handles in code.
+func (c *Config) checkDistinct(set *HandlerSet) error {
+	for _, task := range slices.Sorted(maps.Keys(set.Handlers)) {
+		if !c.FromFeed(task) {
+			return fmt.Errorf("task %q already has a handler in code; rename the command", task)
+		}
+	}
+	return nil
 }
 
 // A FeedTarget connects a [HandlerFeed] to a worker pool and its session.
@@ -147,7 +180,7 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 		}
 		err := registration.sync(ctx, &t, change)
 		slots := min(max(set.Slots, f.Slots()), MaxSlots)
-		if err == nil && c.hasWorker() && slots > c.Slots {
+		if err == nil && c.hasWorker() && slots > max(c.Slots, f.initial.Slots) {
 			err = growth.sync(ctx, &t, withSlots(change, slots))
 
 			// The pool grows last, because queue limits rely on the registered number.
@@ -155,6 +188,9 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 				f.slots.Store(int64(slots))
 				t.GrowSlots(slots)
 			}
+		}
+		if err == nil {
+			err = c.checkDistinct(set)
 		}
 		if set != applied && t.Applied != nil && t.Applied(ctx, set) == nil {
 			applied = set

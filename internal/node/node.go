@@ -82,7 +82,7 @@ func New(cfg Config) (*Node, error) {
 	}
 	r := replica.New(replica.Config{
 		ID: cfg.ID, SingleNode: cfg.Cluster == nil, App: AppAuthor(cfg.App, cfg.Generation), Clock: cfg.Clock, Logger: n.log, Lifecycle: n.lifecycle,
-		Defaults: func(task string) *store.TaskDefaults { return n.cfg.handlers().Defaults[task] },
+		Defaults: func(task string) *store.TaskDefaults { return n.cfg.currentDefaults(task) },
 	})
 	n.Replica, n.Files = r, &FileVersions{r}
 	n.backpressure = &backpressureController{replica: r, disk: storageops.DiskMonitor{FixedReserve: cfg.DiskReserve}}
@@ -292,7 +292,7 @@ func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
 //
 // Errors: [store.ErrNotFound] if it does not exist.
 func (n *Node) DeleteQueue(ctx context.Context, name string) error {
-	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.handlers().HandlerQueues, name)}
+	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.WithInstalled().HandlerQueues, name)}
 	err := n.Replica.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueDelete})
 	if errors.Is(err, store.ErrNotFound) && n.Replica.HasQueue(name) { // it had runs recently, and has no settings
 		return nil

@@ -45,6 +45,8 @@ type Config struct {
 	Getenv func(string) string    // supplies secrets
 	Logger *slog.Logger
 
+	Supplemental bool // see [node.HandlerFeed]
+
 	// Slots, if set, returns the concurrency for commands whose max_running add up to n.
 	Slots func(n int) int
 
@@ -99,6 +101,7 @@ func Load(ctx context.Context, cfg Config) (*Commands, error) {
 		return nil, err
 	}
 	c.feed = node.NewHandlerFeed(set)
+	c.feed.Supplemental = cfg.Supplemental
 	c.report()
 	return c, nil
 }

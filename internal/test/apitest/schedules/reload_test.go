@@ -186,6 +186,28 @@ func TestHandlerFeed_AddsSlots(t *testing.T) {
 	}
 }
 
+func TestHandlerFeed_KeepsHandlersOfCode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		writeFile(t, path, dailyFile("a", "b=own"))
+		feed, option := feedOf(t, returning("job", "first"))
+		feed.Supplemental = true
+		s := apitest.Start(t, option, returning("own", "code"), scheduler.WithApp("shop", 1), scheduler.WithScheduleFile(path))
+
+		feed.Publish(handlerSet(t, "second", returning("job", "second"), returning("own", "file")))
+		time.Sleep(reloadDelay)
+		wantFirstResult(t, s, enqueueNamed(t, s, "job", 0), "second")
+		wantFirstResult(t, s, enqueueNamed(t, s, "own", 0), "code")
+		wantProblems(t, s, "commands_not_applied")
+
+		feed.Publish(handlerSet(t, "third", returning("job", "third")))
+		editFile(t, path, dailyFile("b=own"))
+		wantFirstResult(t, s, enqueueNamed(t, s, "own", 0), "code")
+		wantSchedules(t, s, "a", "b")
+		wantProblems(t, s)
+	})
+}
+
 func TestAuthoritativeFiles_ScheduleWaitsForItsTaskAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
