@@ -7,33 +7,15 @@ package main
 import (
 	"context"
 	"os"
-	"os/signal"
-	"syscall"
-	_ "time/tzdata" // the container image has no time zone database
-
-	"github.com/mattn/go-isatty"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/cli"
+	"github.com/escapement-go/scheduler/internal/cli/process"
 )
 
 func main() {
-	actAsInit()
-
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal kills the process
-
-	os.Exit(cli.Run(ctx, os.Args[1:], cli.Env{
-		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, IsTerminal: isTerminal, NotifyReload: notifyHangup,
-	}))
-}
-
-func notifyHangup() <-chan os.Signal {
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGHUP)
-	return signals
-}
-
-func isTerminal(stream any) bool {
-	f, ok := stream.(*os.File)
-	return ok && (isatty.IsTerminal(f.Fd()) || isatty.IsCygwinTerminal(f.Fd()))
+	if slices.Contains(os.Args[1:], "serve") {
+		process.ActAsInit()
+	}
+	process.Run(context.Background(), cli.Run)
 }

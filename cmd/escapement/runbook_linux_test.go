@@ -26,6 +26,7 @@ import (
 func TestMain(m *testing.M) {
 	if os.Getenv(mainVar) != "" {
 		main()
+		return
 	}
 	offset := os.Getenv("CLOCK_OFFSET")
 	if offset == "" {

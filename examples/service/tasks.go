@@ -46,11 +46,3 @@ func echo(ctx context.Context, in EchoInput) (string, error) {
 	}
 	return in.Message, nil
 }
-
-func smokeTest(ctx context.Context, s *scheduler.Scheduler) error {
-	run, err := Echo.Enqueue(ctx, s, EchoInput{Message: "hello"})
-	if err == nil {
-		_, err = run.Wait(ctx)
-	}
-	return err
-}

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"os"
 	"runtime/debug"
@@ -32,6 +33,9 @@ type Env struct {
 
 	// NotifyReload, if set, starts to deliver the signals that make serve reload its files.
 	NotifyReload func() <-chan os.Signal
+
+	// SetLogger, if set, makes the logger of serve the default of the process.
+	SetLogger func(*slog.Logger)
 }
 
 // An app holds the state of one CLI invocation.
@@ -47,7 +51,15 @@ type app struct {
 func Run(ctx context.Context, args []string, env Env) int {
 	a := &app{Env: env, client: &apiClient{env: env}, spec: loadSpec()}
 	a.client.warn = func(text string) { a.notef("Warning: %s", text) }
-	root := a.rootCommand()                   //nolint:contextcheck // cobra passes ctx to the commands
+	return a.execute(ctx, a.rootCommand(), args) //nolint:contextcheck // cobra passes ctx to the commands
+}
+
+// execute runs root, prints its error and returns the exit code.
+func (a *app) execute(ctx context.Context, root *cobra.Command, args []string) int {
+	root.Version = buildVersion()
+	root.SilenceErrors, root.SilenceUsage = true, true
+	root.SetOut(a.Stdout)
+	root.SetErr(a.Stderr)
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
 
 	parsed := false
@@ -86,12 +98,7 @@ Online commands connect to the console at --url or ESCAPEMENT_URL, or to that
 of a named context. They authenticate with ESCAPEMENT_TOKEN, or with
 ESCAPEMENT_USER and ESCAPEMENT_PASSWORD. Offline commands work on files and
 buckets.`,
-		Version:       buildVersion(),
-		SilenceErrors: true,
-		SilenceUsage:  true,
 	}
-	root.SetOut(a.Stdout)
-	root.SetErr(a.Stderr)
 
 	flags := root.PersistentFlags()
 	flags.BoolVar(&a.json, "json", false, "print JSON instead of tables")
@@ -112,7 +119,7 @@ buckets.`,
 	addSection(root, "Online commands:", online...)
 	offline := append((&recoveryCommands{app: a}).commands(), a.lintCommand(), a.importCommand(), a.contextCommand())
 	addSection(root, "Offline commands:", offline...)
-	addSection(root, "Server:", a.serveCommand())
+	addSection(root, "Server:", a.serveCommand("escapement serve", new(Service)))
 	return root
 }
 

@@ -3,8 +3,8 @@ package cli
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -22,18 +22,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
-// serveVariables are the settings that serve has besides those of every service.
+// serveVariables are the settings that [service.LoadConfig] does not read.
 var serveVariables = []service.Variable{
 	{Name: "COMMANDS", Usage: "`file` that declares shell, container and HTTP tasks; reloaded when it changes"},
 	{Name: "COMMANDS_FALLBACK", Usage: "`file` in which to save the last valid commands, for a start with invalid ones"},
 }
 
-func (a *app) serveCommand() *cobra.Command {
+// serveCommand returns the command that runs svc. invocation is how a user starts it.
+func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 	var probe bool
 	flags := make(map[string]*pflag.Flag) // by variable
 
 	cmd := newCommand("serve", "Run a scheduler node with its console, or a worker", func(ctx context.Context, _ []string) error {
-		env := &service.Env{Getenv: a.Getenv, Flags: make(map[string]string)}
+		env := &service.Env{Getenv: svc.filterEnv(a.Getenv), Flags: make(map[string]string)}
 		for name, f := range flags {
 			if f.Changed {
 				env.Flags[name] = f.Value.String()
@@ -47,63 +48,99 @@ func (a *app) serveCommand() *cobra.Command {
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)
 		}
-		return a.serve(ctx, cfg, env)
+		return a.serve(ctx, svc, cfg, env)
 	})
 	cmd.Long = cmd.Short + `.
 
 Edits of the commands and schedule files take effect within seconds, or on
 SIGHUP. Running commands are not interrupted.
 
-Each flag overrides an environment variable, such as ESCAPEMENT_DATA_DIR for
---data-dir. Most are also read without the prefix. Lists are comma-separated.
+Each standard flag overrides an environment variable, such as
+ESCAPEMENT_DATA_DIR for --data-dir. Most are also read without the prefix.
+Lists are comma-separated.
 
 To be told of failed jobs, pass --smtp-url and --mail-to, or set WEBHOOK_URL or
 SLACK_WEBHOOK_URL.
 
-` + credentialsHelp()
-	cmd.Example = "  escapement serve\n  escapement serve --schedules schedules.yaml --commands commands.conf"
+` + credentialsHelp(svc)
+	cmd.Example = fmt.Sprintf("  %s\n  %[1]s --schedules schedules.yaml --commands commands.conf", invocation)
 
-	cmd.Flags().BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")
+	standard := pflag.NewFlagSet("", pflag.ContinueOnError)
+	standard.BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")
 	for _, v := range slices.Concat(serveVariables, mailVariables, service.Variables) {
 		name := strings.ToLower(strings.ReplaceAll(v.Name, "_", "-"))
 		if strings.Contains(v.Usage, "`") {
-			cmd.Flags().String(name, "", v.Usage)
+			standard.String(name, "", v.Usage)
 		} else {
-			cmd.Flags().Bool(name, false, v.Usage)
+			standard.Bool(name, false, v.Usage)
 		}
-		flags[v.Name] = cmd.Flags().Lookup(name)
+		flags[v.Name] = standard.Lookup(name)
 	}
+
+	// The first flag of a name wins, so a new standard flag breaks no application.
+	cmd.Flags().AddGoFlagSet(svc.Flags)
+	cmd.Flags().AddFlagSet(standard)
 	return cmd
 }
 
-func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) error {
+func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env) error {
 	// A terminal gets text, and a log collector gets JSON.
 	logOptions := &slog.HandlerOptions{Level: cfg.LogLevel}
 	log := slog.New(slog.NewJSONHandler(a.Stderr, logOptions))
 	if !a.json && a.IsTerminal(a.Stderr) {
 		log = slog.New(slog.NewTextHandler(a.Stderr, logOptions))
 	}
+	if a.SetLogger != nil {
+		a.SetLogger(log)
+	}
 
 	var requests <-chan os.Signal
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	commands, err := a.loadCommands(ctx, cfg, env, log)
+	commands, err := a.loadCommands(ctx, svc, cfg, env, log)
 	if err != nil {
 		return err
 	}
-	if cfg.Worker && len(commands.File().Commands) == 0 {
+	if cfg.Worker && len(commands.File().Commands)+len(svc.Handlers) == 0 {
 		return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
 	}
 
 	catalog := new(taskinfo.Catalog)
 	commands.OnChange(func(file *commandfile.File) { catalog.Set(file.Describe(a.Getenv)) })
-	reporting, err := a.reportingOptions(cfg, env, catalog, log)
+	mail, err := a.mailOptions(cfg, env, catalog, log)
 	if err != nil {
 		return err
 	}
-	host := newCommandHost(cfg, commands, log)
-	handlers := slices.Concat([]scheduler.Option{commands.Option()}, reporting, host.options)
+
+	var generatedPassword string
+	program := service.App{
+		Name:         cmp.Or(svc.Name, "escapement"),
+		Logger:       log,
+		Handlers:     append(mail, commands.Option()),
+		Declarations: svc.Declarations,
+		Setup: func(ctx context.Context, p *service.Process) (err error) {
+			generatedPassword, err = svc.setUp(ctx, p)
+			return err
+		},
+		Listening: func(addr net.Addr) {
+			if !cfg.Worker {
+				a.printConsoleAccess(addr, cfg.ConsolePath(), generatedPassword)
+			}
+		},
+	}
+	hasCommands := env.Get("COMMANDS") != ""
+	if svc.isServe() || hasCommands {
+		host := newCommandHost(cfg, commands, catalog, log)
+		program.Handlers = append(program.Handlers, host.options...)
+		program.Background = host.background
+	}
+	hasFiles := hasCommands || env.Get("SCHEDULES") != ""
+	if svc.isServe() && cfg.Observer() && !hasFiles {
+		// It declares nothing, so the other nodes must not wait for its generation to prune.
+		program.Handlers = append(program.Handlers, scheduler.WithApp("escapement-observer", 1))
+	}
+	program.Handlers = append(program.Handlers, svc.Handlers...)
 
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -111,24 +148,19 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, env *service.Env) 
 	defer stop()
 	watching.Go(func() { commands.Watch(watchCtx, requests) })
 
-	var generated string
-	if cmp.Or(cfg.Console.Password, cfg.Console.Token) == "" {
-		generated = rand.Text()
-		cfg.Console.Password = generated
+	err = service.Run(ctx, cfg, program)
+	if err != nil && !svc.isServe() {
+		return &exitError{err, exitFailure}
 	}
-	return service.Run(ctx, cfg, service.App{Name: "escapement", Logger: log, Handlers: handlers, Background: host.background, Listening: func(addr net.Addr) {
-		if !cfg.Worker {
-			a.printConsoleAccess(addr, generated)
-		}
-	}})
+	return err
 }
 
-func (a *app) loadCommands(ctx context.Context, cfg *service.Config, env *service.Env, log *slog.Logger) (*reload.Commands, error) {
+func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger) (*reload.Commands, error) {
 	path, fallback := env.Get("COMMANDS"), env.Get("COMMANDS_FALLBACK")
 	read := func() ([]byte, error) { return readText(path, a.Stdin) }
 	commands, err := reload.Load(ctx, reload.Config{
 		Path: path, Fallback: fallback, StateFile: cfg.StatePath("commands.incomplete"),
-		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log,
+		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log, Supplemental: !svc.isServe(),
 	})
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
 		err = &exitError{err, exitUsage}
@@ -136,12 +168,12 @@ func (a *app) loadCommands(ctx context.Context, cfg *service.Config, env *servic
 	return commands, err
 }
 
-func (a *app) printConsoleAccess(addr net.Addr, password string) {
+func (a *app) printConsoleAccess(addr net.Addr, path, password string) {
 	host, port, _ := net.SplitHostPort(addr.String()) // it is a TCP address
 	if net.ParseIP(host).IsUnspecified() {
 		host = "localhost"
 	}
-	text := "Console:  http://" + net.JoinHostPort(host, port) + "/\n"
+	text := "Console:  http://" + net.JoinHostPort(host, port) + path + "\n"
 	if password != "" {
 		text += "Password: " + password + " (with any user name; set CONSOLE_PASSWORD to keep one across restarts)\n"
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/notify/mail"
@@ -17,18 +16,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
+var smtpCredential = service.Variable{Name: "SMTP_PASSWORD", Usage: "password of the user in --smtp-url"}
+
 var mailVariables = []service.Variable{
-	{Name: "SMTP_URL", Usage: "`URL` of the mail server for alerts, such as smtp://user@host:587; see SMTP_PASSWORD"},
+	{Name: "SMTP_URL", Usage: "`URL` of the mail server for alerts, such as smtp://user@host:587; see ESCAPEMENT_SMTP_PASSWORD"},
 	{Name: "MAIL_TO", Usage: "`addresses` that get alerts, unless a command has mail_to"},
 	{Name: "MAIL_FROM", Usage: "sender's `address` (default escapement@ and the host name)"},
-}
-
-// reportingOptions returns the options that show commands in the console and in
-// notifications, and that send mail. Update commands whenever their file is reloaded.
-func (a *app) reportingOptions(cfg *service.Config, env *service.Env, commands *taskinfo.Catalog, log *slog.Logger) ([]scheduler.Option, error) {
-	opts, err := a.mailOptions(cfg, env, commands, log)
-	root := bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
-	return append(opts, root.Commands(commands)), err
 }
 
 // mailOptions returns the options that make a node mail its alerts. It warns
@@ -52,7 +45,7 @@ func (a *app) mailOptions(cfg *service.Config, env *service.Env, commands *taski
 	_, isFlag := env.Flags["SMTP_URL"]
 	if u, err := url.Parse(rawURL); err == nil && isFlag {
 		if _, set := u.User.Password(); set {
-			return nil, exitErrorf(exitUsage, "--smtp-url must not contain a password, since any user can read the arguments of a process; set SMTP_PASSWORD")
+			return nil, exitErrorf(exitUsage, "--smtp-url must not contain a password, since any user can read the arguments of a process; set ESCAPEMENT_SMTP_PASSWORD")
 		}
 	}
 	server, err := mail.ParseServer(rawURL, env.Get("SMTP_PASSWORD"))

@@ -105,9 +105,10 @@ func TestServe_RejectsInvalidSettings(t *testing.T) {
 	for args, want := range map[string]string{
 		"serve --concurrency many":                              "CONCURRENCY must be",
 		"serve --grpc-addr :0":                                  "GRPC_ADDR requires WORKER_TOKEN",
+		"serve --cluster-observer":                              "CLUSTER_OBSERVER requires CLUSTER_JOIN",
 		"serve --console-password pw":                           "unknown flag",
 		"serve --smtp-url mail:25":                              "SMTP_URL must be smtp://",
-		"serve --smtp-url smtp://me:pw@localhost":               "set SMTP_PASSWORD",
+		"serve --smtp-url smtp://me:pw@localhost":               "set ESCAPEMENT_SMTP_PASSWORD",
 		"serve --smtp-url smtp://localhost --mail-to root":      `MAIL_TO must list addresses such as ops@example.com, got "root"`,
 		"serve --smtp-url smtp://localhost --mail-from a@b,c@d": "MAIL_FROM must be one address",
 		"serve --commands -":                                    `-: line 1: unknown field "jobs"`,

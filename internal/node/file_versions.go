@@ -139,6 +139,9 @@ func (h *fileHistory) status(digest string, members []cluster.Member) FileStatus
 	s := FileStatus{Newest: h.newest(own) == own, Everywhere: true}
 	for _, m := range members {
 		theirs := h.Nodes[m.ID]
+		if m.Observer && theirs == "" {
+			continue // it may never have the file
+		}
 		s.Everywhere = s.Everywhere && theirs == digest
 		s.Superseded = s.Superseded || !s.Newest && theirs != digest && h.ancestors(theirs)[digest]
 		if ancestors[theirs] {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -107,6 +108,7 @@ func LoadConfig(env *Env) (*Config, error) {
 			Join:          splitList(env.Get("CLUSTER_JOIN")),
 			Secret:        env.Get("CLUSTER_SECRET"),
 			AcceptSecrets: splitList(env.Get("CLUSTER_ACCEPT_SECRETS")),
+			Observer:      env.flag("CLUSTER_OBSERVER"),
 			Handover:      env.flag("CLUSTER_HANDOVER"),
 		},
 		grpc: grpcConfig{
@@ -146,6 +148,11 @@ func LoadConfig(env *Env) (*Config, error) {
 	}
 	cfg.statefulSet = loadStatefulSetMember(env, cfg)
 	checkNodeID(env, cfg)
+	if cfg.Observer() {
+		env.requiredBy("CLUSTER_JOIN", "CLUSTER_OBSERVER")
+		cfg.concurrency = scheduler.NoWorkers
+		cfg.capacity.fixedSlots = true
+	}
 	if cfg.cluster.Handover {
 		env.requiredBy("CLUSTER_ADDR", "CLUSTER_HANDOVER")
 	}
@@ -154,6 +161,14 @@ func LoadConfig(env *Env) (*Config, error) {
 	env.requiredBy("WORKER_TOKEN", "GRPC_ADDR", "NODES")
 	env.requiredBy("GRPC_TLS_CERT", "GRPC_TLS_KEY")
 	return cfg, env.Err()
+}
+
+// Observer reports whether the process is a node that never votes or executes runs.
+func (c *Config) Observer() bool { return c.cluster.Observer && !c.Worker }
+
+// ConsolePath returns the mount path of the console, which ends in a slash.
+func (c *Config) ConsolePath() string {
+	return strings.TrimSuffix(path.Join("/", c.Console.Path), "/") + "/"
 }
 
 // loadRetention returns the default limits of the history, with the configured ages. It

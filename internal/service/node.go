@@ -23,7 +23,7 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	web := newHTTPServer(mux)
 	defer web.Close() //nolint:errcheck // the process is exiting
 
-	opts = slices.Concat(opts, app.Declarations, app.nodeOptions(cfg))
+	opts = slices.Concat(opts, app.nodeOptions(cfg), app.Handlers, app.Declarations)
 	if cfg.statefulSet != nil {
 		opts = append(opts, cfg.statefulSet.options(ctx, cfg.cluster, app.Logger)...)
 	}
@@ -34,11 +34,13 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 
 	mux.Handle("GET /readyz", s.ReadinessHandler())
 	mux.Handle("GET /livez", s.LivenessHandler())
-	access := cfg.Console
 	if app.Name != "escapement" { // the console already shows that name
-		access.Title = app.Name
+		cfg.Console.Title = app.Name
 	}
-	mux.Handle("/", console.New(s, access))
+	if err := app.Setup(ctx, &Process{Client: s, Mux: mux, Scheduler: s, Console: &cfg.Console, ConsoleURL: cfg.ConsoleURL}); err != nil {
+		return err
+	}
+	mux.Handle(cfg.ConsolePath(), console.New(s, cfg.Console))
 	if cfg.autoscalerToken != "" { // grants access to this route only
 		api := console.New(s, console.Config{Path: "/autoscaler", Token: cfg.autoscalerToken, ReadOnly: true})
 		mux.Handle("GET /autoscaler/api/v1/demand", api)

@@ -56,8 +56,9 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	defer terminate()
 	var node sync.WaitGroup
 	t.Cleanup(node.Wait)
+	setup := func(context.Context, *Process) error { return nil }
 	node.Go(func() {
-		if err := Run(ctx, cfg, App{Name: "test", Logger: slog.New(slog.DiscardHandler), Handlers: []scheduler.Option{blocking}}); err != nil {
+		if err := Run(ctx, cfg, App{Name: "test", Setup: setup, Logger: slog.New(slog.DiscardHandler), Handlers: []scheduler.Option{blocking}}); err != nil {
 			t.Error(err)
 		}
 	})

@@ -1,6 +1,5 @@
 // Package service runs an application as a scheduler node or as a stateless worker, with
-// the console, metrics and probes. "escapement serve" and examples/service share it. It
-// uses only the public API, so that an application can start from a copy.
+// the console, metrics and probes. Package cli adds the flags and the commands file.
 package service
 
 import (
@@ -18,6 +17,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/metric"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 )
 
 // Keys of log records.
@@ -37,8 +37,20 @@ type App struct {
 	// must return once its context is done. A worker may not be connected yet.
 	Background func(context.Context, scheduler.Client)
 
+	// Setup is called before the servers and the node or worker start.
+	Setup func(context.Context, *Process) error
+
 	// Listening, if not nil, is called with the HTTP server's address.
 	Listening func(net.Addr)
+}
+
+// A Process is documented in the public package service, which converts it.
+type Process struct {
+	Client     scheduler.Client
+	Mux        *http.ServeMux
+	Scheduler  *scheduler.Scheduler
+	Console    *console.Config
+	ConsoleURL string
 }
 
 // Run runs app until ctx is done, and then shuts it down gracefully.
@@ -65,7 +77,6 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 		scheduler.WithDrainTimeout(cfg.drainTimeout),
 	}
 	opts = append(opts, cfg.capacity.options()...)
-	opts = append(opts, app.Handlers...)
 
 	if cfg.Worker {
 		return app.runWorker(ctx, cfg, mux, opts)

@@ -33,6 +33,7 @@ var Variables = []Variable{
 	{"CLUSTER_ADVERTISE", "Raft `address` that peers dial"},
 	{"CLUSTER_PEERS", "initial `members`, each as id=host:port"},
 	{"CLUSTER_JOIN", "`addresses` of a cluster to join"},
+	{"CLUSTER_OBSERVER", "join as a non-voter that executes no runs"},
 	{"CLUSTER_HANDOVER", "hand a single node's data over to its replacement"},
 	{"STATEFULSET", "`name` of the Kubernetes StatefulSet whose pods are the cluster's nodes"},
 	{"GRPC_ADDR", "listen `address` for workers; needs WORKER_TOKEN"},
@@ -53,7 +54,7 @@ var Variables = []Variable{
 
 // Credentials lists the settings that are read only from the environment.
 var Credentials = []Variable{
-	{"CONSOLE_PASSWORD", "password of the console; generated if there is no token either"},
+	{"CONSOLE_PASSWORD", "password of the console"},
 	{"CONSOLE_TOKEN", "bearer token of the console and the HTTP API"},
 	{"AUTOSCALER_TOKEN", "bearer token of /autoscaler/api/v1/demand"},
 	{"WEBHOOK_URL", "URL that receives failures and other alerts as JSON"},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -25,7 +26,7 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 		}
 		conn.Dial = []grpc.DialOption{grpc.WithTransportCredentials(creds)}
 	}
-	w, err := remote.NewWorker(conn, opts...)
+	w, err := remote.NewWorker(conn, append(opts, app.Handlers...)...)
 	if err != nil {
 		return err
 	}
@@ -33,6 +34,9 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 	mux.Handle("GET /readyz", w.ReadinessHandler())
 	// A worker reconnects automatically, so it is live as long as it responds.
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
+	if err := app.Setup(ctx, &Process{Client: w.Client(), Mux: mux, Console: &cfg.Console}); err != nil {
+		return err
+	}
 
 	if app.Background != nil {
 		var background sync.WaitGroup
@@ -44,5 +48,10 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 
 	web := newHTTPServer(mux)
 	defer web.Close() //nolint:errcheck // the process is exiting
-	return app.serveDuring(ctx, w.Run, serverEndpoint{cfg.HTTPAddr, web.Serve})
+	err = app.serveDuring(ctx, w.Run, serverEndpoint{cfg.HTTPAddr, web.Serve})
+
+	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	_ = web.Shutdown(stopCtx) // Close ends the remaining requests
+	return err
 }

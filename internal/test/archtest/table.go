@@ -152,6 +152,7 @@ var Escapement = ImportPolicy{
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai", "ai/internal/overflow"}},
 		{Path: "ai/mcp", May: []string{".", "ai"}},
+		{Path: "ai/cmd/escapement-advisor", May: []string{".", "service", "ai", "ai/mcp", "ai/openai"}},
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai", "examples/demo/shop"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "internal/notify", May: []string{"records"}},
@@ -173,11 +174,13 @@ var Escapement = ImportPolicy{
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec", "worker/remote"}},
 		{Path: "examples/...", May: []string{
 			".", "offsite", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
-			"engine/cron", "dag", "store", "examples/demo/shop", "internal/service",
+			"engine/cron", "dag", "store", "examples/demo/shop", "service",
 		}},
 
 		// The command-line tool.
-		{Path: "cmd/escapement", May: []string{"internal/cli", "internal/postmortem"}},
+		{Path: "cmd/escapement", May: []string{"internal/cli", "internal/cli/process"}},
+		{Path: "service", May: []string{".", "console", "internal/cli", "internal/cli/process", "internal/service"}},
+		{Path: "internal/cli/process", May: []string{"internal/cli", "internal/postmortem"}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
 			"internal/commandfile", "internal/reload", "internal/service", "internal/runspec",
@@ -187,7 +190,6 @@ var Escapement = ImportPolicy{
 		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
 		{Path: "internal/settle"},
 		{Path: "internal/commandfile", May: []string{".", "internal/bridge", "worker/exec", "internal/schedule/yamllimit"}},
-		// Applications start from a copy of internal/service, so it uses only the public API.
 		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.

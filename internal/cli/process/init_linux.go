@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"errors"
@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 
 	"github.com/escapement-go/scheduler/internal/postmortem"
@@ -18,17 +17,17 @@ const (
 	supervisorFD       = 3
 )
 
-// actAsInit runs "escapement serve" as a child if this is the first process of a
+// ActAsInit runs this program as a child if this is the first process of a
 // container, and then exits with its status. Otherwise it returns.
 //
 // The first process inherits every orphan and must reap it. The scheduler cannot do that
 // itself: waiting for any child would take exit statuses from os/exec.
-func actAsInit() {
+func ActAsInit() {
 	if os.Getppid() == 1 && os.Getenv(supervisedVariable) != "" {
 		syscall.CloseOnExec(supervisorFD)
 		postmortem.SetSupervisor(os.NewFile(supervisorFD, "supervisor"))
 	}
-	if os.Getpid() != 1 || !slices.Contains(os.Args[1:], "serve") {
+	if os.Getpid() != 1 {
 		return
 	}
 	code, err := superviseSelf()

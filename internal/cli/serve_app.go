@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"flag"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/service"
+)
+
+// A Service is what an application adds to the serve command. The public package service
+// documents its fields. The zero value is "escapement serve".
+type Service struct {
+	Name, Help             string
+	Handlers, Declarations []scheduler.Option
+	Flags                  *flag.FlagSet
+	Setup                  func(context.Context, *service.Process) error
+}
+
+// Run is like [Run] for a program whose only command is serve.
+func (s *Service) Run(ctx context.Context, program string, args []string, env Env) int {
+	a := &app{Env: env}
+	cmd := a.serveCommand(program, s) //nolint:contextcheck // cobra passes ctx to the command
+	cmd.Use = program
+	cmd.Long = strings.TrimSpace(s.Help + "\n\n" + cmd.Long)
+	cmd.CompletionOptions.DisableDefaultCmd = true
+
+	// Persistent flags yield to an application's flags of the same name.
+	cmd.PersistentFlags().BoolVar(&a.json, "json", false, "log JSON even on a terminal")
+	cmd.PersistentFlags().Bool("help", false, "show this help") // cobra would also claim -h
+
+	code := a.execute(ctx, cmd, withDoubleDashes(cmd, args))
+	if s.isServe() || code == 0 || code == exitUsage {
+		return code
+	}
+	return exitFailure
+}
+
+// isServe reports whether s has the defaults of "escapement serve", not of the library.
+func (s *Service) isServe() bool { return s.Name == "" }
+
+// filterEnv hides the unprefixed variables that only "escapement serve" reads. An
+// application may have an SMTP_URL of its own.
+func (s *Service) filterEnv(getenv func(string) string) func(string) string {
+	if s.isServe() {
+		return getenv
+	}
+	hidden := append(slices.Concat(serveVariables, mailVariables), smtpCredential)
+	return func(name string) string {
+		if slices.ContainsFunc(hidden, func(v service.Variable) bool { return v.Name == name }) {
+			return ""
+		}
+		return getenv(name)
+	}
+}
+
+// setUp calls Setup, and then generates a password for the console if it needs one.
+func (s *Service) setUp(ctx context.Context, p *service.Process) (generated string, _ error) {
+	if s.Setup != nil {
+		if err := s.Setup(ctx, p); err != nil {
+			return "", err
+		}
+	}
+	protected := p.Console.Password != "" || p.Console.Token != "" || p.Console.Authorize != nil
+	if protected || !s.isServe() {
+		return "", nil
+	}
+	p.Console.Password = rand.Text()
+	return p.Console.Password, nil
+}
+
+// withDoubleDashes rewrites flags in the style of package flag, such as -probe.
+func withDoubleDashes(cmd *cobra.Command, args []string) []string {
+	args = slices.Clone(args)
+	for i := 0; i < len(args); i++ {
+		name, _, hasValue := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
+		f := cmd.Flag(name)
+		if f == nil || !strings.HasPrefix(args[i], "-") {
+			continue
+		}
+		args[i] = "--" + strings.TrimLeft(args[i], "-")
+		if !hasValue && f.NoOptDefVal == "" {
+			i++ // the next argument is its value
+		}
+	}
+	return args
+}
