@@ -112,7 +112,7 @@ RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledg
 
 # These packages add little concurrency to the ones they use, and take long to build or
 # test. CI leaves them to race-extra.
-RACE_LATER := cmd/% docs docs/% encryption examples/% offsite internal/backup/s3 internal/cli internal/commandfile \
+RACE_LATER := cmd/% docs docs/% encryption examples/% offsite service internal/backup/s3 internal/cli internal/commandfile \
 	internal/schedule/importer internal/service internal/test/conformance internal/test/releasedata internal/test/soak \
 	internal/health internal/message internal/runspec internal/chainid internal/textparse internal/httpbind \
 	internal/schedule/schedfile internal/schedule/trigger internal/backup/parts internal/node/nodeerr store/frames
@@ -284,7 +284,7 @@ install-check: ## install HEAD as a user would and run the README program on rel
 DIST_PLATFORMS ?= linux/amd64 $(TEST_PLATFORMS)
 
 .PHONY: dist
-dist: ## build static archives of the escapement command for DIST_PLATFORMS, with checksums, in dist/
+dist: ## build static archives of escapement and escapement-advisor for DIST_PLATFORMS, with checksums, in dist/
 	@scripts/dist.sh dist $(DIST_PLATFORMS)
 
 .PHONY: dist-check
@@ -309,7 +309,7 @@ vuln-check: ## fail if a package that the public modules import has a vulnerabil
 PLATFORMS ?= windows/amd64 darwin/arm64
 # The OpenAI SDK takes minutes to compile per platform, and its importers have
 # no platform-specific code. CROSS_SKIP=none includes them.
-CROSS_SKIP ?= /ai/(openai|examples)
+CROSS_SKIP ?= /ai/(openai|examples|cmd)
 
 # The output is discarded, so optimization is disabled to save time. The test
 # harness needs Unix and is excluded.

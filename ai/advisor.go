@@ -9,6 +9,7 @@ import (
 	"iter"
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -115,8 +116,13 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 //   - It checks whether applied proposals have made things worse.
 //
 // Call it on every node; only the leader works, using at most 0.5% of a CPU core.
+// To work on a non-voter instead, see [Config.OnObserver].
 // Without Run, the advisor analyzes only retained runs and checks no applied proposals.
 func (a *Advisor) Run(ctx context.Context) error {
+	if a.isDedicated(ctx) {
+		a.budget.Lift()
+	}
+
 	next := time.NewTicker(a.cfg.Every)
 	defer next.Stop()
 	for {
@@ -125,13 +131,40 @@ func (a *Advisor) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-next.C:
 		}
-		if a.sched.Health(ctx).Role != "leader" {
+		if !a.runsCycles(ctx) {
 			continue
 		}
 		if err := a.runCycle(ctx); err != nil && ctx.Err() == nil {
 			a.log.WarnContext(ctx, "advisor cycle failed", slog.Any(keyError, err))
 		}
 	}
+}
+
+// runsCycles reports whether this node should do the background work now.
+func (a *Advisor) runsCycles(ctx context.Context) bool {
+	if a.sched.Health(ctx).Role == "leader" {
+		return true
+	}
+
+	// The read waits for the replica to catch up. One that lags would store incomplete statistics.
+	ctx, cancel := context.WithTimeout(ctx, a.cfg.Every)
+	defer cancel()
+	return a.isDedicated(scheduler.Linearizable(ctx))
+}
+
+// isDedicated reports whether [Config.OnObserver] applies. It may wait for the node to start.
+func (a *Advisor) isDedicated(ctx context.Context) bool {
+	if !a.cfg.OnObserver {
+		return false
+	}
+	select {
+	case <-a.sched.Ready():
+	case <-ctx.Done():
+		return false
+	}
+	self := a.sched.Health(ctx).Node
+	nodes, err := a.sched.Nodes(ctx)
+	return err == nil && slices.ContainsFunc(nodes, func(n scheduler.Node) bool { return n.ID == self && n.Observer })
 }
 
 func (a *Advisor) runCycle(ctx context.Context) error {

@@ -65,6 +65,23 @@ func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 	}
 }
 
+func TestLongRun_WorksOnObserverIfAsked(t *testing.T) {
+	apitest.RunSimCluster(t, nodeOptions, func(w *apitest.SimCluster) {
+		t := w.T
+		follower := w.Nodes[w.Followers()[0]]
+		observer := w.AddObserver("d")
+		works := func(s *scheduler.Scheduler, onObserver bool) bool {
+			return ai.RunsCycles(newAdvisor(t, s, ai.Config{OnObserver: onObserver, Every: time.Second}), t.Context())
+		}
+
+		apitest.WantEqual(t, "observer", works(observer, true), true)
+		apitest.WantEqual(t, "observer by default", works(observer, false), false)
+		apitest.WantEqual(t, "follower", works(follower, true), false)
+		w.Isolate("d")
+		apitest.WantEqual(t, "partitioned observer", works(observer, true), false)
+	})
+}
+
 // onApproval returns a logger that calls f once an approval is stored.
 func onApproval(f func()) *slog.Logger {
 	return slog.New(apitest.LogHandler(func(r slog.Record) {

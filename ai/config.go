@@ -20,6 +20,11 @@ type Config struct {
 	// Every is the interval between cycles of [Advisor.Run]. Default: ten minutes.
 	Every time.Duration
 
+	// OnObserver makes [Advisor.Run] also work if its node is an observer, for a cluster
+	// whose voters have no advisor. Run then lifts the advisor's CPU limit. Set it on only
+	// one observer, which should execute no runs.
+	OnObserver bool
+
 	// Approve, if set, can approve up to five rule-generated proposals per hour
 	// automatically. Proposals from models and users always need a reviewer.
 	Approve func(ctx context.Context, p Proposal) bool

@@ -73,3 +73,5 @@ func Throttle(ctx context.Context, a *Advisor) context.Context { return throttle
 func SetPauseHook(a *Advisor, hook func()) {
 	a.budget.TestHook = hook
 }
+
+var RunsCycles = (*Advisor).runsCycles

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Usage: dist.sh DIR GOOS/GOARCH...
 #
-# Builds the escapement command for each platform, and writes the archives and
-# SHA256SUMS to DIR. The archive for this machine is also unpacked and tried.
+# Builds escapement and escapement-advisor for each platform, and writes the archives
+# and SHA256SUMS to DIR. The archive for this machine is also unpacked and tried.
 # VERSION names the archives; the default is from git describe.
 set -euo pipefail
 
@@ -21,14 +21,14 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Copies the licenses of Go and of the linked modules, as they require.
-# Usage: copy_licenses DIR
+# Usage: copy_licenses DIR MODULE_DIR
 copy_licenses() {
   local modules module dir
-  modules=$("$GO" list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Dir}}{{end}}{{end}}' ./cmd/escapement | sort -u)
+  modules=$("$GO" -C "$2" list -deps -f '{{with .Module}}{{if not (or .Main .Replace)}}{{.Path}} {{.Dir}}{{end}}{{end}}' ./cmd/... | sort -u)
   while read -r module dir; do
     [ -n "$module" ] || continue
     mkdir -p "$1/$module"
-    find "$dir/" -maxdepth 1 -type f \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) -exec cp {} "$1/$module" \;
+    find "$dir/" -maxdepth 1 -type f \( -iname 'licen[cs]e*' -o -iname 'copying*' -o -iname 'notice*' \) -exec cp -f {} "$1/$module" \;
   done <<<"$modules"$'\n'"go $("$GO" env GOROOT)"
 }
 
@@ -36,13 +36,15 @@ copy_licenses() {
 try_archive() {
   mkdir "$work/try"
   tar -xzf "$out/$1.tar.gz" -C "$work/try"
-  local program=$work/try/$1/escapement
-  if ldd "$program" >/dev/null 2>&1; then
-    echo "dist: $1 is linked dynamically" >&2
-    return 1
-  fi
-  "$program" --version
-  "$program" import - --zone Europe/Berlin --dry-run <<<'@daily /bin/true' >/dev/null
+  local program
+  for program in "$work/try/$1"/escapement{,-advisor}; do
+    if ldd "$program" >/dev/null 2>&1; then
+      echo "dist: ${program##*/} in $1 is linked dynamically" >&2
+      return 1
+    fi
+    "$program" --version
+  done
+  "$work/try/$1/escapement" import - --zone Europe/Berlin --dry-run <<<'@daily /bin/true' >/dev/null
 }
 
 archives=()
@@ -52,8 +54,10 @@ for platform in "$@"; do
   mkdir "$work/$name"
   (
     export CGO_ENABLED=0 GOOS=${platform%/*} GOARCH=${platform#*/}
-    "$GO" build -trimpath -ldflags '-s -w' -o "$work/$name/" ./cmd/escapement
-    copy_licenses "$work/$name/licenses"
+    for module in . ai; do
+      "$GO" -C "$module" build -trimpath -ldflags '-s -w' -o "$work/$name/" ./cmd/...
+      copy_licenses "$work/$name/licenses" "$module"
+    done
   )
   cp LICENSE NOTICE deploy/serve/escapement.service "$work/$name"
 

@@ -4,7 +4,7 @@
 # Installs each module of the HEAD commit on its own, outside the checkout and
 # without a replace directive: first from a local Git URL, then from module
 # zips. It then runs the README program, built both ways, on data directories
-# written by each release. The escapement command is installed both ways too.
+# written by each release. The commands are installed both ways too.
 # Uncommitted changes are not installed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -57,16 +57,22 @@ install_module() {
   packages=$(grep "^$path" "$work/output" | grep -v /internal/)
   { echo 'package app' && echo "$packages" | sed 's/.*/import _ "&"/'; } >imports.go
   if [ "$2" = . ]; then
-    cp -R "$repo/docs/hello" "$repo/scripts/testdata/verify" .
+    cp -R "$repo/docs/hello" "$repo/scripts/testdata/verify" "$repo/examples/service" .
     build
-    quietly "$GO" build -o bin/ ./hello ./verify
+    quietly "$GO" build -o bin/ ./hello ./verify ./service
+    quietly bin/service -once
     GOBIN=$PWD/bin quietly "$GO" install "$root/cmd/escapement@$(version_query "$1" "$root")"
     quietly bin/escapement lint @daily
     return
   fi
 
+  # "go install PACKAGE@VERSION" rejects a module that has a replace directive.
+  quietly "$GO" mod edit -tool "$path/cmd/escapement-advisor"
+
   # A nested module must work with the oldest and the newest root it allows.
   build
+  GOBIN=$PWD/bin quietly "$GO" install tool
+  quietly bin/escapement-advisor --help
   quietly "$GO" list -f '{{join .Imports "\n"}}' "$path/..."
   if grep "^$root/internal/" "$work/output"; then
     fail "$path imports internal packages of the root module"

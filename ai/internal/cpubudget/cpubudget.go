@@ -12,6 +12,7 @@ package cpubudget
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -32,9 +33,14 @@ type Budget struct {
 	MaxCredit  time.Duration // idle time that may count toward later pauses
 	TestHook   func()        // if set, replaces every possible pause
 
+	lifted atomic.Bool
+
 	mu     sync.Mutex
 	repaid time.Time // when all work so far is paid for; in the past if there is credit
 }
+
+// Lift removes the limit, for a process that has no runs to delay.
+func (b *Budget) Lift() { b.lifted.Store(true) }
 
 // Context returns a context that throttles the work that uses it: its Err method
 // sleeps as needed to stay within the CPU budget. Each goroutine needs its own context.
@@ -86,7 +92,7 @@ func (c *cpuLimitedContext) charge() time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	worked := now.Sub(c.start)
-	if worked < c.slice {
+	if worked < c.slice || b.lifted.Load() {
 		return 0
 	}
 

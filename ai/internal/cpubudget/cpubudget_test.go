@@ -44,3 +44,17 @@ func TestBudget_PacesWork(t *testing.T) {
 		})
 	}
 }
+
+func TestBudget_LiftEndsPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &cpubudget.Budget{PauseRatio: 200}
+		ctx := b.Context(t.Context())
+		b.Lift()
+		time.Sleep(time.Millisecond) // counts as work
+
+		start := time.Now()
+		if err := ctx.Err(); err != nil || time.Since(start) != 0 {
+			t.Errorf("got %v after %v, want no pause", err, time.Since(start))
+		}
+	})
+}

@@ -223,6 +223,15 @@ func (w *SimCluster) Stop(id string) {
 	delete(w.Nodes, id)
 }
 
+// AddObserver starts a node that joins the cluster as a permanent non-voter.
+func (w *SimCluster) AddObserver(id string) *scheduler.Scheduler {
+	w.T.Helper()
+	w.disks[id] = sim.NewDisk(uint64(len(w.disks)), time.Millisecond, 0)
+	s := w.NewNode(id, cluster.Config{Observer: true, Join: []string{w.Leader() + ":1"}})
+	NoError(w.T, s.Start(w.Timeout(time.Minute)))
+	return s
+}
+
 // Disk returns the disk of a node.
 func (w *SimCluster) Disk(id string) *sim.Disk { return w.disks[id] }
 
