@@ -18,7 +18,7 @@ import pydantic
 import pytest
 
 import escapement
-from escapement import _payload, _types
+from escapement import _payload, _pydantic, _types
 from escapement import _pb as pb
 from escapement.testing import run_task
 
@@ -252,7 +252,7 @@ class Request(pydantic.BaseModel):
 
 @pytest.mark.parametrize(
     ("name", "value"),
-    [("pause", TimedPauseModel(job=1, seconds=5)), ("password", "hunter2"), ("local", ID)],
+    [("pause", TimedPauseModel(job=1, seconds=5)), ("password", "hunter2")],
 )
 def test_model_that_loses_data_is_not_enqueued(node, name, value):
     with escapement.Client(node.address) as client:
@@ -261,6 +261,21 @@ def test_model_that_loses_data_is_not_enqueued(node, name, value):
         assert "hunter2" not in str(error.value)
         assert node.requests["Enqueue"].empty()
         client.enqueue("task", Request(extra={"at": NOON, "pair": (ID, Pause(1))}))
+
+
+class Export(pydantic.BaseModel):
+    token: pydantic.SecretStr | None = pydantic.Field(None, exclude=True)
+    at: datetime
+
+    @pydantic.field_serializer("at")
+    def unix_seconds(self, at):
+        return int(at.timestamp())
+
+
+def test_model_may_omit_data_on_purpose(caplog):
+    _pydantic._warn_once.cache_clear()
+    assert send(Any, Export(token="hunter2", at=NOON)) == {"at": int(NOON.timestamp())}
+    assert [message.split()[0] for message in caplog.messages] == ["Export.token", "Export.at"]
 
 
 def load(source, monkeypatch):

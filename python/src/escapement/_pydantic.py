@@ -64,7 +64,11 @@ def validate(cls: Any, value: Any) -> Any:
 
 
 def dump_whole(model: Any) -> Any:
-    """Like dump, but raise ValueError if the JSON lacks part of the model's value."""
+    """Like dump, but raise ValueError if the JSON lacks a secret or a field's class.
+
+    Other changes are warnings. The model asks for them, as with an excluded field or a
+    serializer, and its reader may be a handler in Go.
+    """
     cls: Any = type(model)
     written = dump(model)
     try:
@@ -72,16 +76,14 @@ def dump_whole(model: Any) -> Any:
     except Exception:  # it may suit a handler in Go, and a typed one reports the error
         _warn_once(f"pydantic cannot read a {cls.__name__} back from its JSON")
         return written
-    path = next(_changes(model, copy, cls.__name__), None)
-    if path is None:
-        return written
-    if not writes(copy, written):
-        _warn_once(f"{path} is written whole, but changes when pydantic reads it back")
-        return written
-    raise ValueError(
-        f"{path} would not arrive unchanged, as happens to a secret, an excluded field or a "
-        'subclass; if that is intended, pass model_dump(mode="json", by_alias=True)'
-    )
+    for path, unintended in _changes(model, copy, cls.__name__):
+        if unintended and writes(copy, written):
+            raise ValueError(
+                f"{path} would not arrive unchanged, as happens to a secret or a subclass; "
+                'if that is intended, pass model_dump(mode="json", by_alias=True)'
+            )
+        _warn_once(f"{path} changes when pydantic reads it back from its JSON")
+    return written
 
 
 def writes(model: Any, value: Any) -> bool:
@@ -121,34 +123,41 @@ def _renamer(cls: Any) -> Renamer:
     return Renamer(dict(adapter(cls).core_schema))  # dict completes a deferred schema
 
 
-def _changes(sent: Any, read: Any, where: str) -> Iterator[str]:
-    """Yield the paths at which a value differs from its copy."""
+def _changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
+    """Yield the paths at which a value differs from its copy, with True for a secret or class."""
     with contextlib.suppress(Exception):  # arrays, for one, cannot be compared
         if sent == read:
             return
 
     if is_model(type(read)) or dataclasses.is_dataclass(read):
         if origin(type(sent)) is not origin(type(read)) and not isinstance(sent, dict):
-            yield where
-        for name in _compared_fields(sent):
-            yield from _changes(getattr(sent, name), getattr(read, name, None), f"{where}.{name}")
+            yield where, True
+        yield from _field_changes(sent, read, where)
     elif isinstance(sent, Mapping) and isinstance(read, Mapping):
         yield from _changes(list(sent.values()), list(read.values()), where)
     elif isinstance(sent, list | tuple) and isinstance(read, list | tuple):
         if len(sent) != len(read):
-            yield where
+            yield where, False
         for item, copy in zip(sent, read, strict=False):
             yield from _changes(item, copy, f"{where}[...]")
-    elif hasattr(sent, "get_secret_value") or not _same_json(sent, read):
-        yield where
+    elif hasattr(sent, "get_secret_value"):
+        yield where, True
+    elif not _same_json(sent, read):
+        yield where, False
 
 
-def _compared_fields(value: Any) -> list[str]:
-    """Leave out the excluded fields that still have their defaults."""
-    if dataclasses.is_dataclass(value):
-        return [field.name for field in dataclasses.fields(value)]
-    declared = fields(type(value)).items()
-    return [name for name, f in declared if not f.exclude or name in value.model_fields_set]
+def _field_changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
+    declared = fields(type(sent))
+    names = (
+        [f.name for f in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else declared
+    )
+    for name in names:
+        excluded = name in declared and declared[name].exclude
+        if excluded and name not in getattr(sent, "model_fields_set", ()):
+            continue
+        original, copy = getattr(sent, name), getattr(read, name, None)
+        for path, unintended in _changes(original, copy, f"{where}.{name}"):
+            yield path, unintended and not excluded
 
 
 def _same_json(sent: Any, read: Any) -> bool:
