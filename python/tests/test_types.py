@@ -243,6 +243,35 @@ def test_other_ambiguity_is_a_warning(annotation, value, want, caplog):
     assert len(caplog.records) == 1
 
 
+class Credit(pydantic.BaseModel):
+    cents: pydantic.NonNegativeInt
+
+
+class Debit(pydantic.BaseModel):
+    cents: pydantic.NonPositiveInt
+
+
+def test_validators_must_tell_classes_apart():
+    for value in (Credit(cents=5), Debit(cents=-5)):
+        assert send(Credit | Debit, value) == value
+    assert send(list[Credit] | list[Debit], []) == []
+    with pytest.raises(ValueError, match="fits several members"):
+        send(Credit | Debit, Debit(cents=0))
+
+
+@dataclass
+class OtherOperation:
+    left: int
+    kind: str
+
+
+def test_tagged_union_may_end_in_a_fallback():
+    for value in (Add(1), OtherOperation(1, "square")):
+        assert send(Add | OtherOperation, value) == value
+    with pytest.raises(TypeError, match="same JSON"):
+        _types.reader(OtherOperation | Add)
+
+
 class Request(pydantic.BaseModel):
     pause: PauseModel | None = None
     password: pydantic.SecretStr | None = None

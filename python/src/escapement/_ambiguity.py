@@ -32,14 +32,19 @@ class _Overlap(enum.IntEnum):
     NONE = 0
     EQUAL = 1  # such as the empty list of list[int] and list[str]
     FORM = 2  # the same data in another form, such as a UUID and a str
-    CLASS = 3  # instances of different classes of the program
+    UNDECIDED = 3  # like CLASS, but their own checks may tell them apart
+    CLASS = 4  # instances of different classes of the program
 
 
 def check(built: ShapeBuilder) -> Iterator[str]:
-    """Raise TypeError if a union would confuse two classes, and yield other warnings."""
+    """Raise TypeError if a union would confuse two classes, and yield other warnings.
+
+    It also sets each union's undecided pairs.
+    """
     for union in built.unions:
-        pairs = itertools.combinations(union.members, 2)
-        overlap = max((_Comparison().of(a, b) for a, b in pairs), default=_Overlap.NONE)
+        pairs = {pair: _Comparison().of(*pair) for pair in itertools.combinations(union.members, 2)}
+        union.undecided = [pair for pair in pairs if pairs[pair] is _Overlap.UNDECIDED]
+        overlap = max(pairs.values(), default=_Overlap.NONE)
         problem = f"members of {union.name} can have the same JSON"
         if overlap is _Overlap.CLASS and not union.in_model:
             raise TypeError(f'{problem}; give each a field such as kind: Literal["a"] = "a"')
@@ -128,9 +133,16 @@ class _Comparison:
         classes = {_runtime_class(a), _runtime_class(b)}
         different = _Overlap.FORM if dict in classes else _Overlap.CLASS
         overlap = _all_of(_Overlap.EQUAL if len(classes) == 1 else different, map(of_key, keys))
-        if any(record.validates for record in records):  # their own checks may tell them apart
+        if any(_is_fallback(_field(a, key), _field(b, key)) for key in keys):
             return min(overlap, _Overlap.FORM)
+        if any(record.validates for record in records):
+            return min(overlap, _Overlap.UNDECIDED)
         return overlap
+
+
+def _is_fallback(first: Shape | None, second: Shape | None) -> bool:
+    """Report whether a field is a tag in the first class, and takes any tag in the second."""
+    return isinstance(first, Choice) and isinstance(second, Scalar)
 
 
 def _all_of(own: _Overlap, parts: Iterable[_Overlap]) -> _Overlap:

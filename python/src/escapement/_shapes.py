@@ -286,6 +286,8 @@ class Union(Shape):
         self.members: list[Shape] = []
         self.in_model = False
         """Pydantic reads it, and may have a discriminator."""
+        self.undecided: list[tuple[Shape, Shape]] = []
+        """Pairs of members that only their validators can tell apart."""
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
         if value is None and NULL in self.members:
@@ -295,10 +297,24 @@ class Union(Shape):
             return members[0].read(value, where, reading)
 
         for member in members:
-            with contextlib.suppress(Exception):  # __post_init__ may raise anything
-                return member.read(value, where, Reading(exact=True, in_union=True))
+            exact = _read_exactly(member, value, where)
+            if not exact:
+                continue
+            others = (_read_exactly(b, value, where) for a, b in self.undecided if a is member)
+            if any(other and other != exact for other in others):
+                message = f"{where} fits several members of {self.name}; give each a Literal field"
+                raise Mismatch(message, where)
+            return exact[0]
         reading.tolerate(where)
         return _read_closest(members, value, where, reading)
+
+
+def _read_exactly(member: Shape, value: Any, where: str) -> list[Any]:
+    """Return the one instance of a member that is written as value, or an empty list."""
+    try:
+        return [member.read(value, where, Reading(exact=True, in_union=True))]
+    except Exception:  # __post_init__ may raise anything
+        return []
 
 
 def _read_closest(members: list[Shape], value: Any, where: str, reading: Reading) -> Any:
