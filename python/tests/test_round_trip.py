@@ -131,9 +131,8 @@ def cases(depth):
 
 
 def is_ambiguous(annotation):
-    builder = _annotations.ShapeBuilder()
+    builder = _annotations.ShapeBuilder(_types._shape)
     builder.build(annotation)
-    builder.named.clear()  # the values are never of a subclass
     try:
         return any(_ambiguity.check(builder))
     except TypeError:

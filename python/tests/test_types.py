@@ -207,6 +207,7 @@ class Negate:
     [
         (datetime | date, date(2030, 1, 2)),
         (Ticket, Ticket()),
+        (PauseModel, TimedPauseModel(job=1, seconds=5)),
         (Window, {"start": NOON, "tags": []}),
         (Window, {"start": "unchecked", "tags": None, "new": 1}),
         (Renamed, Renamed(cents=1, Parts=[Renamed(cents=2)])),
@@ -234,13 +235,47 @@ def test_indistinguishable_classes_are_rejected(annotation):
         (datetime | str, "2030-01-02T12:00:00.5Z", NOON),
         (UUID | str | None, ID.hex, ID.hex),
         (Pause | dict[str, int], {"job": 1}, Pause(1)),
-        (PauseModel, TimedPauseModel(job=1, seconds=5), PauseModel(job=1)),
     ],
 )
 def test_other_ambiguity_is_a_warning(annotation, value, want, caplog):
-    _types._cached_reader.cache_clear()
+    _types._cached_shape.cache_clear()
     assert send(annotation, value) == want
     assert len(caplog.records) == 1
+
+
+@dataclass
+class Parcel:
+    inner: Parcel | None
+
+
+def test_subclass_keeps_its_fields():
+    assert send(Parcel, Parcel(None)) == Parcel(None)
+
+    @dataclass(slots=True)
+    class Insured(Parcel):
+        policy: UUID
+
+    value = Insured(Parcel(Insured(None, ID)), ID)
+    assert send(Parcel, value) == value
+    assert send(Pause | Parcel, value) == value
+
+    @dataclass
+    class Claimed(Parcel):
+        policy: UUID
+
+    with pytest.raises(ValueError, match="Insured or Claimed"):
+        send(Parcel, Claimed(None, ID))
+
+
+@pytest.mark.parametrize("annotation", [Pause, PauseModel])
+def test_unknown_keys_are_reported_once(annotation, caplog):
+    def handler(_): ...
+
+    handler.__annotations__["_"] = annotation
+    bound = _types.bind("task", handler, True)
+    for extra, warnings in [({}, 0), ({"new": 1}, 1), ({"new": 2}, 1)]:
+        assert _types.argument(bound, {"job": 1, **extra}) == annotation(job=1)
+        assert len(caplog.records) == warnings
 
 
 class Credit(pydantic.BaseModel):

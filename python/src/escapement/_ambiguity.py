@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 import enum
 import itertools
 from collections.abc import Iterable, Iterator
@@ -50,21 +49,6 @@ def check(built: ShapeBuilder) -> Iterator[str]:
             raise TypeError(f'{problem}; give each a field such as kind: Literal["a"] = "a"')
         if overlap >= _Overlap.FORM:
             yield f"{problem}, so one may be read as another"
-
-    classes = [_pydantic.origin(s.cls) for _, s in built.named if isinstance(s, Record)]
-    for cls in classes:
-        for subclass in cls.__subclasses__():
-            if subclass not in classes and _field_names(subclass) > _field_names(cls):
-                yield (
-                    f"a {subclass.__name__} is read as a {cls.__name__}, without its other "
-                    "fields; to keep them, use a union of both"
-                )
-
-
-def _field_names(cls: Any) -> set[str]:
-    if dataclasses.is_dataclass(cls):
-        return {field.name for field in dataclasses.fields(cls)}
-    return set(_pydantic.fields(cls))
 
 
 class _Comparison:

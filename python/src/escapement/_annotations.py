@@ -50,7 +50,8 @@ def resolve(annotation: Any, owner: Any) -> Any:
 class ShapeBuilder:
     """Builds the shape of an annotation, and collects the unions and classes in it."""
 
-    def __init__(self) -> None:
+    def __init__(self, shape_of: Callable[[Any], Shape]) -> None:
+        self._shape_of = shape_of  # for subclasses, which may be defined later
         self.unions: list[_shapes.Union] = []
         self.named: list[tuple[Any, Shape]] = []
         """The shapes of classes and aliases, which may recur. Annotations may be unhashable."""
@@ -121,7 +122,7 @@ class ShapeBuilder:
         return shape.members[0]
 
     def _dataclass(self, annotation: Any, cls: Any) -> Shape:
-        shape = _shapes.Dataclass(cls)
+        shape = _shapes.Dataclass(cls, self._shape_of)
         self.named.append((annotation, shape))
         try:
             signature(cls).bind(**{f.name: None for f in dataclasses.fields(cls) if f.init})
@@ -156,7 +157,7 @@ class ShapeBuilder:
 
     def _model(self, annotation: Any, cls: Any) -> Shape:
         _pydantic.adapter(annotation)  # raises if pydantic cannot read it
-        shape = _shapes.Model(annotation)
+        shape = _shapes.Model(annotation, self._shape_of)
         self.named.append((annotation, shape))
         shape.validates = _pydantic.is_customized(cls)
 

@@ -105,7 +105,7 @@ def ignored_keys(model: Any, value: Any, where: str) -> Iterator[str]:
             names |= {getattr(alias, "path", [alias])[0]: name for alias in (name, *aliases)}
         for key, form in value.items():
             if key in names:
-                yield from ignored_keys(getattr(model, names[key]), form, f"{where}.{key}")
+                yield from ignored_keys(getattr(model, names[key], None), form, f"{where}.{key}")
             elif form is not None:
                 yield f"{where}.{key}"
 

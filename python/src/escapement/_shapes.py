@@ -9,6 +9,7 @@ import contextlib
 import dataclasses
 import enum
 import re
+import typing
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from datetime import date, datetime
@@ -42,7 +43,7 @@ class Reading:
     exact: bool = False
     """Accept only the form in which this package writes a type."""
     in_union: bool = False
-    """Members are being compared, which is worth writing a model again."""
+    """Members are being compared, so a model's extra keys count as ignored."""
     ignored: list[str] = dataclasses.field(default_factory=list)
     """The paths of the unknown keys that had a value."""
 
@@ -195,9 +196,52 @@ class Record(Shape):
         self.fields = dict(sorted(fields.items(), key=lambda f: not isinstance(f[1], Choice)))
 
 
-class Dataclass(Record):
-    def __init__(self, cls: Any) -> None:
+class Extensible(Record):
+    """A class for which a subclass may be sent. shape_of builds the subclass's shape."""
+
+    def __init__(self, cls: Any, shape_of: Callable[[Any], Shape]) -> None:
         super().__init__(cls)
+        self._shape_of = shape_of
+
+    def subclass_for(self, value: Any, where: str, reading: Reading) -> Shape | None:
+        """Return the subclass whose added fields are exactly the unknown keys of value."""
+        if reading.exact or not isinstance(value, dict) or not value.keys() > self.always_written:
+            return None
+        subclasses = _subclasses(typing.get_origin(self.cls) or self.cls, set(value))
+        if not subclasses:
+            return None
+
+        shapes = []
+        with contextlib.suppress(NameError, TypeError):  # it is not supported
+            shapes = [self._shape_of(cls) for cls in subclasses if not _is_generic(cls)]
+        if len(shapes) > 1:
+            shapes = [shape for shape in shapes if _read_exactly(shape, value, where)]
+        if len(shapes) != 1:
+            names = " or ".join(cls.__name__ for cls in subclasses)
+            raise Mismatch(f"{where} has the fields of {names}; name it in the annotation", where)
+        return shapes[0]
+
+
+def _subclasses(base: Any, keys: set[str]) -> list[Any]:
+    """Return the nearest subclasses that write these keys."""
+    found = {}  # by name, because dataclass(slots=True) leaves the original class behind
+    for child in base.__subclasses__():
+        if _pydantic.is_model(child):
+            written = set(_pydantic.written_keys(child).values())
+        else:
+            written = {field.name for field in dataclasses.fields(child)}
+        for cls in [child] if written == keys else _subclasses(child, keys):
+            found[cls.__module__, cls.__qualname__] = cls
+    return list(found.values())
+
+
+def _is_generic(cls: Any) -> bool:
+    return bool(getattr(cls, "__parameters__", ()))
+
+
+class Dataclass(Extensible):
+    def __init__(self, cls: Any, shape_of: Callable[[Any], Shape]) -> None:
+        super().__init__(cls, shape_of)
         self._declared = {field.name: field for field in dataclasses.fields(cls)}
         self.always_written = set(self._declared)
         self.validates = hasattr(cls, "__post_init__")
@@ -208,6 +252,10 @@ class Dataclass(Record):
         ]
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
+        subclass = self.subclass_for(value, where, reading)
+        if subclass:
+            return subclass.read(value, where, reading)
+
         if _expect(dict, value, where).keys() != self.always_written:
             reading.tolerate(where)  # so that a producer can add a field first
             unknown = value.keys() - self.always_written
@@ -257,7 +305,7 @@ class TypedDictionary(Record):
         return converted
 
 
-class Model(Record):
+class Model(Extensible):
     """A model or dataclass of pydantic, which reads it. Only _ambiguity uses its fields."""
 
     root: Shape | None = None
@@ -271,9 +319,14 @@ class Model(Record):
             message = "; ".join(f"{path}: {text}" for path, text in problems)
             raise Mismatch(message, *(path for path, _ in problems)) from None
 
-        if reading.in_union:
-            if getattr(instance, "model_extra", None) or not _pydantic.writes(instance, value):
-                reading.tolerate(where)
+        extra = getattr(instance, "model_extra", None)
+        subclass = None if extra else self.subclass_for(value, where, reading)
+        if subclass:
+            return subclass.read(value, where, reading)
+
+        if reading.exact and (extra or not _pydantic.writes(instance, value)):
+            reading.tolerate(where)
+        if reading.in_union or not extra:
             reading.ignored += _pydantic.ignored_keys(instance, value, where)
         return instance
 

@@ -14,7 +14,7 @@ from datetime import date, datetime
 from typing import Any
 
 from . import _ambiguity, _annotations, _pydantic
-from ._shapes import Reading
+from ._shapes import Reading, Shape
 
 Reader = Callable[[Any, str], Any]
 """Converts a JSON value, or raises ValueError. The string locates the value in errors."""
@@ -24,6 +24,7 @@ class _TypedHandler(functools.partial[Any]):
     """A handler and its input's type. As a partial, it can be pickled and inspected."""
 
     annotation: Any
+    warned = False
 
 
 def bind(task: str, handler: Callable[[Any], Any], typed: bool | None) -> Callable[[Any], Any]:
@@ -47,9 +48,18 @@ def bind(task: str, handler: Callable[[Any], Any], typed: bool | None) -> Callab
 
 def argument(handler: Callable[[Any], Any], value: Any) -> Any:
     """Return what a registered handler is called with for a JSON value."""
-    if isinstance(handler, _TypedHandler):
-        return reader(handler.annotation)(value, "input")
-    return value
+    if not isinstance(handler, _TypedHandler):
+        return value
+
+    reading = Reading()
+    converted = _shape(handler.annotation).read(value, "input", reading)
+    if reading.ignored and not handler.warned:
+        handler.warned = True
+        logging.getLogger("escapement").warning(
+            "an input has keys that are not fields of %r; if a subclass was sent, import it here",
+            handler.annotation,
+        )
+    return converted
 
 
 def _input_annotation(handler: Callable[[Any], Any]) -> Any:
@@ -81,17 +91,22 @@ def _expects_conversion(handler: Callable[[Any], Any]) -> bool:
 
 def reader(annotation: Any) -> Reader:
     """Return the Reader of a type, or raise TypeError if the type is not supported."""
+    shape = _shape(annotation)
+    return lambda value, where: shape.read(value, where, Reading())
+
+
+def _shape(annotation: Any) -> Shape:
     # Unions that differ only in their order are equal, but read differently.
-    return _cached_reader(annotation, repr(annotation))
+    return _cached_shape(annotation, repr(annotation))
 
 
 @functools.lru_cache(maxsize=1024)
-def _cached_reader(annotation: Any, _text: str) -> Reader:
-    builder = _annotations.ShapeBuilder()
+def _cached_shape(annotation: Any, _text: str) -> Shape:
+    builder = _annotations.ShapeBuilder(_shape)
     try:
         shape = builder.build(annotation)
     except RecursionError:
         raise TypeError(f"{annotation!r} expands without end") from None
     for warning in dict.fromkeys(_ambiguity.check(builder)):
         logging.getLogger("escapement").warning("%s", warning)
-    return lambda value, where: shape.read(value, where, Reading())
+    return shape
