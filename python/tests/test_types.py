@@ -342,6 +342,26 @@ def test_model_may_omit_data_on_purpose(caplog):
     assert [message.split()[0] for message in caplog.messages] == ["Export.token", "Export.at"]
 
 
+@pytest.mark.parametrize(
+    ("annotation", "equal", "changed"),
+    [
+        (UUID | str, ID, str(ID)),
+        (Pause | dict, {"other": 1}, {"job": 1}),
+        (list[int] | tuple[int, ...], [1], (1,)),
+        (dict[str, Any], {"a": 1}, {"a": {1: 2}}),
+        (Pause, Pause(1), TimedPause(1, 5)),
+        (Renamed, Renamed(), PauseModel(job=1)),
+        (Export, Export(at=0), Export(at=0, token="hunter2")),
+    ],
+)
+def test_input_type_rejects_only_values_that_change(node, annotation, equal, changed):
+    with escapement.Client(node.address) as client:
+        with pytest.raises(ValueError, match="would change"):
+            client.enqueue_many("task", [equal, changed], input_type=annotation)
+        assert node.requests["Enqueue"].empty()
+        client.enqueue("task", equal, input_type=annotation)
+
+
 def load(source, monkeypatch):
     """Execute a module that may use newer syntax, and return it."""
     module = types.ModuleType("handlers")

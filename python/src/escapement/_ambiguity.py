@@ -48,7 +48,7 @@ def check(built: ShapeBuilder) -> Iterator[str]:
         if overlap is _Overlap.CLASS and not union.in_model:
             raise TypeError(f'{problem}; give each a field such as kind: Literal["a"] = "a"')
         if overlap >= _Overlap.FORM:
-            yield f"{problem}, so one may be read as another"
+            yield f"{problem}, so one may be read as another; enqueue with input_type to check"
 
 
 class _Comparison:

@@ -77,6 +77,7 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: str | None = None,
+        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> str:
         """Durably enqueue a run with value as its JSON input, and return its ID.
@@ -88,15 +89,17 @@ class Client:
             delay: Time until the run is due.
             at: When the run is due, with a time zone.
             unique: Allows only one unfinished run of the task with this key.
+            input_type: The annotation of the task's typed handler, to check value against.
             options: Override the task's defaults.
 
         Raises:
+            ValueError: The value would not arrive unchanged.
             DuplicateError: Another run holds the unique key.
             OutcomeUnknownError: No node confirmed the call in time. If its code is
                 "unavailable", none could be reached, and this call enqueued nothing.
             Error: The scheduler rejected the run.
         """
-        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
+        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], input_type, options)
         return self._enqueue(run, check_handler)
 
     async def enqueue_async(
@@ -109,10 +112,11 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: str | None = None,
+        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> str:
         """Like enqueue. If it is canceled, the run may or may not have been enqueued."""
-        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
+        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], input_type, options)
         return await cancelable(lambda check: self._enqueue(run, check))
 
     def enqueue_many(
@@ -125,6 +129,7 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: Sequence[str | None] | None = None,
+        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> list[str]:
         """Atomically enqueue one run per value, and return their IDs in order.
@@ -134,7 +139,7 @@ class Client:
         key is held is skipped: its ID in the result is that of the run with the key.
         The code "unavailable" comes with a plain Error.
         """
-        runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
+        runs = self._named_runs(task, values, run_ids, delay, at, unique, input_type, options)
         return self._submit(runs, check_handler)
 
     async def enqueue_many_async(
@@ -147,10 +152,11 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: Sequence[str | None] | None = None,
+        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> list[str]:
         """Like enqueue_many. If it is canceled, the runs may or may not have been enqueued."""
-        runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
+        runs = self._named_runs(task, values, run_ids, delay, at, unique, input_type, options)
         return await cancelable(lambda check: self._submit(runs, check))
 
     def get(self, run_id: str) -> Run:
@@ -227,6 +233,7 @@ class Client:
         delay: Duration,
         at: datetime | None,
         unique: Sequence[str | None] | None,
+        input_type: Any,
         options: RunOptions,
     ) -> list[pb.NamedRun]:
         _child.refuse_repetition(f"enqueue {task!r}")
@@ -238,7 +245,7 @@ class Client:
         delay_ns = _options.nanoseconds("delay", delay)
         at_ns = 0 if at is None else _options.unix_nanoseconds("at", at)
 
-        inputs = [_payload.seal(self._codec, _payload.dumps_input(value)) for value in values]
+        inputs = [_payload.seal(self._codec, _types.encode_input(v, input_type)) for v in values]
         ids = _one_each("run_ids", run_ids, len(inputs))
         keys = _one_each("unique", unique, len(inputs))
         if "" in keys:

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from datetime import date, datetime
 from typing import Any
 
-from . import _ambiguity, _annotations, _pydantic
+from . import _ambiguity, _annotations, _payload, _pydantic
 from ._shapes import Reading, Shape
 
 Reader = Callable[[Any, str], Any]
@@ -93,6 +93,14 @@ def reader(annotation: Any) -> Reader:
     """Return the Reader of a type, or raise TypeError if the type is not supported."""
     shape = _shape(annotation)
     return lambda value, where: shape.read(value, where, Reading())
+
+
+def encode_input(value: object, annotation: Any) -> bytes:
+    """Return an input's JSON, or raise ValueError unless annotation reads it as an equal value."""
+    data = _payload.dumps_input(value)
+    if annotation is not Any and reader(annotation)(_payload.loads(data), "input") != value:
+        raise ValueError(f"this {type(value).__name__} would change when read as {annotation!r}")
+    return data
 
 
 def _shape(annotation: Any) -> Shape:
