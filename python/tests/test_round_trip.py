@@ -108,7 +108,9 @@ def records(draw, inner):
     if kind == "dataclass":
         specs = [(key, hints[key], dataclasses.field(**options[key])) for key in fields]
         cls = dataclasses.make_dataclass(name, specs, kw_only=True)
-        return Case(cls, values.map(lambda arguments: cls(**arguments)))
+        subclass = dataclasses.make_dataclass(next(NAMES), [("z", int, 1)], bases=(cls,))
+        classes = st.sampled_from([cls, cls, subclass])
+        return Case(cls, st.builds(lambda sent, arguments: sent(**arguments), classes, values))
 
     alias = draw(st.sampled_from(["title", "alias", "serialization_alias", "validation_alias"]))
     hypothesis.note(f"{name} has the {alias}")

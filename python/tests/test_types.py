@@ -248,6 +248,12 @@ class Parcel:
     inner: Parcel | None
 
 
+@dataclass
+class Pallet:
+    inner: Parcel
+    count: int = 1
+
+
 def test_subclass_keeps_its_fields():
     assert send(Parcel, Parcel(None)) == Parcel(None)
 
@@ -258,6 +264,7 @@ def test_subclass_keeps_its_fields():
     value = Insured(Parcel(Insured(None, ID)), ID)
     assert send(Parcel, value) == value
     assert send(Pause | Parcel, value) == value
+    assert send(Pallet | Parcel, Parcel(value)) == Parcel(value)
 
     @dataclass
     class Claimed(Parcel):

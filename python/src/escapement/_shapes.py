@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import enum
+import itertools
 import re
 import typing
 import uuid
@@ -42,6 +43,8 @@ class Reading:
 
     exact: bool = False
     """Accept only the form in which this package writes a type."""
+    subclasses: bool = True
+    """A subclass may stand for the annotated class."""
     in_union: bool = False
     """Members are being compared, so a model's extra keys count as ignored."""
     ignored: list[str] = dataclasses.field(default_factory=list)
@@ -203,9 +206,12 @@ class Extensible(Record):
         super().__init__(cls)
         self._shape_of = shape_of
 
+    def has_more_keys(self, value: Any) -> bool:
+        return isinstance(value, dict) and value.keys() > self.always_written
+
     def subclass_for(self, value: Any, where: str, reading: Reading) -> Shape | None:
         """Return the subclass whose added fields are exactly the unknown keys of value."""
-        if reading.exact or not isinstance(value, dict) or not value.keys() > self.always_written:
+        if not reading.subclasses or not self.has_more_keys(value):
             return None
         subclasses = _subclasses(typing.get_origin(self.cls) or self.cls, set(value))
         if not subclasses:
@@ -326,7 +332,7 @@ class Model(Extensible):
 
         if reading.exact and (extra or not _pydantic.writes(instance, value)):
             reading.tolerate(where)
-        if reading.in_union or not extra:
+        if reading.in_union or (self.has_more_keys(value) and not extra):
             reading.ignored += _pydantic.ignored_keys(instance, value, where)
         return instance
 
@@ -349,11 +355,13 @@ class Union(Shape):
         if len(members) == 1:
             return members[0].read(value, where, reading)
 
-        for member in members:
-            exact = _read_exactly(member, value, where)
+        passes = (False, True) if reading.subclasses else (False,)  # named classes go first
+        for subclasses, member in itertools.product(passes, members):
+            exact = _read_exactly(member, value, where, subclasses)
             if not exact:
                 continue
-            others = (_read_exactly(b, value, where) for a, b in self.undecided if a is member)
+            rivals = [second for first, second in self.undecided if first is member]
+            others = (_read_exactly(rival, value, where, subclasses) for rival in rivals)
             if any(other and other != exact for other in others):
                 message = f"{where} fits several members of {self.name}; give each a Literal field"
                 raise Mismatch(message, where)
@@ -362,10 +370,12 @@ class Union(Shape):
         return _read_closest(members, value, where, reading)
 
 
-def _read_exactly(member: Shape, value: Any, where: str) -> list[Any]:
+def _read_exactly(member: Shape, value: Any, where: str, subclasses: bool = True) -> list[Any]:
     """Return the one instance of a member that is written as value, or an empty list."""
     try:
-        return [member.read(value, where, Reading(exact=True, in_union=True))]
+        return [
+            member.read(value, where, Reading(exact=True, subclasses=subclasses, in_union=True))
+        ]
     except Exception:  # __post_init__ may raise anything
         return []
 
