@@ -237,7 +237,6 @@ func (r *Run) beginRetry(now int64) {
 	r.Finished, r.Index, r.Failures, r.Crashes, r.Asked = 0, 0, 0, 0, false
 	r.More.Revived++
 	r.More.Quarantine = nil
-	r.More.LostFence = 0
 	r.More.Unread, r.More.Failing, r.More.TimedOut = 0, 0, false
 	r.setDeadline(now)
 }

@@ -34,14 +34,20 @@ func (h *attemptCommandHandler) markLost(n *Run) {
 }
 
 // AcceptsLateResult reports whether rep may replace the lost attempt of r: a remote worker
-// lost the lease, its handler returned by itself, and the run is still pending or failed as
-// the loss left it. A workflow is excluded, because a replay repeats none of its work.
+// lost the lease, its handler returned by itself, and the run is pending, or failed as the
+// loss left it. A workflow is excluded, because a replay repeats none of its work.
 func (r *Run) AcceptsLateResult(rep *Report) bool {
 	lost := r.lastAttempt() != nil && r.More.LostFence == r.Fence && r.Fence == rep.Fence
 	if !lost || rep.Started == 0 || !rep.Follow.IsZero() {
 		return false
 	}
 	if st := r.Steps(); st != nil && (st.Added > 0 || st.Ending != 0 || st.Waits != nil || r.FailurePause() != nil) {
+		return false
+	}
+
+	// Only a success makes a manual retry unnecessary.
+	retriedSince := r.More.Revived > 0 && r.Crashes == 0
+	if retriedSince && rep.Outcome != OutcomeSucceeded {
 		return false
 	}
 

@@ -204,3 +204,145 @@ func TestLongLateResult_NeverChangesWhatAWorkflowActsOn(t *testing.T) {
 		})
 	}
 }
+
+// failsFirst handles block in three seconds. Its first call returns err, and each call its number.
+func failsFirst(err error) (handler scheduler.Option, starts *atomic.Int32) {
+	starts = new(atomic.Int32)
+	return scheduler.WithHandler(block, func(context.Context, int) (int, error) {
+		n := int(starts.Add(1))
+		time.Sleep(3 * time.Second)
+		if n == 1 {
+			return n, err
+		}
+		return n, nil
+	}), starts
+}
+
+func TestLongLateResult_AfterOperatorAction(t *testing.T) {
+	retry := func(w *fixture, id scheduler.RunID) error { return w.s.RetryNow(w.t.Context(), id) }
+	resolve := func(w *fixture, id scheduler.RunID) error { return apitest.ErrOf(w.s.Resolve(w.t.Context(), id, 9)) }
+	for name, tt := range map[string]struct {
+		action func(*fixture, scheduler.RunID) error
+		late   error
+		result int
+		starts int32
+	}{
+		"success replaces a retry":    {retry, nil, 1, 1},
+		"failure leaves a retry":      {retry, errors.New("declined"), 2, 2},
+		"success leaves a resolution": {resolve, nil, 9, 1},
+		"failure leaves a resolution": {resolve, errors.New("declined"), 9, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withNode(t, func(t *testing.T, w *fixture) {
+				handler, starts := failsFirst(tt.late)
+				w.startWorker(w.config("edge"), handler)
+				f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce(), scheduler.Unique("k"))
+				w.outage(25*time.Second, func() { apitest.NoError(t, tt.action(w, f.ID())) })
+				apitest.WantEqual(t, "result", result(w, f), tt.result)
+				apitest.WantEqual(t, "starts", starts.Load(), tt.starts)
+			})
+		})
+	}
+}
+
+func TestLongLateResult_LeavesKeyWithItsNextHolder(t *testing.T) {
+	for name, key := range map[string]scheduler.RunOption{
+		"ordered": scheduler.Key("k"), "unique": scheduler.Unique("k"), "debounce": scheduler.Debounce("k", 100*time.Millisecond),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := serveWith(t, scheduler.WithQueue("ordered", scheduler.Queue{Ordered: true}))
+				opts := []scheduler.RunOption{key, scheduler.InQueue(name), scheduler.AtMostOnce()}
+				quick, quickStarts := countStarts(3*time.Second, 1)
+				slow, slowStarts := countStarts(5*time.Minute, 2)
+				w.startWorker(w.config("edge"), quick)
+				first := apitest.Enqueue(t, w.s, block, 0, opts...)
+				w.outage(25*time.Second, func() {
+					w.startWorker(w.config("heir"), slow)
+					apitest.Enqueue(t, w.s, block, 0, opts...)
+					time.Sleep(time.Second)
+				})
+				apitest.WantEqual(t, "result", result(w, first), 1)
+
+				_, err := w.s.Enqueue(t.Context(), block.With(0, opts...))
+				apitest.WantEqual(t, "third run is rejected", err != nil, name == "unique")
+				time.Sleep(time.Minute)
+				apitest.WantEqual(t, "starts", quickStarts.Load()+slowStarts.Load(), 2)
+			})
+		})
+	}
+}
+
+func TestLongLateResult_KeepsOrder(t *testing.T) {
+	for late, attempts := range map[error]int{nil: 1, errors.New("declined"): 2, scheduler.Snooze(time.Minute): 2} {
+		synctest.Test(t, func(t *testing.T) {
+			w := serveWith(t, scheduler.WithQueue("q", scheduler.Queue{Ordered: true}))
+			opts := []scheduler.RunOption{scheduler.InQueue("q"), scheduler.Key("k"), scheduler.Exclusive(), apitest.ExactBackoff(5*time.Second, 5)}
+			handler, _ := failsFirst(late)
+			w.startWorker(w.config("edge"), handler)
+			first := apitest.Enqueue(t, w.s, block, 0, opts...)
+			second := apitest.Enqueue(t, w.s, block, 0, opts...)
+			w.outage(time.Minute, func() {})
+			apitest.WantEqual(t, "last call of the first run", result(w, first), attempts)
+			apitest.WantEqual(t, "call of the second run", result(w, second), attempts+1)
+		})
+	}
+}
+
+func TestLateResult_ExclusiveCutoffStaysUnknown(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+			<-ctx.Done()
+			return 0, errors.New("connection closed")
+		}))
+		f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce(), scheduler.Exclusive())
+		w.outage(time.Minute, func() {})
+		apitest.WantEqual(t, "OutcomeUnknown", apitest.Get(t, w.s, f.ID()).OutcomeUnknown, true)
+	})
+}
+
+func TestLongLateResult_IsCompensated(t *testing.T) {
+	flow, refund := scheduler.NewTask[int, int]("flow"), scheduler.NewTask[int, int]("refund")
+	synctest.Test(t, func(t *testing.T) {
+		var refunded atomic.Int32
+		w := serveWith(t, scheduler.WithHandler(flow, func(ctx context.Context, _ int) (int, error) {
+			paid := block.Step(ctx, "pay", 0)
+			refund.From(ctx, "refund", paid, scheduler.Undo())
+			return paid.Wait(ctx)
+		}), scheduler.WithHandler(refund, func(_ context.Context, amount int) (int, error) {
+			refunded.Add(int32(amount))
+			return 0, nil
+		}))
+		handler, starts := countStarts(3*time.Second, 7)
+		w.startWorker(w.config("edge"), handler)
+		f := apitest.Enqueue(t, w.s, flow, 0)
+		w.outage(25*time.Second, func() { apitest.NoError(t, f.Cancel(t.Context())) })
+		apitest.WantState(t, w.s, f.ID(), scheduler.Canceled)
+		apitest.WantEqual(t, "refunded", refunded.Load(), 7)
+		apitest.WantEqual(t, "starts", starts.Load(), 1)
+	})
+}
+
+func TestLongLateResult_ReachesEveryNode(t *testing.T) {
+	for _, via := range []string{"a", "b", "c"} {
+		withCluster(t, func(t *testing.T, w *clusterFixture) {
+			w.s = w.Nodes[via]
+			handler, starts := countStarts(3*time.Second, 7)
+			w.startWorker(w.config("edge", via), handler, scheduler.WithConcurrency(2))
+			failed := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce())
+			pending := apitest.Enqueue(t, w.s, block, 0)
+			time.Sleep(time.Second)
+			w.partition("edge", via, true)
+			time.Sleep(25 * time.Second)
+			apitest.WantState(t, w.s, failed.ID(), scheduler.Failed)
+
+			w.partition("edge", via, false)
+			time.Sleep(time.Minute)
+			for _, s := range w.Nodes {
+				apitest.WantState(t, s, failed.ID(), scheduler.Succeeded)
+				apitest.WantState(t, s, pending.ID(), scheduler.Succeeded)
+			}
+			apitest.WantEqual(t, "starts", starts.Load(), 2)
+		})
+	}
+}

@@ -38,7 +38,11 @@ func (r *Service) proposeLateResult(ctx context.Context, rep *store.Report) erro
 	case run.State.Final() && run.Step != nil:
 		return r.resolveLateStep(replica.WithAuthor(ctx, run.Worker, "result delivered after its lease expired", ""), rep)
 	case run.State.Final():
-		if c, err = r.finishedRunCommand(ctx, run.ID); err != nil {
+		c, err = r.finishedRunCommand(ctx, run.ID)
+		if errors.Is(err, store.ErrNotFound) { // it may have been retried since the read
+			return nodeerr.ErrOutdated
+		}
+		if err != nil {
 			return err
 		}
 	}
