@@ -289,16 +289,20 @@ func TestLongLateResult_KeepsOrder(t *testing.T) {
 	}
 }
 
-func TestLateResult_ExclusiveCutoffStaysUnknown(t *testing.T) {
-	withNode(t, func(t *testing.T, w *fixture) {
-		w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
-			<-ctx.Done()
-			return 0, errors.New("connection closed")
-		}))
-		f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce(), scheduler.Exclusive())
-		w.outage(time.Minute, func() {})
-		apitest.WantEqual(t, "OutcomeUnknown", apitest.Get(t, w.s, f.ID()).OutcomeUnknown, true)
-	})
+func TestLateResult_StoppedHandlerStaysUnknown(t *testing.T) {
+	for name, opt := range map[string]scheduler.RunOption{"cutoff": scheduler.Exclusive(), "reported cancellation": scheduler.Key("k")} {
+		t.Run(name, func(t *testing.T) {
+			withNode(t, func(t *testing.T, w *fixture) {
+				w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+					time.Sleep(3 * time.Second)
+					return 0, scheduler.Current(ctx).Checkpoint("paid")
+				}))
+				f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce(), opt)
+				w.outage(time.Minute, func() {})
+				apitest.WantEqual(t, "OutcomeUnknown", apitest.Get(t, w.s, f.ID()).OutcomeUnknown, true)
+			})
+		})
+	}
 }
 
 func TestLongLateResult_IsCompensated(t *testing.T) {

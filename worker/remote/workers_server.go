@@ -164,7 +164,7 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 	var late []bool
 	if unknown {
 		late = slices.Repeat([]bool{true}, len(reports))
-	} else if late, err = w.node.Replica.Report(ctx, q.Session, reports); err != nil {
+	} else if late, err = w.node.Replica.Report(ctx, q.Session, forLiveLeases(reports)); err != nil {
 		return nil, statusOf(err)
 	}
 
@@ -173,6 +173,20 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 		return nil, statusOf(err)
 	}
 	return &pb.ReportResponse{Late: discarded}, nil
+}
+
+// forLiveLeases returns a copy of reports in which cancellations are failures, because a
+// run whose lease is live was not canceled. That does not hold for a late report, whose
+// handler was stopped by the loss of its lease and has no result.
+func forLiveLeases(reports []store.Report) []store.Report {
+	reports = slices.Clone(reports)
+	for i := range reports {
+		if r := &reports[i]; r.Outcome == store.OutcomeCanceled {
+			r.Outcome = store.OutcomeFailed
+			r.Error = cmp.Or(r.Error, "worker reported a cancellation, but the run was not canceled")
+		}
+	}
+	return reports
 }
 
 func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
@@ -222,11 +236,6 @@ func (w workersServer) check(r *store.Report) error {
 		r.Typed, r.Error = nil, typederr.Drop(errors.New(r.Error), err).Error()
 	}
 
-	// The report is ignored if the run really was canceled. If it is applied, the
-	// run was not canceled, so record a failure.
-	if r.Outcome == store.OutcomeCanceled {
-		r.Outcome, r.Error = store.OutcomeFailed, cmp.Or(r.Error, "worker reported a cancellation, but the run was not canceled")
-	}
 	r.Error, r.Delay, r.Backoff = worker.CutError(r.Error), max(r.Delay, 0), 0
 	return nil
 }
