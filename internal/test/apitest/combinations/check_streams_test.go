@@ -48,13 +48,11 @@ func (w *world) checkStreams() {
 		if r.deleted || r.parent != nil || !r.last.State.Final() || !r.last.Parent.IsZero() {
 			continue
 		}
-		for item, err := range chunks.Read(scheduler.Linearizable(w.context()), w.client(), r.id, 0) {
-			if err != nil {
-				if !errors.Is(err, scheduler.ErrNotFound) { // deleted
-					w.violateLocked("streams", "read the stream of %v: %v", r, err)
-				}
-				break
-			}
+		items, err := w.readStreamLocked(r.id)
+		if err != nil && !errors.Is(err, scheduler.ErrNotFound) { // deleted
+			w.violateLocked("streams", "read the stream of %v: %v", r, err)
+		}
+		for _, item := range items {
 			x := w.executions[item.Value.Execution]
 			if item.Value.Number != stored[x] || item.Run != x.run.id || item.Attempt != x.view.Attempt || item.Step != x.view.Step || x.run.root() != r {
 				w.violateLocked("streams", "item %d of %v is chunk %d of %v, after %d others", item.Offset, r, item.Value.Number, x, stored[x])
@@ -73,6 +71,20 @@ func (w *world) checkStreams() {
 			w.violateLocked("streams", "%v succeeded with %d of its %d items", x, stored[x], chunksPerExecution)
 		}
 	}
+}
+
+// readStreamLocked releases mu while it reads. A follower's read takes virtual time, which
+// stands still if a node waits for mu.
+func (w *world) readStreamLocked(id scheduler.RunID) (items []scheduler.StreamItem[chunk], _ error) {
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	for item, err := range chunks.Read(scheduler.Linearizable(w.context()), w.client(), id, 0) {
+		if err != nil {
+			return items, err
+		}
+		items = append(items, item)
+	}
+	return items, nil
 }
 
 func (r *run) root() *run {
