@@ -23,7 +23,7 @@ func (w *world) breakWorker() {
 	routing := []scheduler.Queue{{}, {}, {Routing: scheduler.RoundRobin}, {Routing: scheduler.Weighted}}[w.choices.IntN(4)]
 	w.changeSettings(func() {
 		w.must("SetQueue", w.client().SetQueue(w.context(), queue, routing))
-		ample := scheduler.Tenant{Weight: 1, Calls: scheduler.Rate{N: 1000, Per: time.Second}} // zero would inherit the seed's limit
+		ample := scheduler.Tenant{Weight: 1, MaxWaiting: 1000, Calls: scheduler.Rate{N: 1000, Per: time.Second}} // zero would inherit the seed's limits
 		w.must("SetTenant", w.client().SetTenant(w.context(), tenant, ample))
 	})
 	stopBroken := w.startBrokenWorker(name)

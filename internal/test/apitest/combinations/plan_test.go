@@ -149,13 +149,14 @@ func newPlan(seed uint64) *plan {
 		p.odds[name] = pick(p, 0.3, 0.9, 1, 1, 1)
 	}
 
-	p.drawHosts()
+	p.drawHosts(hasOutages(seed))
 	p.first = p.drawRelease()
 	p.drawActions()
 	p.rivals = p.drawContest()
 	p.drawUpdates()
 	p.drawDeletions(seed)
 	p.drawResolutions()
+	p.drawOutages(seed)
 	return p
 }
 
@@ -182,7 +183,7 @@ func (p *plan) use(feature string) bool {
 	return use
 }
 
-func (p *plan) drawHosts() {
+func (p *plan) drawHosts(onlyRemote bool) {
 	workers := 0
 	switch p.rng.IntN(12) {
 	case 0:
@@ -192,6 +193,9 @@ func (p *plan) drawHosts() {
 		workers = 1 + p.rng.IntN(2)
 	case 3:
 		p.dataDir, p.drawn["WithDataDir"] = true, true
+	}
+	if onlyRemote {
+		workers = max(workers, 1)
 	}
 	p.codec = p.use("WithCodec")
 
@@ -212,7 +216,7 @@ func (p *plan) drawHosts() {
 		h.zone, h.gpus = "east", gpus
 		if i < p.nodes+workers-1 {
 			h.zone, h.gpus = pick(p, "", "east", "west"), p.rng.IntN(gpus+2)
-			if !h.remote && p.chance(0.2) {
+			if !h.remote && (onlyRemote || p.chance(0.2)) {
 				h.slots = scheduler.NoWorkers
 			}
 		}
