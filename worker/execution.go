@@ -53,6 +53,7 @@ type Execution struct {
 
 	logged     bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
 	returned   bool // the handler has ended; guarded by mu
+	rejected   bool // see noteRejection
 	startsOver bool // Resume could not decode the checkpoint; guarded by mu
 
 	mu      sync.Mutex     // guards the fields below

@@ -85,8 +85,25 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 		if errors.Is(verdict, ErrHeartbeatTimeout) {
 			markHeartbeatTimeout(&rep)
 		}
+		if verdict == nil && x.wasRejected() {
+			rep.Started = 0 // without it, a late report is discarded
+		}
 	}
 	return rep
+}
+
+// noteRejection records that a call to the scheduler failed because the lease had ended, if
+// err says so. A failure that follows is no result, and must not replace the lost attempt.
+func (x *Execution) noteRejection(err error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.rejected = x.rejected || errors.Is(err, ErrLeaseLost)
+}
+
+func (x *Execution) wasRejected() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.rejected
 }
 
 // classify returns an attempt's outcome, or 0 if its lease was lost. err is the

@@ -253,6 +253,7 @@ func (x *Execution) closeStreams(err error) error {
 		return err
 	}
 
+	x.noteRejection(lost)
 	lost = fmt.Errorf("commit stream items: %w", lost)
 	if x.Left() && len(x.steps.awaits) > 0 {
 		x.steps.why, x.steps.awaits = lost, nil

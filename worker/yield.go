@@ -111,6 +111,7 @@ func (x *Execution) resume(ctx context.Context) error {
 		close(l.back)
 		<-l.over
 		if l.err != nil {
+			x.noteRejection(l.err)
 			return l.err
 		}
 	}

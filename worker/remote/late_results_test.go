@@ -350,3 +350,26 @@ func TestLongLateResult_ReachesEveryNode(t *testing.T) {
 		})
 	}
 }
+
+func TestLateResult_RejectedStreamItemsStayUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var detached atomic.Bool // so that only the rejection tells the worker of the loss
+		w := serveNode(t, grpc.StreamInterceptor(func(srv any, s grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+			if detached.Load() {
+				<-s.Context().Done()
+				return s.Context().Err()
+			}
+			return next(srv, s)
+		}))
+		events := scheduler.NewStream[string]("events")
+		w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+			err := events.Append(ctx, "paying")
+			time.Sleep(24 * time.Second)
+			return 0, errors.Join(err, events.Append(ctx, "paid"))
+		}))
+		f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce())
+		w.outage(25*time.Second, func() { detached.Store(true) })
+		detached.Store(false)
+		apitest.WantEqual(t, "OutcomeUnknown", apitest.Get(t, w.s, f.ID()).OutcomeUnknown, true)
+	})
+}
