@@ -356,7 +356,8 @@ const AnyTenant = store.AnyTenant
 // queues. Zero fields are inherited from the tenant named in Like, then from [AnyTenant].
 //
 // Fair sharing needs no configuration: a free slot goes to the least-served tenant,
-// so one tenant's backlog does not block the others.
+// so one tenant's backlog does not block the others. Among runs with [Uses], a tenant's
+// usage is its largest share of any resource.
 type Tenant struct {
 	Like   string // tenant to inherit from, often a tier such as "pro"
 	Weight int    // relative share of workers under contention; default 1
@@ -368,6 +369,12 @@ type Tenant struct {
 	MaxWaiting   int  // pending runs across all queues; further ticks are [TickBlocked]
 	MaxSchedules int  // schedules; a canary version is checked when it starts
 	Calls        Rate // rate limit on enqueued runs and schedule changes; a large batch delays the next call
+
+	// MaxUses limits the resources ([Uses]) that the tenant's runs hold at once, and
+	// MaxUsesPerRun those of each run. Enqueueing a run that alone exceeds either
+	// returns [ErrInvalid]. Each resource is inherited separately: 0 allows none of it,
+	// and [Unlimited] overrides an inherited limit. They require format level 5.
+	MaxUses, MaxUsesPerRun Resources
 }
 
 func (t Tenant) toStored(name string) (store.Queue, error) {
@@ -397,10 +404,13 @@ func (t Tenant) toStored(name string) (store.Queue, error) {
 	}
 	rate, err := t.Rate.toStored("rate")
 	calls, callsErr := t.Calls.toStored("call rate")
+	total, totalErr := t.MaxUses.toStored("MaxUses")
+	perRun, perRunErr := t.MaxUsesPerRun.toStored("MaxUsesPerRun")
 	return store.Queue{
 		Name: store.TenantQueue(name), Like: t.Like, Weight: uint32(t.Weight), Limit: uint32(t.Limit), Rate: rate,
 		MaxWaiting: uint32(t.MaxWaiting), MaxSchedules: uint32(t.MaxSchedules), Calls: calls,
-	}, cmp.Or(err, callsErr)
+		MaxUses: total, MaxUsesPerRun: perRun,
+	}, cmp.Or(err, callsErr, totalErr, perRunErr)
 }
 
 // SetTenant replaces a tenant's configuration. It does not resume a paused tenant or

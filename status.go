@@ -122,6 +122,7 @@ type Explanation struct {
 //	crash_hold                the task is held because its runs crash their process
 //	handler                   no live worker handles the task
 //	labels, resources         no live worker meets the run's requirements
+//	tenant_resources          the run does not fit a resource quota; see [Tenant].MaxUses
 //	due                       the run is not due yet
 //	isolation                 runs that may crash their process are being kept apart
 //	worker                    all eligible workers are busy
@@ -398,6 +399,10 @@ type TenantStats struct {
 	MaxWaiting   int  `json:"max_waiting,omitzero"`
 	MaxSchedules int  `json:"max_schedules,omitzero"`
 	Calls        Rate `json:"calls,omitzero"`
+
+	MaxUses       Resources `json:"max_uses,omitzero"`
+	MaxUsesPerRun Resources `json:"max_uses_per_run,omitzero"`
+	Uses          Resources `json:"uses,omitzero"` // held by the leased runs
 }
 
 // tenantStats lists tenants, omitting the default tenant unless it is configured.
@@ -408,11 +413,16 @@ func (s *Scheduler) tenantStats() (list []TenantStats) {
 			continue
 		}
 		var limits store.Queue
-		componentsOf(s).node.Replica.View(func(st *store.State) { limits = st.Bounds(t.Name) })
+		var used map[string]int
+		componentsOf(s).node.Replica.View(func(st *store.State) {
+			limits = st.Bounds(t.Name)
+			used = st.TenantUses(name)
+		})
 		list = append(list, TenantStats{
 			Name: name, Like: t.Like, Weight: int(max(limits.Weight, 1)), Limit: int(limits.Limit), Rate: publicRate(limits.Rate), Paused: t.Paused,
 			Waiting: t.Waiting, Leased: t.Leased,
 			MaxWaiting: int(limits.MaxWaiting), MaxSchedules: int(limits.MaxSchedules), Calls: publicRate(limits.Calls),
+			MaxUses: publicQuota(limits.MaxUses), MaxUsesPerRun: publicQuota(limits.MaxUsesPerRun), Uses: NewResources(used),
 		})
 	}
 	slices.SortFunc(list, func(a, b TenantStats) int { return cmp.Compare(a.Name, b.Name) })
@@ -449,66 +459,6 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	stats.Tenants = s.tenantStats()
 
 	return stats, nil
-}
-
-// Demand describes a queue's need for workers, for autoscaling.
-type Demand struct {
-	Queue   string        `json:"queue"`
-	Running int           `json:"running"`         // leased runs, including waiting handlers that hold no slot
-	Ready   int           `json:"ready"`           // due runs that more workers could start; if rate limited, within a minute
-	Held    int           `json:"held"`            // due runs blocked by a limit or pause, which more workers would not start
-	Oldest  time.Duration `json:"oldest,omitzero"` // wait time of the oldest due run
-
-	// Work estimates the total execution time of due runs from recent durations,
-	// or from the age of the running attempts if that is greater. It excludes runs
-	// blocked by a rate limit, key limit or pause.
-	Work time.Duration `json:"work,omitzero"`
-}
-
-// MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
-func (d Demand) MarshalJSON() ([]byte, error) {
-	type workerDemandJSONFields Demand
-	return json.Marshal(struct {
-		workerDemandJSONFields
-		Oldest string `json:"oldest,omitempty"`
-		Work   string `json:"work,omitempty"`
-	}{workerDemandJSONFields(d), formatDuration(d.Oldest), formatDuration(d.Work)})
-}
-
-// Slots returns the total concurrency, including current runs, needed to start all
-// ready runs within the given time. If there is no estimate of the work yet, it
-// asks for twice the current concurrency unless a limit is reached.
-func (d Demand) Slots(within time.Duration) int {
-	if within <= 0 || d.Ready == 0 {
-		return d.Running
-	}
-	more := int((d.Work + within - 1) / within)
-	if d.Work == 0 && d.Held == 0 { // autoscalers ignore a difference of a few percent
-		more = d.Running
-	}
-	return d.Running + min(max(more, 1), d.Ready)
-}
-
-// Demand queries the leader for each queue's need for workers, for autoscaling. The
-// list is sorted by queue name. It returns [ErrNoLeader] if there is no leader.
-func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
-	defer annotate(&err, "demand")
-	if err := s.awaitReadable(ctx); err != nil {
-		return nil, err
-	}
-
-	ready := componentsOf(s).node.Peers.Backlog(ctx)
-	if ready == nil {
-		return nil, ErrNoLeader
-	}
-	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
-		r := ready[q.Name]
-		if q.Name != store.Locks && (q.Leased+r.Runs > 0 || q.Known) { // a lock takes no slot
-			list = append(list, Demand{q.Name, q.Leased, r.Runs - r.Held, r.Held, r.Oldest, r.Work})
-		}
-	}
-	slices.SortFunc(list, func(a, b Demand) int { return cmp.Compare(a.Queue, b.Queue) })
-	return list, nil
 }
 
 var groupByFields = map[string]store.Field{

@@ -60,6 +60,8 @@ func describeGate(q *Queue, gate string) string {
 		"tenant_paused": "A tenant is paused.",
 		"tenant_limit":  "A tenant is at its concurrency limit.",
 		"tenant_rate":   "A tenant is at its rate limit.",
+
+		"tenant_resources": "A tenant is at its resource quota.",
 	}
 	return cmp.Or(texts[gate], "Open the oldest run to see why it waits.")
 }

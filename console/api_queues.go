@@ -35,6 +35,7 @@ type Queue struct {
 type workerDemandQuery struct {
 	Queue  []string `query:"queue"`  // queues to include; default all
 	Within string   `query:"within"` // target time for starting all ready runs; default 1m
+	Lead   string   `query:"lead"`   // also count the runs that become due within this time, at most 1h; default 0
 }
 
 // Demands reports the worker concurrency needed, for use by an autoscaler.
@@ -53,6 +54,10 @@ type Demand struct {
 	Held    int    `json:"held"`    // due runs blocked by a concurrency limit, rate limit or pause
 	Oldest  string `json:"oldest"`  // wait time of the oldest due run
 	Work    string `json:"work"`    // estimated total duration of the due runs
+
+	Upcoming     int    `json:"upcoming,omitempty"`      // runs that become due within the lead time
+	UpcomingWork string `json:"upcoming_work,omitempty"` // their estimated total duration
+	UpcomingPeak int    `json:"upcoming_peak,omitempty"` // additional slots with which each starts as soon as limits allow
 }
 
 type queuePathParams struct {
@@ -101,6 +106,9 @@ type tenantLimits struct {
 	MaxWaiting   int            `json:"max_waiting,omitempty"`   // maximum waiting runs; -1 is unlimited
 	MaxSchedules int            `json:"max_schedules,omitempty"` // maximum schedules; -1 is unlimited
 	Calls        scheduler.Rate `json:"calls,omitzero"`          // rate limit on enqueues and schedule changes
+
+	MaxUses       scheduler.Resources `json:"max_uses,omitzero"`         // resources that all runs may hold at once: {"gpu": 4}; 0 allows none, -1 is unlimited
+	MaxUsesPerRun scheduler.Resources `json:"max_uses_per_run,omitzero"` // resources that one run may use: {"gpu": 1}; 0 allows none, -1 is unlimited
 }
 
 // Calendars lists the names of the stored calendars.

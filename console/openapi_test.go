@@ -272,6 +272,8 @@ func (d *document) schema(t reflect.Type) object {
 		return object{}
 	case t == reflect.TypeFor[Fields]():
 		return d.scheduleFields()
+	case t == reflect.TypeFor[scheduler.Resources]():
+		return d.schema(reflect.TypeFor[map[string]int]())
 	case t == reflect.TypeFor[scheduler.Rate]():
 		integer := object{"type": "integer"}
 		d.schemas["Rate"] = object{"type": "object", "properties": object{"n": integer, "per": object{"type": "string"}, "burst": integer}}

@@ -204,7 +204,11 @@ func (h *queueHTTPHandler) demand(q *apiRequest, in workerDemandQuery) (Demands,
 	if within <= 0 {
 		return Demands{}, invalid("parameter \"within\" must be a positive duration such as 1m, got %.40q", in.Within)
 	}
-	all, err := h.sched.Demand(q.ctx())
+	lead, err := parseDuration("parameter lead", cmp.Or(in.Lead, "0s"))
+	if err != nil {
+		return Demands{}, err
+	}
+	all, err := h.sched.DemandAhead(q.ctx(), lead)
 	if err != nil {
 		return Demands{}, err
 	}
@@ -214,7 +218,14 @@ func (h *queueHTTPHandler) demand(q *apiRequest, in workerDemandQuery) (Demands,
 		if !matchesAny(q.scope.Queues, d.Queue) || !matchesAny(in.Queue, d.Queue) {
 			continue
 		}
-		row := Demand{d.Queue, d.Slots(within), d.Running, d.Ready, d.Held, d.Oldest.Round(time.Millisecond).String(), d.Work.Round(time.Millisecond).String()}
+		row := Demand{
+			Queue: d.Queue, Slots: d.Slots(within), Running: d.Running, Ready: d.Ready, Held: d.Held,
+			Oldest: d.Oldest.Round(time.Millisecond).String(), Work: d.Work.Round(time.Millisecond).String(),
+			Upcoming: d.Upcoming, UpcomingPeak: d.UpcomingPeak,
+		}
+		if d.Upcoming > 0 {
+			row.UpcomingWork = d.UpcomingWork.Round(time.Millisecond).String()
+		}
 		out.Slots += row.Slots
 		out.Queues = append(out.Queues, row)
 	}

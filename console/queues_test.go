@@ -110,6 +110,17 @@ func TestDemand_ReportsSlotsPerQueue(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("demand (-want +got):\n%s", diff)
 		}
+
+		apitest.Enqueue(w.T, w.s, scheduler.NewJob[int]("unhandled"), 0, scheduler.InQueue("later"), scheduler.In(4*time.Minute))
+		var ahead console.Demands
+		w.mustDo(&ahead, "GET demand?lead=5m&queue=later", "")
+		apitest.WantEqual(w.T, "upcoming demand", ahead, console.Demands{Slots: 1, Queues: []console.Demand{
+			{Queue: "later", Slots: 1, Oldest: "0s", Work: "0s", Upcoming: 1, UpcomingWork: "1m0s", UpcomingPeak: 1},
+		}})
+		for _, lead := range []string{"-1m", "61m", "soon"} {
+			w.wantProblem(http.StatusBadRequest, "GET demand?lead="+lead, "")
+		}
+
 		var queue console.Queue
 		if w.mustDo(&queue, "GET queues/narrow", ""); queue.Gates["handler"] != 3 {
 			t.Errorf("gates: %v, want three runs that wait for a handler", queue.Gates)

@@ -52,7 +52,7 @@ func (h *runHTTPHandler) explain(q *apiRequest, in runPathParams) (Explanation, 
 // Restricted users get these, since the detailed ones could reveal other tenants' runs.
 var scopedGateReasons = map[string]string{
 	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
-	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive,
+	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive, "tenant_resources": message.RedactedTenantQuota,
 	"crash_hold": message.RedactedIsolation, "isolation": message.RedactedIsolation,
 }
 

@@ -42,6 +42,15 @@ func (h *tenantHTTPHandler) set(q *apiRequest, in tenantInput) (scheduler.Tenant
 			*limit = scheduler.Unlimited
 		}
 	}
+	for _, quota := range []*scheduler.Resources{&in.Body.MaxUses, &in.Body.MaxUsesPerRun} {
+		amounts := quota.Map()
+		for resource, n := range amounts {
+			if n == -1 {
+				amounts[resource] = scheduler.Unlimited
+			}
+		}
+		*quota = scheduler.NewResources(amounts)
+	}
 	if err := h.sched.SetTenant(q.ctx(), in.Name, scheduler.Tenant(in.Body)); err != nil {
 		return scheduler.TenantStats{}, err
 	}

@@ -27,6 +27,7 @@ func Example_tenants() {
 		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 5}), // defaults for all tenants
 		scheduler.WithTenant("pro", scheduler.Tenant{Weight: 4, Limit: 50}),
 		scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro", Limit: 200}),
+		scheduler.WithTenant("free", scheduler.Tenant{MaxUsesPerRun: scheduler.NewResources(map[string]int{"millicpu": 100})}),
 	)
 	if err != nil {
 		log.Fatal(err)
@@ -44,6 +45,7 @@ func Example_tenants() {
 	// Output:
 	// * 1 5
 	// acme 4 200
+	// free 1 5
 	// pro 4 50
 	// <nil>
 }
@@ -83,9 +85,9 @@ func Example_limits() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	demand, err := s.Demand(ctx)
+	demand, err := s.DemandAhead(ctx, 5*time.Minute)
 	for _, d := range demand {
-		fmt.Println(d.Queue, d.Slots(time.Minute)) // concurrency needed to start the backlog within a minute
+		fmt.Println(d.Queue, d.Slots(time.Minute)) // concurrency to start each run within a minute
 	}
 	if err != nil {
 		log.Fatal(err)

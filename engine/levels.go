@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"iter"
 	"math"
 	"math/bits"
 )
@@ -88,6 +89,26 @@ func slotListHead(l int, slot uint64) uint32 {
 		return uint32(slot % level0Slots)
 	}
 	return uint32(firstUpperHead + (l-1)*upperLevelSlots + int(slot%upperLevelSlots))
+}
+
+// slotsThrough yields the list head of each slot that may hold timers due by tick.
+func (lv *timingWheelLevels) slotsThrough(tick uint64) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		for l := range levelCount {
+			first, count := slotNumber(l, lv.edge[l]), uint64(upperLevelSlots)
+			if l == 0 {
+				count = level0Slots
+			}
+			if lv.draining[l] {
+				first--
+			}
+			for slot := first; slot < first+count && slot <= slotNumber(l, tick); slot++ {
+				if !yield(slotListHead(l, slot)) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // firstOccupied returns the number of the earliest non-empty slot of wheel level l.

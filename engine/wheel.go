@@ -1,5 +1,7 @@
 package engine
 
+import "iter"
+
 const (
 	stepsWhileBusy = 4   // timers cascaded by a Pop that returns a timer
 	stepsWhileIdle = 512 // timers cascaded by a Pop that finds none due
@@ -119,6 +121,28 @@ func (w *Wheel[P]) Next() (at int64, ok bool) {
 		at, ok = w.front.first().due, true
 	}
 	return at, ok
+}
+
+// DueBy yields the payload and due time of each timer due at or before until, in no
+// exact order. Of the later timers, it visits only those in the slot that contains until.
+// The Wheel must not change during the iteration.
+func (w *Wheel[P]) DueBy(until int64) iter.Seq2[P, int64] {
+	return func(yield func(P, int64) bool) {
+		for i := heapRoot; i < w.front.end; i++ {
+			it := w.front.at(i)
+			if it.due <= until && !w.isStale(it) && !yield(it.payload, it.due) {
+				return
+			}
+		}
+		for head := range w.slotsThrough(tickOf(until)) {
+			for i := w.link(head).next; i != head; i = w.link(i).next {
+				e := w.entry(i)
+				if e.due <= until && !yield(e.payload, e.due) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Reset removes all timers, invalidates their handles and sets the current time to now.

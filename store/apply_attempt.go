@@ -64,6 +64,8 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 		return CodePaused
 	case h.queues.admissionQueues > 0 && !h.runs.admission.admits(r):
 		return CodeFull
+	case len(r.Spec.Uses) > 0 && !h.queues.withinResourceQuota(r.Spec):
+		return CodeFull
 	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !h.queues.resources.fits(&h.sessions.byID[session].Session, r):
 		return CodeFull
 	}

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -44,6 +45,12 @@ func (t *queueTable) quotaRequests(specs []*Spec, runs []NewRun) []*quotaIncreme
 func (t *queueTable) checkQuotas(specs []*Spec, runs []NewRun, now int64) Result {
 	if !t.hasQuotas {
 		return Result{}
+	}
+	for i, spec := range specs {
+		reason := t.oversizedReason(spec)
+		if reason != "" && slices.ContainsFunc(runs, func(n NewRun) bool { return int(n.Spec) == i }) {
+			return Result{Code: CodeInvalid, Text: reason}
+		}
 	}
 	for _, req := range t.quotaRequests(specs, runs) {
 		if req.runs == 0 && t.AtLevel(Level2) { // all its calls were skipped or merged

@@ -83,7 +83,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 }
 
 // checkQuota checks that replacing schedule old (nil if there is none) with n stays
-// within the tenant's limits on schedule count and request rate.
+// within the tenant's limits on schedule count, resources and request rate.
 func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
 	q, adds := h.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
@@ -92,6 +92,9 @@ func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	}
 	if n.Declared != 0 { // declarations are exempt: a deploy may change thousands
 		return Result{}
+	}
+	if reason := h.queues.oversizedReason(n.Spec); reason != "" {
+		return Result{Code: CodeInvalid, Text: reason}
 	}
 	return h.queues.checkRequestRate(q, h.meta.Elapsed)
 }

@@ -34,6 +34,9 @@ func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 	n := *old
 	r := s.newRun(&n, *c)
 	blocker, decision := n.checkOverlap(WaitManual)
+	if reason := s.runs.queues.oversizedReason(r.Spec); reason != "" {
+		return Result{Code: CodeInvalid, Text: reason}
+	}
 	if full := s.checkQuota(r.Spec, &n, decision); full != nil {
 		return *full
 	}

@@ -107,6 +107,10 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 		tick.Outcome, tick.Reason = TickBlocked, idInUse
 		s.tickRecorder.record(n, tick)
 		return
+	case s.runs.queues.oversizedReason(r.Spec) != "":
+		tick.Outcome, tick.Reason = TickBlocked, s.runs.queues.oversizedReason(r.Spec)
+		s.tickRecorder.record(n, tick)
+		return
 	case late && len(n.Waiting) < maxWaiting && s.checkQuota(r.Spec, n, decision) != nil: // queue it as a catch-up tick
 		s.tickRecorder.reserve(n, t.Nominal, t.Nominal)
 		n.queueStart(Wait{Kind: WaitMissed, From: t.Nominal, To: t.Nominal, At: s.after(quotaRetryDelay), Pace: n.Pace})

@@ -84,6 +84,7 @@ var features = append([]versionGatedFeature{
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 	{"Queue.StrictRate", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.StrictRate }},
 	{"Queue.Ordered", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.Ordered }},
+	{"a tenant quota on resources", format.ResourceQuotas.Level(), func(c *Command) bool { return c.Queue != nil && c.Queue.limitsResources() }},
 	{"limiting active runs", Level2, func(c *Command) bool { return c.Queue != nil && (c.Queue.MaxActive > 0 || c.Queue.KeyMaxActive > 0) }},
 	{"Queue.KeyBreaker", Level2, func(c *Command) bool {
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)

@@ -27,6 +27,8 @@ func format5Records() map[string]record {
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level5
 
+	records["tenant-quota"] = &store.Queue{Name: store.TenantQueue("free"), MaxUses: "cpu=4\ngpu=0\n", MaxUsesPerRun: "cpu=1\n"}
+
 	quarantine := store.Quarantine{
 		Losses: 1, At: 2, Suspect: true, Group: 3, Guard: true, Pause: 4, Trials: 5, Alone: 6, Shortest: 7, Longest: 8,
 		Control: 9, Baseline: 10, Fence: 11, Since: 12, Task: "t", Returned: true,

@@ -202,6 +202,8 @@ func (q *Queue) describeChanges(updated *Queue) string {
 	compare("key rate", q.KeyRate.describe(), updated.KeyRate.describe())
 	compare("max waiting", formatLimit(q.MaxWaiting), formatLimit(updated.MaxWaiting))
 	compare("max schedules", formatLimit(q.MaxSchedules), formatLimit(updated.MaxSchedules))
+	compare("max uses", describeQuota(q.MaxUses), describeQuota(updated.MaxUses))
+	compare("max uses per run", describeQuota(q.MaxUsesPerRun), describeQuota(updated.MaxUsesPerRun))
 	compare("calls", q.Calls.describe(), updated.Calls.describe())
 	compare("breaker", q.Breaker.describe(), updated.Breaker.describe())
 	compare("key breaker", q.KeyBreaker.describe(), updated.KeyBreaker.describe())

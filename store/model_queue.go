@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/escapement-go/scheduler/internal/quota"
 )
 
 // A Queue is the configuration of a queue or tenant. A zero limit means no limit.
@@ -44,6 +46,11 @@ type Queue struct {
 	MaxSchedules uint32 `msg:"ms,omitempty"`
 	Calls        Rate   `msg:"cl,omitzero"` // rate limit on enqueued runs and schedule updates
 
+	// Quotas on a tenant's [Spec].Uses, as sorted lines such as "gpu=2\n". Here 0 allows
+	// none. They require format level 5.
+	MaxUses       string `msg:"mu,omitempty"` // of all its leased runs
+	MaxUsesPerRun string `msg:"mr,omitempty"`
+
 	App      string `msg:"a,omitempty"` // the application that declared it last
 	Gen      uint64 `msg:"g,omitempty"` // application generation
 	Declared uint64 `msg:"d,omitempty"` // hash of the settings last declared in code; 0 if there were none
@@ -78,6 +85,7 @@ func (q *Queue) OfTenant() (tenant string, ok bool) { return strings.CutPrefix(q
 //
 // In q, a zero limit is unset and inherits the first nonzero value. [Unlimited] inherits
 // nothing and becomes zero. In the result, zero always means no limit.
+// Resource quotas are inherited per resource, and keep their amounts.
 func (q Queue) As(others ...*Queue) Queue {
 	for _, o := range others {
 		// Locks inherit no limits: delaying one would stall the handler that needs it.
@@ -91,6 +99,8 @@ func (q Queue) As(others ...*Queue) Queue {
 		}
 		q.MaxWaiting = cmp.Or(q.MaxWaiting, o.MaxWaiting)
 		q.MaxSchedules = cmp.Or(q.MaxSchedules, o.MaxSchedules)
+		q.MaxUses = quota.Inherit(q.MaxUses, o.MaxUses)
+		q.MaxUsesPerRun = quota.Inherit(q.MaxUsesPerRun, o.MaxUsesPerRun)
 		if q.Calls.N == 0 {
 			q.Calls = o.Calls
 		}
@@ -115,6 +125,7 @@ func (q *Queue) configure(src *Queue) {
 	q.MaxWaiting, q.MaxSchedules, q.Calls = src.MaxWaiting, src.MaxSchedules, src.Calls
 	q.Ordered, q.MaxActive, q.KeyMaxActive, q.KeyBreaker = src.Ordered, src.MaxActive, src.KeyMaxActive, src.KeyBreaker
 	q.StrictRate = src.StrictRate
+	q.MaxUses, q.MaxUsesPerRun = src.MaxUses, src.MaxUsesPerRun
 }
 
 // RefundsStart reports whether an attempt with outcome o gets its rate limit tokens

@@ -107,8 +107,8 @@ func (z Breaker) Msgsize() (s int) {
 func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(23)
-	var zb0001Mask uint32 /* 23 bits */
+	zb0001Len := uint32(25)
+	var zb0001Mask uint32 /* 25 bits */
 	_ = zb0001Mask
 	if z.Limit == 0 {
 		zb0001Len--
@@ -186,17 +186,25 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.App == "" {
+	if z.MaxUses == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Gen == 0 {
+	if z.MaxUsesPerRun == "" {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Declared == 0 {
+	if z.App == "" {
 		zb0001Len--
 		zb0001Mask |= 0x400000
+	}
+	if z.Gen == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x800000
+	}
+	if z.Declared == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -486,16 +494,26 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+			// string "mu"
+			o = append(o, 0xa2, 0x6d, 0x75)
+			o = msgp.AppendString(o, z.MaxUses)
+		}
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+			// string "mr"
+			o = append(o, 0xa2, 0x6d, 0x72)
+			o = msgp.AppendString(o, z.MaxUsesPerRun)
+		}
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendString(o, z.App)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint64(o, z.Gen)
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendUint64(o, z.Declared)
@@ -817,6 +835,18 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "mu":
+			z.MaxUses, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MaxUses")
+				return
+			}
+		case "mr":
+			z.MaxUsesPerRun, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MaxUsesPerRun")
+				return
+			}
 		case "a":
 			z.App, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
@@ -849,7 +879,7 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Queue) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.MaxUses) + 3 + msgp.StringPrefixSize + len(z.MaxUsesPerRun) + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	return
 }
 

@@ -21,6 +21,8 @@ type queueTable struct {
 	resources resourceUsage
 	slots     uint64 // see Slots
 
+	tenantResources tenantResourceUsage
+
 	admissionQueues int  // queues for which [Queue.ControlsAdmission] is true
 	admissionStale  bool // the [activeRunLimiter] must be rebuilt; false between commands
 
@@ -65,6 +67,7 @@ func newQueueTable(shared *stateMachineContext) *queueTable {
 	t := &queueTable{
 		stateMachineContext: shared, usage: rateAndConcurrencyTable{stateMachineContext: shared},
 		byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage),
+		tenantResources: make(tenantResourceUsage),
 	}
 	t.defaultTenant = t.ensure(TenantQueue(AnyTenant))
 	return t
@@ -314,7 +317,7 @@ func (t *queueTable) setConfig(current *queueState, rec Queue) {
 	current.Queue = rec
 	t.revision++
 	t.hasDefaults = t.hasDefaults || current == t.defaultTenant
-	t.hasQuotas = t.hasQuotas || rec.MaxWaiting > 0 || rec.MaxSchedules > 0 || rec.Calls.N > 0
+	t.hasQuotas = t.hasQuotas || rec.MaxWaiting > 0 || rec.MaxSchedules > 0 || rec.Calls.N > 0 || rec.limitsResources()
 	if rec.Like != "" {
 		t.templates[TenantQueue(rec.Like)] = true
 	}
@@ -368,7 +371,10 @@ func (t *queueTable) count(r *Run, n int) {
 	}
 	switch {
 	case r.State == Running:
-		t.resources.count(r, n)
+		if len(r.Spec.Uses) > 0 {
+			t.resources.count(r, n)
+			t.tenantResources.count(r.Spec, n)
+		}
 	case !r.HoldsKey():
 		return
 	default:

@@ -23,7 +23,10 @@ func (a *app) tenantsCommand() *cobra.Command {
 	return parentCommand("tenants", "List, configure and pause tenants",
 		a.buildCommand(apiCommand{use: "list", route: "GET queues", short: "List the tenants that are configured or have unfinished runs", renderer: table("tenants", columns...)}),
 		a.buildCommand(apiCommand{use: "show TENANT", route: "GET tenants/{name}"}),
-		a.buildCommand(apiCommand{use: "set TENANT", route: "PUT tenants/{name}", short: "Replace a tenant's limits; omitted ones are inherited"}),
+		a.buildCommand(apiCommand{
+			use: "set TENANT", route: "PUT tenants/{name}", short: "Replace a tenant's limits; omitted ones are inherited",
+			example: "  escapement tenants set free --max-uses millicpu=500,gpu=0 --max-uses-per-run millicpu=100",
+		}),
 		a.buildCommand(apiCommand{use: "pause TENANT", route: "POST tenants/{name}/pause", renderer: table("", columns...)}),
 		a.buildCommand(apiCommand{use: "resume TENANT", route: "POST tenants/{name}/resume", renderer: table("", columns...)}),
 	)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -126,6 +127,33 @@ func TestCommands_StartFromFallback(t *testing.T) {
 		writeText(t, path, typo)
 		writeText(t, "saved.conf", "commands: [")
 		wantInvalid("saved.conf")
+	})
+}
+
+func TestCommands_DeclareTenants(t *testing.T) {
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		write := func(tier string) {
+			writeText(t, "commands.conf", "tenants:\n  acme: {like: free}\n  free: {"+tier+"}\n"+requestsFile("a"))
+			time.Sleep(3 * time.Second)
+		}
+		write("max_uses: {cpu: 500, gpu: 0}, rate: {n: 1, per: 1m}")
+		commands := loadCommands(t)
+		s := apitest.Start(t, commands.Option())
+		go commands.Watch(t.Context(), nil)
+		want := func(quota scheduler.Resources, problems int) {
+			t.Helper()
+			apitest.WantEqual(t, "quota", apitest.Stats(t, s).Tenants[0].MaxUses, quota)
+			apitest.WantEqual(t, "problems", len(s.Health(t.Context()).Problems), problems)
+		}
+		want(`{"cpu":500,"gpu":0}`, 0)
+
+		for _, bad := range []string{"max_uses: {cpu: 0.1}", "max_uses: {cpu: -1}", "max_uses: {cpu: }", "max_uses: 1", "max_use: {}", "like: acme", "like: nobody", "rate: {n: 1}"} {
+			write(bad)
+			want(`{"cpu":500,"gpu":0}`, 1)
+		}
+		write("max_uses: {cpu: 010, gpu: unlimited}")
+		want(`{"cpu":10}`, 0)
 	})
 }
 

@@ -134,6 +134,7 @@ func TestTypos_SucceedWithWarning(t *testing.T) {
 func TestAuditEventsTenantsAndCalendars(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		sh.run("tenants set acme --limit 2", 0, `limit: +2`)
+		sh.run("tenants set free --max-uses cpu=500,gpu=0,disk=-1 --max-uses-per-run cpu=100", 0, `max_uses.cpu: +500\nmax_uses.gpu: +0`, `per_run.cpu: +100`)
 		sh.run("tenants pause acme", 0)
 		sh.run("tenants list", 0, `acme +true +- +1 +2`)
 		sh.run("tenants resume acme", 0)

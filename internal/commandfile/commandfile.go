@@ -18,6 +18,7 @@ import (
 // A File is the content of a commands file.
 type File struct {
 	Variables map[Text]VariableSet `yaml:"variables,omitempty"`
+	Tenants   map[Text]Tenant      `yaml:"tenants,omitempty"`
 	Commands  []Command            `yaml:"commands"`
 }
 

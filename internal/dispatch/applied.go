@@ -36,6 +36,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 	d.tracker.followRevoked(st, now.elapsed)
 	d.tracker.updateResuming(now.elapsed)
 	d.limits.setSlots(st.Slots())
+	d.updateQuotaReservations(st, now)
 
 	if d.needsRebuild || d.correcting && !st.CorrectingLeap() {
 		d.lead(st, true)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/invariant"
+	"github.com/escapement-go/scheduler/internal/quota"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -102,6 +103,9 @@ func (d *Dispatcher) audit(st *store.State, now clockReading) error {
 		return err
 	}
 	if err := compare("usage of", d.limits.summarize(), want.limits.summarize()); err != nil {
+		return err
+	}
+	if err := compare("resource usage of tenant", d.fair.summarize(), want.fair.summarize()); err != nil {
 		return err
 	}
 	if err := d.timers.auditAgainst(&want.timers, st); err != nil {
@@ -206,6 +210,14 @@ func (lim *rateAndConcurrencyLimiter) summarize() map[string]usageSummary {
 	}
 	for k := range lim.keys.All() {
 		all[k.Name()] = usageSummary{permits: k.permits, active: k.active, blockedUntil: k.breakerState().Until}
+	}
+	return all
+}
+
+func (f *fairShareScheduler) summarize() map[string]string {
+	all := make(map[string]string)
+	for name, t := range f.tenants {
+		all[name] = quota.Encode(t.resources.used)
 	}
 	return all
 }

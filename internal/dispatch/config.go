@@ -74,6 +74,10 @@ type Config struct {
 	// NoIsolation charges every lost attempt to its run. Tests use it as a baseline.
 	NoIsolation bool
 
+	// Likewise, these order all runs by slot time, and let small runs starve a large one
+	// under a resource quota.
+	NoDominantShares, NoQuotaReservations bool
+
 	// Repaired, if set, is called under locks when a fault causes a rebuild.
 	Repaired func()
 

@@ -63,6 +63,7 @@ func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
 	d.index = workerIndex{canaries: &d.canaries, trials: &d.trials}
 	d.index.failures.tracker = &d.tracker
+	d.index.slotsOnly = cfg.NoDominantShares
 	d.fair = fairShareScheduler{index: &d.index}
 	d.limits = rateAndConcurrencyLimiter{fair: &d.fair}
 	d.ready = readyQueue{limits: &d.limits, fair: &d.fair, index: &d.index}
@@ -319,6 +320,9 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.audits.sleep(now.elapsed, sleep)
 	if len(d.ready.partitions)+len(d.stalls.suspects) > 0 {
 		sleep = min(sleep, d.stalls.next-now.elapsed)
+	}
+	if at := d.limits.nextQuotaPhase; at != 0 {
+		sleep = min(sleep, at-now.elapsed)
 	}
 	if s := &d.ready.reservation; s.partition != nil {
 		sleep = min(sleep, s.until-now.elapsed)

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"fmt"
+	"maps"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -63,12 +64,11 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	d.limits.advance(b.Elapsed)
 	g := d.newSchedulingPass(&logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st})
 	for g.left > 0 {
-		want := g.scan()
-		unready := want.heap != nil && (want.heap.head().loose != 0 || !want.heap.isCurrent(want.heap.head(), st.LiveRun(want.id)))
+		want, queued := g.scan(), g.queuedRuns()
 		got := g.pick()
 
-		// pick removes such a run if it would reserve a worker; see [readyQueue.removeUnready].
-		if unready && (len(want.heap.entries) == 0 || want.heap.head().id != want.id) {
+		// pick moves an unready run that would reserve a worker; see [readyQueue.removeUnready].
+		if !maps.Equal(queued, g.queuedRuns()) {
 			want = g.scan()
 		}
 		if got.heap != want.heap || got.runSortKey != want.runSortKey {
@@ -84,17 +84,42 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	return maxGrants.Get() - g.left, nil
 }
 
+// queuedRuns counts the runs of each partition.
+func (g *schedulingPass) queuedRuns() map[*pendingRunPartition]int {
+	counts := make(map[*pendingRunPartition]int)
+	for _, l := range g.ready.partitions {
+		for c := range l.heaps {
+			counts[l] += len(l.heaps[c].entries)
+		}
+	}
+	return counts
+}
+
 // scan is a brute-force pick.
 func (g *schedulingPass) scan() leaseCandidate {
+	best, byShare := g.scanBy(slotTime), g.scanBy(dominantShare)
+	if byShare.heap != nil {
+		byShare.order = g.fair.orderOf(byShare.input.tenant)
+	}
+	if byShare.before(&best.runSortKey) {
+		return byShare
+	}
+	return best
+}
+
+func (g *schedulingPass) scanBy(m usageMeasure) leaseCandidate {
 	best := leaseCandidate{runSortKey: leastUrgent}
 	for _, l := range g.ready.partitions {
 		for c := range l.heaps {
 			w := &l.heaps[c]
-			if len(w.entries) == 0 {
+			if len(w.entries) == 0 || l.group.measure != m {
 				continue
 			}
 			e := w.head()
 			u := runSortKey{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
+			if g.fair.contested() {
+				u.order = l.tenant.order[m]
+			}
 			lk := g.ready.headInput(w, g.clockReading)
 			closed := lk.blocked()
 			if prefetching := lk.prefetchingWorkers(closed); u.before(&best.runSortKey) && (closed == nil || len(prefetching) > 0) {

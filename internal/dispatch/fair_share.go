@@ -12,13 +12,13 @@ type fairShareScheduler struct {
 	index *workerIndex
 
 	tenants map[string]*tenantState
-	elapsed int64   // set by [rateAndConcurrencyLimiter.advance]
-	level   float64 // highest usage of a tenant when it was served
-	floor   float64 // minimum usage of every tenant
+	elapsed int64                // set by [rateAndConcurrencyLimiter.advance]
+	level   [numMeasures]float64 // highest usage of a tenant when it was served
+	floor   [numMeasures]float64 // minimum usage of every tenant
 }
 
 func (f *fairShareScheduler) reset() {
-	f.tenants, f.level, f.floor = make(map[string]*tenantState), 0, 0
+	*f = fairShareScheduler{index: f.index, tenants: make(map[string]*tenantState), elapsed: f.elapsed}
 }
 
 // A tenantState holds a tenant's limits and fair-share usage.
@@ -27,6 +27,7 @@ func (f *fairShareScheduler) reset() {
 // the tenant's weight. It accrues while they execute, because durations are not
 // known in advance. When tenants are ranked, each occupied slot counts as one extra
 // second. Otherwise, slots that free up together would all go to one tenant.
+// Resources are counted likewise; see [usageMeasure].
 //
 // Deficit round robin was rejected: it favors tenants with long runs unless each
 // run's cost is known up front.
@@ -38,14 +39,16 @@ type tenantState struct {
 	own       store.Queue // configuration before inheritance
 	inherited bool        // other tenants may inherit from it
 
-	used  float64 // weighted slot seconds, as of since
-	since int64   // ns elapsed
-	order float64 // see [tenantState.orderAt]
-	asOf  int64   // when order was computed, elapsed ns
+	used  [numMeasures]float64 // weighted slot seconds, as of since
+	since int64                // ns elapsed
+	order [numMeasures]float64 // see [tenantState.orderAt]
+	asOf  int64                // when order was computed, elapsed ns
 
 	moving []*perTenantReadyRuns // scratch buffer
 
 	holding bool // some shares are blocked
+
+	resources tenantResources
 }
 
 // shortRun is the least worker time, in seconds, that a run adds to its tenant's
@@ -60,14 +63,19 @@ func (t *tenantState) name() string {
 func (t *tenantState) weight() float64 { return float64(max(t.Weight, 1)) }
 
 // orderAt returns the tenant's fair-share rank at a time; lower goes first.
-func (t *tenantState) orderAt(elapsed int64) float64 {
-	return t.used + float64(t.permits[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
+func (t *tenantState) orderAt(m usageMeasure, elapsed int64) float64 {
+	return t.used[m] + t.load(m)*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
 // accrue charges the tenant for the time its runs have occupied worker slots since
 // the last call. Call it before the number of occupied slots changes.
 func (t *tenantState) accrue(elapsed int64) {
-	t.used += float64(t.permits[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
+	if elapsed == t.since {
+		return
+	}
+	for m := range numMeasures {
+		t.used[m] += t.load(m) * float64(elapsed-t.since) / 1e9 / t.weight()
+	}
 	t.since = elapsed
 }
 
@@ -76,7 +84,10 @@ func (t *tenantState) accrue(elapsed int64) {
 // the lowest usage, callers thus need to reorder only the tenant at the top.
 func (t *tenantState) reorder(elapsed int64) {
 	t.asOf = elapsed
-	order := t.orderAt(elapsed)
+	order := [numMeasures]float64{slotTime: t.orderAt(slotTime, elapsed)}
+	if t.resources.partitions > 0 {
+		order[dominantShare] = t.orderAt(dominantShare, elapsed)
+	}
 	if order == t.order {
 		return
 	}
@@ -125,13 +136,17 @@ const usageWindow = 60
 // maxLead returns how far one tenant's usage may exceed another's, in slot-seconds.
 func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
-// served updates the fair-share accounting when a run of tenant t is leased.
-func (f *fairShareScheduler) served(t *tenantState) {
+// served updates the fair-share accounting when a run of tenant t is leased. by is the
+// measure that ordered the run.
+func (f *fairShareScheduler) served(t *tenantState, by usageMeasure) {
 	f.accrue(t)
 	// Raise the floor so that light users cannot build up unlimited credit. Do it
 	// in large steps, because a continuous rise would leave them all tied.
-	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
-		f.floor = f.level - f.maxLead()
+	for m := range by + 1 { // every run competes by slotTime
+		f.level[m] = max(f.level[m], t.used[m])
+		if f.level[m] > f.floor[m]+2*f.maxLead() {
+			f.floor[m] = f.level[m] - f.maxLead()
+		}
 	}
 }
 
@@ -140,7 +155,9 @@ func (f *fairShareScheduler) served(t *tenantState) {
 // monopolize the workers while it catches up.
 func (f *fairShareScheduler) accrue(t *tenantState) {
 	t.accrue(f.elapsed)
-	t.used = max(t.used, f.floor)
+	for m := range numMeasures {
+		t.used[m] = max(t.used[m], f.floor[m])
+	}
 }
 
 func (f *fairShareScheduler) reorder(t *tenantState) {
@@ -150,18 +167,18 @@ func (f *fairShareScheduler) reorder(t *tenantState) {
 
 // minUsage returns the least weighted worker time used by any tenant with pending
 // runs, or +Inf if there is none. Runs held back by a queue limit count as pending.
-func (f *fairShareScheduler) minUsage() float64 {
+func (f *fairShareScheduler) minUsage(m usageMeasure) float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
 		for _, groups := range [...]*fairShareHeap[*perQueueReadyRuns]{&tier.groups, &tier.held} {
 			for len(*groups) > 0 && (*groups)[0].owner().asOf != f.elapsed {
 				f.reorder((*groups)[0].owner()) // it may no longer be first
 			}
-			if t := f.firstServed(*groups, 0, nil); t != nil {
+			if t := f.firstServed(m, *groups, 0, nil); t != nil {
 				f.accrue(t)
 				// Use t.used, not orderAt, whose extra second per occupied slot
 				// fluctuates and would penalize a new tenant that starts from here.
-				least = min(least, t.used)
+				least = min(least, t.used[m])
 			}
 		}
 	}
@@ -171,24 +188,24 @@ func (f *fairShareScheduler) minUsage() float64 {
 // firstServed returns the tenant that is first in line for a worker slot, among those
 // with runs in groups, or nil. It searches that heap recursively: at is the subtree's
 // root and best is the best tenant so far. Start with 0 and nil.
-func (f *fairShareScheduler) firstServed(groups fairShareHeap[*perQueueReadyRuns], at int, best *tenantState) *tenantState {
+func (f *fairShareScheduler) firstServed(m usageMeasure, groups fairShareHeap[*perQueueReadyRuns], at int, best *tenantState) *tenantState {
 	if at >= len(groups) {
 		return best
 	}
 	l := groups[at].shares[0].heaps[0].partition
-	if l.group.locks || len(l.group.workers) == 0 { // true for the whole tier
+	if l.group.locks || len(l.group.workers) == 0 || m == dominantShare && l.group.measure != m { // true for the whole tier
 		return nil
 	}
-	if best != nil && l.tenant.order >= best.orderAt(f.elapsed) { // sort keys only grow
+	if best != nil && l.group.measure == m && l.tenant.order[m] >= best.orderAt(m, f.elapsed) { // sort keys only grow
 		return best
 	}
 
 	// Skip runs that cannot start, because their tenant's usage never grows.
-	if !stopped(&l.queue.Queue) && (best == nil || l.tenant.orderAt(f.elapsed) < best.orderAt(f.elapsed)) {
+	if !stopped(&l.queue.Queue) && (best == nil || l.tenant.orderAt(m, f.elapsed) < best.orderAt(m, f.elapsed)) {
 		best = l.tenant
 	}
-	best = f.firstServed(groups, 2*at+1, best)
-	return f.firstServed(groups, 2*at+2, best)
+	best = f.firstServed(m, groups, 2*at+1, best)
+	return f.firstServed(m, groups, 2*at+2, best)
 }
 
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
@@ -198,18 +215,26 @@ func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 //   - If t was idle, its usage is raised to at least the baseline, so that idling
 //     earns no credit. Having all of its runs executing does not make t idle.
 //   - In every case, t's usage is capped at the baseline plus maxLead.
-func (f *fairShareScheduler) join(t *tenantState) {
-	least := f.minUsage()
+func (f *fairShareScheduler) join(t *tenantState, m usageMeasure) {
+	least := f.minUsage(m)
 	if math.IsInf(least, 1) {
-		least = f.level
+		least = f.level[m]
 	}
 
 	f.accrue(t)
-	if t.permits[store.PlaceHeld] == 0 || t.partitions > 0 {
-		t.used = max(t.used, least)
+	if !t.onlyExecuting(m) {
+		t.used[m] = max(t.used[m], least)
 	}
-	t.used = min(t.used, least+f.maxLead())
+	t.used[m] = min(t.used[m], least+f.maxLead())
 	t.reorder(f.elapsed)
+}
+
+// rejoin calls [fairShareScheduler.join] for a tenant whose runs were paused.
+func (f *fairShareScheduler) rejoin(t *tenantState) {
+	f.join(t, slotTime)
+	if t.resources.partitions > 0 {
+		f.join(t, dominantShare)
+	}
 }
 
 // joinAll calls [fairShareScheduler.join] for each tenant of a queue that is about to
@@ -217,7 +242,7 @@ func (f *fairShareScheduler) join(t *tenantState) {
 func (f *fairShareScheduler) joinAll(q *queueState) {
 	for _, g := range q.groups {
 		for t := range g.of {
-			f.join(t)
+			f.rejoin(t)
 		}
 	}
 }
@@ -230,11 +255,11 @@ func (f *fairShareScheduler) orderOf(t *tenantState) float64 {
 	case !f.contested():
 		return 0
 	case t.unused():
-		f.join(t)
+		f.join(t, slotTime)
 	case t.asOf != f.elapsed:
 		f.reorder(t)
 	}
-	return t.order
+	return t.order[slotTime]
 }
 
 func (f *fairShareScheduler) tenant(name string) *tenantState {
@@ -265,6 +290,7 @@ func (f *fairShareScheduler) resolve(t *tenantState) (rate bool) {
 	t.accrue(f.elapsed)
 	was := t.Rate
 	t.Queue = t.own.As(others...)
+	t.resources.unblock()
 	return t.Rate != was
 }
 
@@ -277,7 +303,7 @@ func (f *fairShareScheduler) setTenant(set *store.Queue) (changed []*tenantState
 	}
 	t := f.tenant(name)
 	if t.own.Paused && !set.Paused {
-		f.join(t)
+		f.rejoin(t)
 	}
 	t.own = *set
 	if f.resolve(t) {

@@ -294,6 +294,7 @@ var gates = [...]runStartCondition{
 	{name: "handler", blocks: lacks("handler"), reason: lackingReason},
 	{name: "labels", blocks: lacks("labels"), reason: lackingReason},
 	{name: "resources", blocks: lacks("resources"), reason: lackingReason},
+	{name: quotaGate, rare: true, blocker: quotaBlocker, blocks: (*runStartCandidate).overQuota, reason: (*runStartCandidate).quotaReason},
 	{
 		name:    "due",
 		blocker: heapBlocker,

@@ -179,6 +179,7 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 
 	l := g.ready.partitions[g.input.at]
 	takesTurns := g.fair.contested() && g.input.queue.rateShare.active(g.elapsed) // see [rateShare]
+	takesTurns = takesTurns || g.fair.contestsResources(&g.input)
 	if l != nil && len(l.heaps[r.spec.Priority].entries) > 0 || takesTurns || g.input.blocked() != nil {
 		if g.input.left() <= 0 && g.input.at.key == nil {
 			g.held = r.spec
@@ -186,6 +187,9 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 		return
 	}
 	if !g.input.queue.Ordered || r.flows || r.key.Key == "" || g.claimTurn(r.key) {
+		if g.input.group.measure == dominantShare && g.fair.contested() {
+			g.fair.join(g.input.tenant, dominantShare)
+		}
 		g.lease(&g.input, r.id)
 	}
 }
@@ -206,7 +210,7 @@ func (g *schedulingPass) lease(l *runStartCandidate, run store.RunID) {
 	c.Runs = append(c.Runs, run)
 
 	if g.fair.contested() && !l.group.locks {
-		g.fair.served(l.tenant)
+		g.fair.served(l.tenant, l.group.measure)
 	}
 	g.tracker.reserve(run, l)
 	if l.group.class.needsTrial() {
@@ -247,14 +251,29 @@ func (g *schedulingPass) grantWaiting(bound runSortKey) {
 // pick returns the most urgent queued run that is eligible for a lease.
 func (g *schedulingPass) pick() leaseCandidate {
 	best := leaseCandidate{runSortKey: leastUrgent}
+	byShare := &g.ready.firstByShare
+	byShare.heap = nil
 	for t := range g.index.tiers() {
 		w, lk, closed := g.front(t)
 		prefetching := lk.prefetchingWorkers(closed)
 		if w == nil || closed != nil && len(prefetching) == 0 {
 			continue
 		}
-		if c := (leaseCandidate{w, lk, g.fair.urgencyOf(w, g.elapsed), prefetching}); c.precedes(&best) {
-			best = c
+		c := leaseCandidate{w, lk, g.fair.urgencyInGroup(w, g.elapsed), prefetching}
+		switch {
+		case lk.group.measure == slotTime:
+			if c.precedes(&best) {
+				best = c
+			}
+		case byShare.heap == nil || c.precedes(byShare):
+			*byShare = c
+		}
+	}
+
+	if byShare.heap != nil { // see [usageMeasure]
+		byShare.runSortKey = g.fair.urgencyOf(byShare.heap, g.elapsed)
+		if byShare.precedes(&best) {
+			return *byShare
 		}
 	}
 	return best

@@ -23,10 +23,14 @@ type rateAndConcurrencyLimiter struct {
 	reservations    int                                                     // calls of reserveRate
 	elapsed         int64                                                   // monotonic, ns
 	slots           uint64                                                  // [store.State.Slots]
+
+	atQuota        map[*tenantState]bool // tenants that may need a [quotaReservation]
+	nextQuotaPhase int64                 // when one of those changes, elapsed ns; 0 if there is none
 }
 
 func (lim *rateAndConcurrencyLimiter) reset() {
 	*lim = rateAndConcurrencyLimiter{fair: lim.fair, queues: make(map[string]*queueState), elapsed: lim.elapsed, slots: lim.slots}
+	lim.atQuota = make(map[*tenantState]bool)
 }
 
 func (lim *rateAndConcurrencyLimiter) lead(now clockReading) {
@@ -136,6 +140,9 @@ func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCandidate, g 
 	if l.cost > 1 && g.reserve != nil {
 		g.reserve(lim, w)
 	}
+	if g.name == quotaGate {
+		lim.atQuota[l.tenant] = true
+	}
 	if g.name == "queue_rate" {
 		l.queue.rateShare.blocked(lim.elapsed, g.opens(l))
 	}
@@ -188,7 +195,13 @@ func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l
 // start counts a new lease, not yet committed, toward the concurrency and rate limits
 // of the run's queue, tenant and concurrency key.
 func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
-	l.tenant.used += shortRun / l.tenant.weight()
+	l.tenant.used[slotTime] += shortRun / l.tenant.weight()
+	if len(l.uses) > 0 {
+		l.tenant.used[dominantShare] += shortRun / l.tenant.weight()
+		if r := &l.tenant.resources; r.reserved.run == run {
+			r.reserved = quotaReservation{}
+		}
+	}
 	if s := &l.queue.rateShare; s.active(lim.elapsed) {
 		s.charge(l.tenant, l.cost)
 	}
@@ -212,6 +225,10 @@ func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 // count adds n (+1 or -1) to the concurrency in use by the lease's queue, tenant and key.
 func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
+	if len(l.uses) > 0 {
+		l.tenant.resources.count(l.uses, n)
+		lim.fair.updateShare(l.tenant)
+	}
 	for _, q := range l.queues() {
 		if q.permits[l.place] += int32(n); l.urgent {
 			q.critical += n
@@ -259,6 +276,9 @@ func (lim *rateAndConcurrencyLimiter) startReturned(st *store.State, r *store.Ru
 func (l *leaseState) unblock() {
 	l.queue.unblock()
 	l.tenant.unblock()
+	if len(l.uses) > 0 {
+		l.tenant.resources.unblock()
+	}
 	if l.key != nil {
 		l.key.unblock()
 	}

@@ -64,7 +64,7 @@ type runHeap struct {
 	partition *pendingRunPartition
 	class     store.Priority
 	share     *perTenantReadyRuns // nil while the heap is empty
-	blockedBy runStartBlocker     // the blocking key, the heap itself if its head is not due, or nil
+	blockedBy runStartBlocker     // the blocking key or quota, the heap itself if its head is not due, or nil
 }
 
 // A queuedRun refers to a run awaiting a worker. The run may have changed since.
@@ -93,6 +93,9 @@ func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 func (l *pendingRunPartition) retain() {
 	l.queue.partitions++
 	l.tenant.partitions++
+	if len(l.at.uses()) > 0 {
+		l.tenant.resources.partitions++
+	}
 	l.tenantPos, l.tenant.partitionList = len(l.tenant.partitionList), append(l.tenant.partitionList, l)
 	if l.at.key != nil {
 		l.at.key.partitions++
@@ -102,6 +105,9 @@ func (l *pendingRunPartition) retain() {
 func (l *pendingRunPartition) release() {
 	l.queue.partitions--
 	l.tenant.partitions--
+	if len(l.at.uses()) > 0 {
+		l.tenant.resources.partitions--
+	}
 	if l.at.key != nil {
 		l.at.key.partitions--
 	}

@@ -26,9 +26,10 @@ type perQueueReadyRuns struct {
 // A perTenantReadyRuns holds one tenant's ready runs of one queue and priority.
 type perTenantReadyRuns struct {
 	heapPosition
-	group  *perQueueReadyRuns
-	tenant *tenantState
-	heaps  fairShareHeap[*runHeap]
+	group   *perQueueReadyRuns
+	tenant  *tenantState
+	measure usageMeasure // of its tier
+	heaps   fairShareHeap[*runHeap]
 }
 
 type heapPosition struct {
@@ -38,26 +39,28 @@ type heapPosition struct {
 
 func (r *heapPosition) place() *heapPosition { return r }
 
-func (w *runHeap) head() *queuedRun               { return &w.entries[0] }
-func (w *runHeap) owner() *tenantState            { return w.partition.tenant }
-func (s *perTenantReadyRuns) head() *queuedRun    { return s.heaps[0].head() }
-func (s *perTenantReadyRuns) owner() *tenantState { return s.tenant }
-func (g *perQueueReadyRuns) head() *queuedRun     { return g.shares[0].head() }
-func (g *perQueueReadyRuns) owner() *tenantState  { return g.shares[0].tenant }
+func (w *runHeap) head() *queuedRun              { return &w.entries[0] }
+func (s *perTenantReadyRuns) head() *queuedRun   { return s.heaps[0].head() }
+func (g *perQueueReadyRuns) head() *queuedRun    { return g.shares[0].head() }
+func (g *perQueueReadyRuns) owner() *tenantState { return g.shares[0].tenant }
+
+func (w *runHeap) order() float64            { return w.partition.tenant.order[w.partition.group.measure] }
+func (s *perTenantReadyRuns) order() float64 { return s.tenant.order[s.measure] }
+func (g *perQueueReadyRuns) order() float64  { return g.shares[0].order() }
 
 // A fairShareHeap orders groups of queued runs so that the tenant with the least usage
 // goes first. Ties go to the group whose first run is the most urgent.
 type fairShareHeap[T interface {
 	head() *queuedRun
-	owner() *tenantState
+	order() float64
 	place() *heapPosition
 }] []T
 
 func (r fairShareHeap[T]) Len() int { return len(r) }
 
 func (r fairShareHeap[T]) Less(i, j int) bool {
-	if a, b := r[i].owner(), r[j].owner(); a != b && a.order != b.order {
-		return a.order < b.order
+	if a, b := r[i].order(), r[j].order(); a != b {
+		return a < b
 	}
 	return r[i].head().before(r[j].head())
 }
@@ -157,7 +160,7 @@ func (w *runHeap) findShare() *perTenantReadyRuns {
 
 	s := g.of[w.partition.tenant]
 	if s == nil {
-		s = &perTenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.partition.tenant}
+		s = &perTenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.partition.tenant, measure: w.partition.group.measure}
 		g.of[s.tenant] = s
 		s.tenant.shares = append(s.tenant.shares, s)
 	}

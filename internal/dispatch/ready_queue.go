@@ -32,7 +32,8 @@ type readyQueue struct {
 	specs       store.Specs
 	looseKeys   keyInterner
 
-	candidate runStartCandidate // scratch space for front, since a local variable would escape to the gates
+	candidate    runStartCandidate // scratch space for front, since a local variable would escape to the gates
+	firstByShare leaseCandidate    // scratch space for pick
 }
 
 // clear removes all runs, and updates the queues, tenants and keys that count them.
@@ -72,6 +73,10 @@ func (b *readyQueue) rankAll() {
 	}
 	for _, t := range b.fair.tenants {
 		t.shares = nil
+		if len(t.resources.used) > 0 {
+			b.fair.updateShare(t)
+			b.fair.reorder(t)
+		}
 	}
 	for _, l := range b.partitions {
 		l.group = b.index.group(l.at.task, l.at.requires)
@@ -127,9 +132,16 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 	if l == nil {
 		l = &pendingRunPartition{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
 		if l.tenant.partitions == 0 && b.fair.contested() {
-			b.fair.join(l.tenant)
+			b.fair.join(l.tenant, slotTime)
+		}
+		joinsResources := len(at.uses()) > 0 && l.tenant.resources.partitions == 0 && b.fair.contested()
+		if joinsResources {
+			b.fair.join(l.tenant, dominantShare)
 		}
 		l.retain()
+		if joinsResources { // that order is maintained only while such runs wait
+			b.fair.reorder(l.tenant)
+		}
 		l.group.partitions++
 		for c := range l.heaps {
 			l.heaps[c].partition, l.heaps[c].class, l.heaps[c].at = l, store.Priority(c), -1

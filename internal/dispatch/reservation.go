@@ -37,7 +37,7 @@ func (b *readyQueue) updateReservation(st *store.State, now clockReading) {
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
 			continue
 		}
-		if u := b.fair.urgencyOf(w, now.elapsed); u.before(&first) {
+		if u := b.fair.urgencyInGroup(w, now.elapsed); u.before(&first) {
 			first, needs, in = u, &lk, w.partition
 		}
 	}

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -17,18 +18,22 @@ type UnschedulableRuns struct {
 	Runs int
 }
 
-// Unschedulable counts the due runs that no live worker can execute, in no order. It
-// scans every partition of the ready queue, and is empty on a follower.
+// Unschedulable counts the due runs that no live worker can execute or that can never fit
+// their quota, in no order. It scans every partition of the ready queue, and is empty
+// on a follower.
 func (d *Dispatcher) Unschedulable() []UnschedulableRuns {
 	d.mu.Lock()
 	defer d.unlockQuery()
 	groups := make(map[[2]string]UnschedulableRuns)
 	for key, l := range d.ready.partitions {
-		if len(l.group.workers) > 0 {
+		use, limit, oversized := l.tenant.Oversized(key.uses())
+		if len(l.group.workers) > 0 && !oversized {
 			continue
 		}
 		gate, why := (&runStartCandidate{at: key, group: l.group}).lacking()
-		if gate == "handler" {
+		if oversized {
+			why = health.Detail(message.RunExceedsQuota, use.N, use.Name, key.tenant, limit)
+		} else if gate == "handler" {
 			why = health.Plain(message.TaskNoHandler)
 		}
 		id := [2]string{key.task, why.English}
@@ -68,6 +73,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 
 	ready := make(map[string]ReadyRunStats)
 	open := make(map[*queueState]*spareCapacity)
+	overQuota := d.fair.runsOverQuota(now.elapsed)
 	for _, l := range d.ready.partitions {
 		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
@@ -94,7 +100,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 			}
 		}
 
-		eligible, follow := l.startable(now.elapsed, open)
+		eligible, follow := l.startable(now.elapsed, open, overQuota[l])
 		r.Runs += n
 		r.Held += n - eligible
 		r.Work += time.Duration(follow * float64(max(d.tracker.took[key.task], ages[key.task])))
@@ -229,16 +235,45 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 	open[&l.tenant.queueState].demand += n
 }
 
+// runsOverQuota returns how much of each partition's demand exceeds its tenant's resource
+// quotas. As with permits, each queue may count all of the unused quota.
+func (f *fairShareScheduler) runsOverQuota(elapsed int64) map[*pendingRunPartition]int {
+	over := make(map[*pendingRunPartition]int)
+	for _, t := range f.tenants {
+		if t.MaxUses == "" && t.MaxUsesPerRun == "" {
+			continue
+		}
+		byQueue := slices.SortedStableFunc(slices.Values(t.partitionList), func(a, b *pendingRunPartition) int { return cmp.Compare(a.at.queue, b.at.queue) })
+		planned := make(map[string]int)
+		for i, l := range byQueue {
+			if i > 0 && l.queue != byQueue[i-1].queue {
+				clear(planned)
+			}
+			demand := l.demand(elapsed)
+			fit := min(demand, t.runsWithinQuota(l.at.uses(), planned))
+			over[l] = demand - fit
+			for _, u := range l.at.uses() {
+				planned[u.Name] += fit * int(u.N)
+			}
+		}
+	}
+	return over
+}
+
 // startable estimates how many of the partition's runs could start given enough workers:
 // at counts immediate starts, and follow counts starts within demandAhead ns. open
 // holds the spare capacity of each queue and tenant. The caller must first fill it by
-// calling addDemand on every partition.
-func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity) (at int, follow float64) {
+// calling addDemand on every partition. overQuota of the runs do not fit a resource quota.
+func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity, overQuota int) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queueState]
 	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0
 	}
 	n := l.demand(elapsed)
+	withinQuota := n - overQuota
+	if withinQuota == 0 {
+		return 0, 0
+	}
 	if l.at.activates {
 		n = min(n, own.active)
 		own.active -= n
@@ -247,7 +282,7 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spa
 	// A queue's totals must not depend on the order in which partitions are visited. So
 	// each queue may count all of its tenant's free permits, and partitions share rate
 	// limit tokens in proportion to their demand.
-	at = min(n, max(permits-own.taken[l.queue], 0), tenant.permits-tenant.taken[l.queue])
+	at = min(n, withinQuota, max(permits-own.taken[l.queue], 0), tenant.permits-tenant.taken[l.queue])
 	own.taken[l.queue] += at
 	tenant.taken[l.queue] += at
 	return at, float64(n) * min(own.fraction(), tenant.fraction())

@@ -25,6 +25,8 @@ type workerIndex struct {
 
 	workers      []*workerState // sorted by session
 	workerSlots  int            // total
+	resources    map[string]int // total, by name
+	slotsOnly    bool           // see [Config].NoDominantShares
 	groups       []*workerGroup
 	isolated     []*workerGroup          // those of groups whose runs the [trialPlanner] places
 	groupOf      map[string]*workerGroup // by task, for runs without requirements
@@ -35,8 +37,12 @@ type workerIndex struct {
 func (x *workerIndex) setWorkers(workers map[uint64]*workerState) {
 	x.workers = slices.SortedFunc(maps.Values(workers), func(v, w *workerState) int { return cmp.Compare(v.session, w.session) })
 	x.workerSlots = 0
+	x.resources = make(map[string]int)
 	for _, w := range x.workers {
 		x.workerSlots += w.slots
+		for _, r := range w.capabilities.Resources {
+			x.resources[r.Name] += int(r.N)
+		}
 	}
 }
 
@@ -74,6 +80,9 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	if i < 0 {
 		i = len(x.groups)
 		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials})
+		if len(uses) > 0 && !x.slotsOnly {
+			x.groups[i].measure = dominantShare
+		}
 		if class.needsTrial() {
 			x.isolated = append(x.isolated, x.groups[i])
 		}
@@ -131,6 +140,7 @@ func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease boo
 type workerGroup struct {
 	workers   []*workerState // by session
 	sizeClass []store.Use    // nil if the runs need only a slot
+	measure   usageMeasure   // orders the tenants
 	locks     bool           // lock runs need no slot, so they must not queue behind runs that do
 	aging     []*priorityAgingGroup
 

@@ -60,6 +60,10 @@ const ConditionalQueueDeclaration Gate = 3
 // nothing uses it. Before, settings could only be replaced.
 const QueueDeletion Gate = 3
 
+// ResourceQuotas limits the worker resources of a tenant's runs, in total and per run.
+// Before, only their number could be limited.
+const ResourceQuotas Gate = 5
+
 // NewLimitExemptsSteps exempts the pending steps of a queue's runs from Ordered,
 // MaxActive and KeyMaxActive when the queue first gets one of those settings. Before,
 // such steps stayed subject to them while their workflows held permits, and could deadlock.

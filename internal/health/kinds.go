@@ -218,6 +218,7 @@ var detailIDs = map[string]string{
 	message.NoHandler:              "detail/no_handler",
 	message.NoMatchingWorker:       "detail/no_matching_worker",
 	message.ResourceTooLarge:       "detail/resource_too_large",
+	message.RunExceedsQuota:        "detail/run_exceeds_quota",
 	message.LockRequesterLost:      "detail/lock_requester_lost",
 	message.ShardWorkerUnreachable: "detail/shard_worker_unreachable",
 	message.NoBroadcastSupport:     "detail/no_broadcast_support",

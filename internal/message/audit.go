@@ -54,6 +54,8 @@ const (
 	AuditKeyRate      = "key rate"
 	AuditMaxWaiting   = "max waiting"
 	AuditMaxSchedules = "max schedules"
+	AuditMaxUses      = "max uses"
+	AuditMaxRunUses   = "max uses per run"
 	AuditWeight       = "weight"
 	AuditBreaker      = "breaker"
 	AuditKeyBreaker   = "key breaker"

@@ -6,6 +6,9 @@ const (
 	BreakerTripped     = "circuit breaker of queue %q tripped after %d of %d attempts failed: next probe run in %v"
 	TenantPaused       = "tenant %q is paused"
 	TenantAtLimit      = "tenant %q is at its concurrency limit of %d (%d running)"
+	TenantAtQuota      = "tenant %q uses %d of its quota of %d %s, and the run needs %d"
+	QuotaReserved      = "%d of the quota is reserved for run %v"
+	RunExceedsQuota    = "the run uses %d %s, but the quota of tenant %q allows a run at most %d"
 	QueueAtLimit       = "queue %q is at its concurrency limit of %d (%d running)"
 	ResumingAhead      = "runs that already started and are waiting to resume (%d) take priority over new runs"
 	LockHeld           = "lock %q is held by run %v"
@@ -50,6 +53,7 @@ const (
 	RedactedQueueLimit  = "the queue is at its concurrency limit"
 	RedactedMaxActive   = "the queue is at its limit of active runs"
 	RedactedTenantLimit = "the tenant is at its concurrency limit"
+	RedactedTenantQuota = "the run does not fit the resource quota of its tenant"
 	RedactedWorkersBusy = "all workers are busy"
 	RedactedIsolation   = "the run is waiting while the cause of repeated crashes is isolated"
 )

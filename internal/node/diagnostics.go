@@ -22,6 +22,7 @@ type diagnosticsCollector struct {
 	replica  *replica.Replica
 	runs     *RunService
 	dispatch dispatchInspector
+	upcoming *upcomingEstimator
 	log      *slog.Logger
 }
 

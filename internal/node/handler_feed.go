@@ -21,7 +21,7 @@ import (
 
 // A HandlerSet is one version of the handlers of a feed. It is immutable.
 type HandlerSet struct {
-	Registry        // only Handlers, Defaults and HandlerQueues are used
+	Registry        // only Handlers, Defaults, HandlerQueues and Tenants are used
 	Digest   string // of the file that declares them; empty without one
 	Slots    int    // that they need; a process with fewer grows, but none shrinks
 	Source   any    // the root package's configuration of these handlers
@@ -148,6 +148,8 @@ type FeedTarget struct {
 	Session func() uint64
 	// Register commits a change to that session.
 	Register func(context.Context, *store.SetDefaults) error
+	// Declare, if set, stores the tenants of a later set. It is called again if it fails.
+	Declare func(context.Context, *HandlerSet) error
 	// Applied, if set, is called once for each set, after the first attempt to register it.
 	// It is called again if it fails.
 	Applied func(ctx context.Context, set *HandlerSet) error
@@ -163,6 +165,7 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 	f, ticker := c.Feed, time.NewTicker(feedRetryInterval)
 	defer ticker.Stop()
 
+	declared := f.initial
 	var applied *HandlerSet
 	var growth sessionRegistration // separate, because it needs a later format level
 	registration := sessionRegistration{last: c.withHandlers(f.initial).sessionChange()}
@@ -191,6 +194,11 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 		}
 		if err == nil {
 			err = c.checkDistinct(set)
+		}
+		if err == nil && set != declared && t.Declare != nil {
+			if err = t.Declare(ctx, set); err == nil {
+				declared = set
+			}
 		}
 		if set != applied && t.Applied != nil && t.Applied(ctx, set) == nil {
 			applied = set
@@ -268,6 +276,7 @@ func (n *Node) followFeed(ctx context.Context) {
 				workerbridge.SetHandlers(w.pool, w.poolConfig(c).Handlers)
 			}
 		},
+		Declare: n.declareFeedTenants,
 		Applied: func(ctx context.Context, set *HandlerSet) error {
 			if set != n.cfg.Feed.initial {
 				n.cfg.Redeclare()
@@ -279,6 +288,12 @@ func (n *Node) followFeed(ctx context.Context) {
 			return err
 		},
 	})
+}
+
+// declareFeedTenants stores the tenants of set under an owner of their own, so that the
+// application does not prune them.
+func (n *Node) declareFeedTenants(ctx context.Context, set *HandlerSet) error {
+	return n.Replica.DeclareQueues(ctx, slices.Collect(maps.Values(set.Tenants)), "commands file", n.cfg.Generation)
 }
 
 // commandsFile is not shared: each node may have commands of its own.

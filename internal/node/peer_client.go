@@ -28,6 +28,7 @@ const peerTimeout = time.Second
 type PeerClient struct {
 	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
+	upcoming *upcomingEstimator
 	worker   *localWorker
 	sessions *session.Server
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
+	"github.com/escapement-go/scheduler/internal/node/upcoming"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -25,6 +27,7 @@ type peerRequest struct {
 	Stalled        string               `json:"waits,omitempty"`   // why this schedule's trigger is stalled
 	Running        *runProgressRequest  `json:"running,omitempty"` // progress of local handlers; any node
 	Ready          bool                 `json:"ready,omitempty"`   // runs waiting for a worker
+	Upcoming       time.Duration        `json:"lead,omitempty"`    // work that is due within this time
 	RemoteProgress uint64               `json:"said,omitempty"`    // progress of this remote worker session
 	Workers        bool                 `json:"workers,omitempty"` // attached workers
 	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
@@ -53,6 +56,7 @@ type peerResponse struct {
 	Running []worker.Running               `json:"running,omitempty"`
 
 	Ready          map[string]dispatch.ReadyRunStats `json:"ready,omitzero"` // by queue; nil only if the node does not lead
+	Upcoming       map[string]upcoming.Work          `json:"upcoming,omitempty"`
 	RemoteProgress []session.HandlerProgress         `json:"said,omitempty"`
 	Workers        map[uint64]dispatch.WorkerStatus  `json:"workers,omitempty"` // by session
 	Log            runlog.Page                       `json:"log,omitzero"`
@@ -69,6 +73,7 @@ type peerResponse struct {
 type peerServer struct {
 	replica   *replica.Replica
 	dispatch  *dispatch.Dispatcher
+	upcoming  *upcomingEstimator
 	evaluator *triggereval.Evaluator
 	worker    *localWorker
 	sessions  *session.Server
@@ -105,6 +110,9 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Ready {
 		res.Ready = p.dispatch.Ready()
+	}
+	if req.Upcoming > 0 {
+		res.Upcoming = p.upcoming.estimate(min(req.Upcoming, MaxLead))
 	}
 	if req.RemoteProgress != 0 {
 		res.RemoteProgress = p.sessions.Progress(req.RemoteProgress)

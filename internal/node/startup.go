@@ -91,13 +91,14 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 	n.connector = newLeaderConnector(n.Replica, n.worker, n.log)
 	n.RemoteWorkers.link = n.connector
 	n.Peers.dispatch, n.Peers.sessions = d, n.connector.server
-	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, log: n.log}
+	n.Peers.upcoming = &upcomingEstimator{replica: n.Replica, dispatch: d, triggers: n.Triggers}
+	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, upcoming: n.Peers.upcoming, log: n.log}
 }
 
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.LocalHealth, trouble: n.trouble, deadlocks: n.Runs.deadlocks, storage: n.Storage,
+		health: n.LocalHealth, upcoming: n.Peers.upcoming, trouble: n.trouble, deadlocks: n.Runs.deadlocks, storage: n.Storage,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.ID(),
@@ -237,6 +238,11 @@ func (n *Node) declare(ctx context.Context) error {
 }
 
 func (n *Node) declareOnce(ctx context.Context) error {
+	if n.cfg.Feed != nil {
+		if err := n.declareFeedTenants(ctx, n.cfg.Feed.initial); err != nil {
+			return err
+		}
+	}
 	queues := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
 	if err := n.Replica.DeclareQueues(ctx, queues, n.cfg.App, n.cfg.Generation); err != nil || n.cfg.Declare == nil {
 		return err

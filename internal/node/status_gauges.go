@@ -76,11 +76,13 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 		return nil
 	}
 	ready := d.dispatch.Ready()
+	upcoming := d.upcoming.estimate(gaugeLead)
 	var gauges []telemetry.QueueGauge
 	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
-		r := ready[q.Name]
+		r, soon := ready[q.Name], upcoming[q.Name]
 		gauges = append(gauges, telemetry.QueueGauge{
 			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.Oldest,
+			UpcomingRuns: soon.Runs, UpcomingPeak: soon.Peak, UpcomingWork: soon.Total,
 		})
 	}
 	return gauges

@@ -123,7 +123,7 @@ func (d *troubleDetector) starvedBy(sc *store.Schedule, run *store.Run) string {
 	switch gates[at].Name {
 	case "worker", "isolation":
 		return gates[at].Reason
-	case "queue_limit", "tenant_limit", "key_limit", "queue_active", "key_active", "queue_rate", "tenant_rate", "key_rate":
+	case "queue_limit", "tenant_limit", "tenant_resources", "key_limit", "queue_active", "key_active", "queue_rate", "tenant_rate", "key_rate":
 		if tickedSince(sc, run) { // waiting one's turn under a limit is intended, but falling behind is not
 			return gates[at].Reason
 		}

@@ -28,6 +28,9 @@
 //	escapement.leader.changes           counter    {change}                   times this process won or lost leadership
 //	escapement.queue.depth              updown     {run}      queue, state    unfinished runs of a queue; from the leader
 //	escapement.queue.oldest_age         gauge      s          queue           wait of a queue's oldest ready run; from the leader
+//	escapement.queue.upcoming_runs      gauge      {run}      queue           runs due within five minutes; from the leader
+//	escapement.queue.upcoming_peak      gauge      {slot}     queue           additional slots to start them on time; from the leader
+//	escapement.queue.upcoming_work      gauge      s          queue           their estimated total duration; from the leader
 //	escapement.worker.slots             updown     {slot}     state           handler concurrency of this process, used and free
 //	escapement.worker.unreported        updown     {attempt}                  finished attempts not yet committed
 //	escapement.worker.contact_age       gauge      s                          since a remote worker disconnected, or 0

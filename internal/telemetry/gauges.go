@@ -18,6 +18,10 @@ type QueueGauge struct {
 	Scheduled, Ready, Assigned, Running int
 
 	OldestAge time.Duration // since the oldest ready run was due; 0 if none is ready
+
+	// The runs that become due soon, their concurrency and their total duration.
+	UpcomingRuns, UpcomingPeak int
+	UpcomingWork               time.Duration
 }
 
 // ObserveQueues sets the callback for the queue gauges. The callback runs during metric
@@ -152,6 +156,9 @@ func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) erro
 		overflow.Assigned += q.Assigned
 		overflow.Running += q.Running
 		overflow.OldestAge = max(overflow.OldestAge, q.OldestAge)
+		overflow.UpcomingRuns += q.UpcomingRuns
+		overflow.UpcomingPeak += q.UpcomingPeak
+		overflow.UpcomingWork += q.UpcomingWork
 	}
 	if overflowed {
 		m.reportQueue(o, m.queues.overflow, &overflow)
@@ -179,4 +186,7 @@ func (m *metricRegistry) reportQueue(o metric.Observer, s *queueMetricAttributes
 		o.ObserveInt64(m.queueDepth, int64(n), s.depth[state]...)
 	}
 	o.ObserveFloat64(m.queueOldestAge, max(q.OldestAge, 0).Seconds(), s.age...)
+	o.ObserveFloat64(m.upcomingRuns, float64(q.UpcomingRuns), s.age...)
+	o.ObserveFloat64(m.upcomingPeak, float64(q.UpcomingPeak), s.age...)
+	o.ObserveFloat64(m.upcomingWork, q.UpcomingWork.Seconds(), s.age...)
 }

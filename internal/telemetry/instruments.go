@@ -18,6 +18,8 @@ type instruments struct {
 	queueDepth     metric.Int64ObservableUpDownCounter
 	queueOldestAge metric.Float64ObservableGauge
 
+	upcomingRuns, upcomingPeak, upcomingWork metric.Float64ObservableGauge
+
 	nodeContactAge, clockOffset, clockDrift metric.Float64ObservableGauge
 
 	filesRejected metric.Int64ObservableUpDownCounter
@@ -72,6 +74,9 @@ func (i *instruments) create(b *instrumentBuilder) error {
 	i.filesRejected = b.upDown("schedule_files.rejected", "{node}", "1 while this node rejects its schedule files or sources, else 0.")
 	i.queueDepth = b.upDown("queue.depth", "{run}", "Unfinished runs of a queue, by state.")
 	i.queueOldestAge = b.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
+	i.upcomingRuns = b.gauge("queue.upcoming_runs", "{run}", "Runs that become due within five minutes.")
+	i.upcomingPeak = b.gauge("queue.upcoming_peak", "{slot}", "Additional slots with which the upcoming runs start on time.")
+	i.upcomingWork = b.gauge("queue.upcoming_work", "s", "Estimated total duration of the upcoming runs.")
 	i.nodeContactAge = b.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
 	i.clockOffset = b.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
 	i.clockDrift = b.gauge("node.clock_drift", "s/s", "Rate of change of a node's clock offset.")

@@ -38,7 +38,7 @@ func TestTelemetry_ObserveQueues(t *testing.T) {
 		tel, reader := newMetrics(t)
 		tel.ObserveQueues(func() []telemetry.QueueGauge {
 			return []telemetry.QueueGauge{
-				{Queue: "mail", Scheduled: 4, Ready: 3, Assigned: 2, Running: 1, OldestAge: 1500 * time.Millisecond},
+				{Queue: "mail", Scheduled: 4, Ready: 3, Assigned: 2, Running: 1, OldestAge: 1500 * time.Millisecond, UpcomingRuns: 7, UpcomingPeak: 5, UpcomingWork: time.Minute},
 				{Queue: "pdf", OldestAge: -time.Second},
 			}
 		})
@@ -53,6 +53,11 @@ func TestTelemetry_ObserveQueues(t *testing.T) {
 			t.Errorf("queue.depth (-want +got):\n%s", diff)
 		}
 		wantAge := map[string]float64{"queue=mail": 1.5, "queue=pdf": 0}
+		for name, want := range map[string]float64{"queue.upcoming_runs": 7, "queue.upcoming_peak": 5, "queue.upcoming_work": 60} {
+			if got := values(t, got[name])["queue=mail"]; got != want {
+				t.Errorf("%s = %v, want %v", name, got, want)
+			}
+		}
 		if diff := cmp.Diff(wantAge, values(t, got["queue.oldest_age"])); diff != "" {
 			t.Errorf("queue.oldest_age (-want +got):\n%s", diff)
 		}

@@ -276,6 +276,10 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 		if g.oneIn(2) && q.Name == store.TenantQueue("acme") {
 			q.Like = "pro"
 		}
+		if s.AtLevel(store.Level5) && g.oneIn(2) {
+			q.MaxUses = pickOf(g.rng, "gpu=2\n", "cpu=1\ngpu=3\n")
+			q.MaxUsesPerRun = pickOf(g.rng, "", "gpu=1\n")
+		}
 	}
 	if g.oneIn(3) {
 		q.Breaker = store.Breaker{Share: 0.5, Min: uint32(1 + g.rng.IntN(5)), Within: int64(time.Minute)}

@@ -152,6 +152,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'detail/no_handler': 'NoHandler',
   'detail/no_matching_worker': 'NoMatchingWorker',
   'detail/resource_too_large': 'ResourceTooLarge',
+  'detail/run_exceeds_quota': 'RunExceedsQuota',
   'detail/lock_requester_lost': 'LockRequesterLost',
   'detail/shard_worker_unreachable': 'ShardWorkerUnreachable',
   'detail/no_broadcast_support': 'NoBroadcastSupport',

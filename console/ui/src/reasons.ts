@@ -20,6 +20,7 @@ const gateWords: Record<string, Key> = {
   tenant_paused: 'Tenant status',
   queue_limit: 'Queue concurrency limit',
   tenant_limit: 'Tenant concurrency limit',
+  tenant_resources: 'Tenant resource quota',
   key_limit: 'Key concurrency limit',
   queue_rate: 'Queue rate limit',
   tenant_rate: 'Tenant rate limit',

@@ -151,6 +151,9 @@ export type Demand = {
   ready: number;
   running: number;
   slots: number;
+  upcoming?: number;
+  upcoming_peak?: number;
+  upcoming_work?: string;
   work: string;
 };
 
@@ -1047,6 +1050,8 @@ export type TenantBounds = {
   like?: string;
   limit?: number;
   max_schedules?: number;
+  max_uses?: Record<string, number>;
+  max_uses_per_run?: Record<string, number>;
   max_waiting?: number;
   rate?: Rate;
   weight?: number;
@@ -1058,10 +1063,13 @@ export type TenantStats = {
   like?: string;
   limit?: number;
   max_schedules?: number;
+  max_uses?: Record<string, number>;
+  max_uses_per_run?: Record<string, number>;
   max_waiting?: number;
   name: string;
   paused?: boolean;
   rate?: Rate;
+  uses?: Record<string, number>;
   waiting: number;
   weight: number;
 };

@@ -41,6 +41,7 @@ const (
 var fieldRules = map[string]redactionRule{
 	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
 	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes, "PrunedSchedule.Input": hashBytes,
+	"Queue.MaxUses": keepField, "Queue.MaxUsesPerRun": keepField,
 	"Reschedule.Queue": keepField, "Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
 
 	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField,

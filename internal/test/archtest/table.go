@@ -55,6 +55,7 @@ var Escapement = ImportPolicy{
 			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/dispatch", "internal/runspec", "internal/suggest",
 		}},
 		{Path: "internal/node/failing", May: []string{"cluster", "store", "internal/node/replica"}},
+		{Path: "internal/node/upcoming", May: []string{"store", "internal/dispatch"}},
 		{Path: "internal/node/workflowops", May: []string{
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "worker", "internal/runspec", "internal/workflow", "internal/workflow/retryplan",
 		}},
@@ -80,8 +81,9 @@ var Escapement = ImportPolicy{
 		{Path: "internal/auditfilter", Pure: true},
 		{Path: "internal/health", Pure: true, May: []string{"internal/message"}},
 		{Path: "internal/format", Pure: true},
+		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/auditfilter", "internal/chainid", "internal/format", "internal/threshold"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/auditfilter", "internal/chainid", "internal/format", "internal/quota", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
@@ -221,7 +223,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

@@ -39,6 +39,17 @@ function bounds(q: Partial<Queue>): string {
     .join(' · ');
 }
 
+// resourceUsage describes the resources that a tenant holds, and its quotas on them.
+function resourceUsage(tenant: Tenant): string {
+  const used = new Map(Object.entries(tenant.uses ?? {}));
+  const totals = new Map(Object.entries(tenant.max_uses ?? {}));
+  return [
+    ...[...totals].map(([resource, max]) => t('{n} of {m} {resource} in use', { n: num(used.get(resource) ?? 0), m: num(max), resource })),
+    ...[...used].filter(([resource]) => !totals.has(resource)).map(([resource, n]) => t('{n} {resource} in use', { n: num(n), resource })),
+    ...Object.entries(tenant.max_uses_per_run ?? {}).map(([resource, max]) => t('max {n} {resource} per run', { n: num(max), resource })),
+  ].join(' · ');
+}
+
 const many = 20; // queues and tenants that are shown at once
 
 // Queues answers why runs wait: of each queue by what holds them.
@@ -290,7 +301,7 @@ function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<v
             return h(
               'tr',
               { key: name },
-              h('td', h('a.go.row', { href: to('runs', { tenant: name }) }, h('span.id.clip', name), is?.paused && h('span.chip', t('Paused'))), h('div.faint.small', bounds(is ?? {}))),
+              h('td', h('a.go.row', { href: to('runs', { tenant: name }) }, h('span.id.clip', name), is?.paused && h('span.chip', t('Paused'))), h('div.faint.small', bounds(is ?? {})), is && h('div.faint.small', resourceUsage(is))),
               h(
                 'td',
                 { 'data-tip': due ? t('{a} of busy slots (fair share: {b})', { a: percent(share), b: percent(due) }) : undefined },

@@ -123,6 +123,9 @@ func (f *fleet) workerOptions(i int) []scheduler.Option {
 	for _, task := range []scheduler.Task[fleetJob, bool]{ordinaryTask, endlessTask, releasedTask, scheduledTask, fragileTask} {
 		opts = append(opts, scheduler.WithHandler(task, f.handle))
 	}
+	if f.cpus > 0 {
+		opts = append(opts, scheduler.WithResource("cpu", f.cpus))
+	}
 	if f.busy != nil {
 		opts = append(opts, apitest.Root.Override(bridge.TestOverrides{Load: func() workerload.Report {
 			if f.busy(i) {
@@ -284,6 +287,10 @@ func (f *fleet) declare() {
 		apitest.NoError(f.t, s.Schedule(ctx, id, every, scheduledTask.With(fleetJob{}, option)))
 		apitest.NoError(f.t, s.Schedule(ctx, id, every, scheduledTask.With(fleetJob{Takes: 2 * time.Second}, option), canary))
 	}
+	if f.cpus > 0 {
+		quota := scheduler.NewResources(map[string]int{"cpu": f.workers * f.cpus * 6 / 10})
+		apitest.NoError(f.t, s.SetTenant(ctx, scheduler.AnyTenant, scheduler.Tenant{MaxUses: quota}))
+	}
 	for range f.endless {
 		apitest.NoError(f.t, apitest.ErrOf(s.Enqueue(ctx, endlessTask.With(fleetJob{Takes: time.Hour}))))
 	}
@@ -306,7 +313,12 @@ func (f *fleet) enqueue(ctx context.Context, rng *rand.Rand) {
 
 		var entropy [10]byte // the ID selects the release
 		binary.BigEndian.PutUint64(entropy[:], rng.Uint64())
-		call := task.With(job, scheduler.WithID(scheduler.RunID(store.NewRunID(at, entropy))))
+		opts := []scheduler.RunOption{scheduler.WithID(scheduler.RunID(store.NewRunID(at, entropy)))}
+		if f.cpus > 0 {
+			tenant := rng.IntN(2) // the second has larger runs
+			opts = append(opts, scheduler.ForTenant(fmt.Sprint(tenant)), scheduler.Uses("cpu", 1+rng.IntN(2+3*tenant)))
+		}
+		call := task.With(job, opts...)
 		for ctx.Err() == nil && !f.submit(ctx, call) {
 			clock.Sleep(ctx, 100*time.Millisecond)
 		}

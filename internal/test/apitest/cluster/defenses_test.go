@@ -25,6 +25,8 @@ var defenses = map[string]func(*defenseSwitches){
 	"failure routing": func(s *defenseSwitches) { s.NoFailureRouting = true },
 	"health routing":  func(s *defenseSwitches) { s.NoHealthRouting = true },
 	"moves":           func(s *defenseSwitches) { s.NoMoves = true },
+	"dominant shares": func(s *defenseSwitches) { s.NoDominantShares = true },
+	"reserved quota":  func(s *defenseSwitches) { s.NoQuotaReservations = true },
 	"release canary":  func(s *defenseSwitches) { s.releaseFailures = math.MaxInt16 },
 	"schedule canary": func(s *defenseSwitches) { s.scheduleFailures = math.MaxInt16 },
 }
@@ -34,6 +36,7 @@ type hardship struct {
 	nodes, workers int // nodes execute runs only if there are no remote workers
 	slots          int
 	endless        int                    // runs that outlast the simulation
+	cpus           int                    // per worker; if set, two tenants with quotas use them
 	takes          time.Duration          // mean duration of the other runs
 	load           float64                // their demand, as a fraction of the remaining slots
 	busy           func(process int) bool // whether it reports CPU pressure; its runs are no slower
@@ -87,6 +90,12 @@ var hardships = map[string]hardship{
 	}},
 	"backlog": {nodes: 1, workers: 3, slots: 2, takes: 5 * time.Second, load: 1.5, disturb: func(f *fleet) {
 		time.Sleep(6 * time.Minute)
+	}},
+	// Only bursts reach the quotas. With a lasting backlog, starving large runs would raise the count.
+	"tenants at their quotas": {nodes: 1, workers: 3, slots: 6, cpus: 8, takes: 5 * time.Second, load: 0.4, disturb: func(f *fleet) {
+		f.pause(time.Minute)
+		f.restart(0)
+		f.pause(2 * time.Minute)
 	}},
 	"busy fleet": {
 		thorough: true, nodes: 1, workers: 3, slots: 4, endless: 3, takes: 4 * time.Second, load: 1.1,

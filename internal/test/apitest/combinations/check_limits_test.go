@@ -62,6 +62,7 @@ func (w *world) checkLimits() {
 	w.checkClaims("limits", "Queue.Limit", claims, queueScope, func(s *settings, in scope) int { return s.queues[in.queue].Limit })
 	w.checkClaims("limits", "Queue.KeyLimit", claims, keyScope, func(s *settings, in scope) int { return s.queues[in.queue].KeyLimit })
 	w.checkClaims("limits", "Tenant.Limit", claims, tenantScope, func(s *settings, in scope) int { return s.tenants[in.tenant].Limit })
+	w.checkResourceQuotas()
 }
 
 // activeClaims returns the periods in which runs other than steps were certainly active.

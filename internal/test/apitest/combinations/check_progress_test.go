@@ -167,6 +167,8 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 		return reaches(count(inQueue, permittedOrReserving), q.Limit)
 	case "tenant_limit":
 		return reaches(count(ofTenant, permittedOrReserving), t.Limit)
+	case "tenant_resources":
+		return t.MaxUses != "" && count(ofTenant, (*run).usesResources) > 0
 	case "key_limit":
 		return reaches(count(hasKey, func(r *run) bool { return permitted(r) || r.mayBeCleaningUp() }), q.KeyLimit)
 	case "queue_active":

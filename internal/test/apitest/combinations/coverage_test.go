@@ -92,6 +92,7 @@ var guarantees = map[string]guarantee{
 	"Tenant.Limit":      checkedBy("limits"),
 	"Tenant.Rate":       checkedBy("rates"),
 	"Tenant.MaxWaiting": checkedBy("quotas"), "Tenant.MaxSchedules": checkedBy("quotas"), "Tenant.Calls": checkedBy("quotas"),
+	"Tenant.MaxUses": checkedBy("limits"), "Tenant.MaxUsesPerRun": checkedBy("limits"),
 
 	// Options of nodes and remote workers.
 	"WithHandler": everySeed("outcomes"), "WithTasks": everySeed("errors"), "WithNodeID": everySeed("crashes"),

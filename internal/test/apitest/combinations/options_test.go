@@ -91,6 +91,12 @@ var settingValues = map[any][]any{
 	},
 	reflect.TypeFor[scheduler.Breaker](): {scheduler.Breaker{Share: 0.5, Min: 2, Within: 30 * time.Second}, scheduler.Breaker{Min: 3}},
 	reflect.TypeFor[scheduler.Routing](): {scheduler.LeastLoaded, scheduler.RoundRobin, scheduler.Weighted, scheduler.ByKey},
+
+	// Every run must fit, because a step that does not would wait forever.
+	reflect.TypeFor[scheduler.Resources](): {
+		scheduler.NewResources(map[string]int{gpuResource: gpus}),
+		scheduler.NewResources(map[string]int{gpuResource: gpus + 1}),
+	},
 }
 
 // settingFields returns the fields of T with their names in the option tables.

@@ -30,6 +30,8 @@ var (
 // Each seed enables a random subset of the features and uses those often (swarm
 // testing). If every seed used all of them, each would mask the faults of others.
 type plan struct {
+	quotaRNG *rand.Rand // separate, so that the regression seeds keep their plans
+
 	rng     *rand.Rand
 	density float64
 	odds    map[string]float64 // by feature; 0 if it is disabled
@@ -136,6 +138,7 @@ var themes = [][]string{
 
 func newPlan(seed uint64) *plan {
 	p := &plan{rng: rand.New(rand.NewPCG(seed, 0)), odds: make(map[string]float64), drawn: make(map[string]bool), nodes: 1}
+	p.quotaRNG = rand.New(rand.NewPCG(seed, 11))
 	p.density = pick(p, 0.2, 0.35, 0.5)
 	if p.chance(0.6) {
 		p.density /= 2
@@ -256,8 +259,14 @@ func (p *plan) drawTenant(name string) scheduler.Tenant {
 func drawSettings[T any](p *plan) (settings T) {
 	names, values := settingFields[T]()
 	for i, name := range names {
-		if len(values[i]) > 0 && p.use(name) {
-			reflect.ValueOf(&settings).Elem().Field(i).Set(reflect.ValueOf(pick(p, values[i]...)))
+		switch field := reflect.ValueOf(&settings).Elem().Field(i); {
+		case field.Type() == reflect.TypeFor[scheduler.Resources]():
+			if p.quotaRNG.IntN(3) == 0 {
+				p.drawn[name] = true
+				field.Set(reflect.ValueOf(values[i][p.quotaRNG.IntN(len(values[i]))]))
+			}
+		case len(values[i]) > 0 && p.use(name):
+			field.Set(reflect.ValueOf(pick(p, values[i]...)))
 		}
 	}
 	return settings

@@ -474,6 +474,7 @@ func (w *world) readSettings() {
 	for _, t := range stats.Tenants {
 		s.tenants[t.Name] = scheduler.Tenant{
 			Like: t.Like, Weight: t.Weight, Limit: t.Limit, Rate: t.Rate, MaxWaiting: t.MaxWaiting, MaxSchedules: t.MaxSchedules, Calls: t.Calls,
+			MaxUses: t.MaxUses, MaxUsesPerRun: t.MaxUsesPerRun,
 		}
 	}
 	for _, name := range append([]string{""}, tenantNames...) {

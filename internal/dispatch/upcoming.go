@@ -1,0 +1,48 @@
+package dispatch
+
+import (
+	"maps"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxUpcoming limits the timers of each clock that [Dispatcher.Upcoming] returns, because
+// dispatch is blocked while it collects them.
+const maxUpcoming = 100_000
+
+// UpcomingTimers lists what may become due soon. Entries can be stale or repeated, so
+// check them against the state.
+type UpcomingTimers struct {
+	Runs      []store.RunID
+	Schedules []string
+	Took      map[string]time.Duration // recent attempt duration by task, if this leader saw one
+}
+
+// Upcoming returns the delayed runs and the schedules with a timer within lead. Its cost
+// does not depend on the later ones. The result is empty on a follower.
+func (d *Dispatcher) Upcoming(lead time.Duration) (u UpcomingTimers) {
+	now := d.cfg.now()
+	d.mu.Lock()
+	defer d.unlockQuery()
+	if !d.leading {
+		return u
+	}
+
+	u.Took = maps.Clone(d.tracker.took)
+	for clock, wheel := range d.timers.wheels {
+		limit := len(u.Runs) + len(u.Schedules) + maxUpcoming
+		for t, due := range wheel.DueBy(now.on(store.Clock(clock)) + int64(lead)) {
+			switch {
+			case t.kind == runDue:
+				u.Runs = append(u.Runs, t.id)
+			case t.kind == tickDue && d.timers.schedules.armed(t.schedule()) == due:
+				u.Schedules = append(u.Schedules, d.timers.schedules.id(t.schedule()))
+			}
+			if len(u.Runs)+len(u.Schedules) == limit {
+				break
+			}
+		}
+	}
+	return u
+}

@@ -1,0 +1,117 @@
+package upcoming
+
+import (
+	"iter"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Source is a delayed run, or a schedule that will create runs.
+type Source struct {
+	Spec *store.Spec
+	Took time.Duration // of each run; the caller of [Estimate] sets it
+
+	key           string
+	clock         store.Clock
+	due           int64             // of the run or the next tick, ns on clock
+	queue, tenant *store.QueueStats // with effective limits
+
+	schedule *store.Schedule          // nil for a delayed run
+	rule     dispatch.CompiledTrigger // nil if only the next tick is known
+	live     int                      // the schedule's leased runs, whose slots its next ones take over
+}
+
+// A CompileFunc compiles a schedule's built-in trigger.
+type CompileFunc func(*store.State, *store.Schedule) (dispatch.CompiledTrigger, error)
+
+// Sources yields the source of each timer, unless a pause or quota keeps its runs from starting.
+func Sources(st *store.State, timers *dispatch.UpcomingTimers, compile CompileFunc) iter.Seq[Source] {
+	known := make(map[string]*store.QueueStats)
+	limits := func(name string) *store.QueueStats {
+		if known[name] == nil {
+			known[name] = new(st.Queue(name))
+			known[name].Queue = st.Bounds(name)
+		}
+		return known[name]
+	}
+
+	return func(yield func(Source) bool) {
+		offer := func(s Source) (more bool) {
+			s.queue = limits(s.Spec.Queue)
+			s.tenant = limits(store.TenantQueue(s.Spec.Tenant))
+			_, _, oversized := s.tenant.Oversized(s.Spec.Uses)
+			return oversized || s.queue.Paused || s.tenant.Paused || yield(s)
+		}
+		for _, id := range timers.Runs {
+			r := st.LiveRun(id)
+			if needsSlot(st, r) && !offer(Source{Spec: r.Spec, key: r.Key, clock: r.Clock, due: r.Due}) {
+				return
+			}
+		}
+		for _, id := range timers.Schedules {
+			sc := st.Schedule(id)
+			if sc != nil && !sc.Paused && sc.Next != 0 && !offer(scheduleSource(st, sc, compile)) {
+				return
+			}
+		}
+	}
+}
+
+func needsSlot(st *store.State, r *store.Run) bool {
+	if r == nil || r.State != store.Scheduled || st.PausedBy(r) != nil {
+		return false
+	}
+	return r.Step == nil || r.Step.Kind == store.StepTask
+}
+
+func scheduleSource(st *store.State, sc *store.Schedule, compile CompileFunc) Source {
+	s := Source{Spec: sc.Spec, key: sc.Spec.Key, clock: sc.Trigger.TickClock(), due: sc.Next, schedule: sc}
+	if kind := sc.Trigger.Kind; kind != store.TriggerCustom && kind != store.TriggerAfterAll {
+		s.rule, _ = compile(st, sc) // the dispatcher reports the error
+	}
+	for _, id := range sc.Live {
+		if r := st.LiveRun(id); r != nil && r.State == store.Running {
+			s.live++
+		}
+	}
+	return s
+}
+
+// starts yields when the source's runs are expected to start, up to end, in ns on its
+// clock. It examines at most maxTicks ticks.
+func (s *Source) starts(now, end int64, maxTicks int) iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		sc := s.schedule
+		if sc == nil {
+			if now < s.due && s.due <= end { // a run that is due counts as backlog
+				yield(s.due)
+			}
+			return
+		}
+
+		tick := s.due
+		for n := range uint64(maxTicks) {
+			if tick == 0 || tick > end || sc.MaxRuns > 0 && sc.Fired+n >= sc.MaxRuns {
+				return
+			}
+			start := max(tick+sc.Jitter(tick), now)
+			if start <= end && !yield(start) || s.rule == nil {
+				return
+			}
+			tick = s.nextTick(max(tick, now), start+int64(s.Took))
+		}
+	}
+}
+
+// nextTick returns the next tick that starts a run, if that of tick ends at finish.
+func (s *Source) nextTick(tick, finish int64) int64 {
+	switch trigger := &s.schedule.Trigger; {
+	case trigger.Kind == store.TriggerDelay:
+		return s.rule.Next(finish)
+	case s.schedule.Overlap == store.OverlapAllow:
+		return s.rule.Next(tick)
+	}
+	return s.rule.Next(s.rule.Last(tick, max(finish-1, tick)))
+}

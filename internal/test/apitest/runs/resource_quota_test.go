@@ -1,0 +1,63 @@
+package runs_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestTenant_ResourceQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		task, ctx := scheduler.NewTask[int, int]("render", scheduler.ForTenant("acme")), t.Context()
+		handle, release := apitest.Blocker()
+		defer close(release)
+		s := apitest.Start(t, scheduler.WithHandler(task, handle), scheduler.WithResource("cpu", 1000),
+			scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{MaxUses: `{"gpu":0,"a=b,c":1}`}),
+			scheduler.WithTenant("free", scheduler.Tenant{MaxUses: `{"cpu":150}`, MaxUsesPerRun: `{"cpu":100}`}),
+			scheduler.WithTenant("acme", scheduler.Tenant{Like: "free", MaxUses: scheduler.NewResources(map[string]int{"a=b,c": scheduler.Unlimited})}))
+
+		for _, uses := range []scheduler.RunOption{scheduler.Uses("cpu", 101), scheduler.Uses("gpu", 1)} {
+			apitest.WantErr(t, "Enqueue", apitest.ErrOf(s.Enqueue(ctx, task.With(0, uses))), scheduler.ErrInvalid)
+			apitest.WantErr(t, "Schedule", s.Schedule(ctx, "large", scheduler.Every(time.Hour), task.With(0, uses)), scheduler.ErrInvalid)
+		}
+
+		most := scheduler.Uses("cpu", 100)
+		apitest.Enqueue(t, s, task, 0, most)
+		second := apitest.Enqueue(t, s, task, 0, most)
+		why, err := s.Explain(ctx, second.ID())
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "reason", apitest.ClosedGate(why).Reason, `tenant "acme" uses 100 of its quota of 150 cpu, and the run needs 100`)
+		apitest.WantEqual(t, "stats", apitest.Stats(t, s).Tenants[1], scheduler.TenantStats{
+			Name: "acme", Like: "free", Weight: 1, Waiting: 1, Leased: 1,
+			MaxUses: `{"cpu":150,"gpu":0}`, MaxUsesPerRun: `{"cpu":100}`, Uses: `{"cpu":100}`,
+		})
+
+		// A lower quota blocks new runs, and loses none that was accepted.
+		apitest.NoError(t, s.Schedule(ctx, "often", scheduler.Every(time.Minute), task.With(0, most)))
+		apitest.NoError(t, s.SetTenant(ctx, "free", scheduler.Tenant{MaxUsesPerRun: `{"cpu":50}`}))
+		time.Sleep(90 * time.Second)
+		apitest.WantErr(t, "RunNow", apitest.ErrOf(s.RunNow(ctx, "often")), scheduler.ErrInvalid)
+		apitest.WantEqual(t, "unfinished runs", apitest.Live(t, s), 2)
+		if h := s.Health(ctx); !slices.ContainsFunc(h.Problems, func(p scheduler.HealthProblem) bool { return p.Kind == "task_unschedulable" }) {
+			t.Errorf("problems = %v, want the run that cannot fit", h.Problems)
+		}
+
+		apitest.NoError(t, s.SetTenant(ctx, "free", scheduler.Tenant{}))
+		synctest.Wait()
+		apitest.WantState(t, s, second.ID(), scheduler.Running)
+	})
+}
+
+func TestTenant_RejectedResourceQuotas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, apitest.WithMaxLevel(4))
+		for _, bad := range []scheduler.Resources{"cpu=1", `{"cpu":-1}`, `{"cpu":0.1}`, `{"cpu":null}`, `{"":1}`, `{"a\nb":1}`, `{"cpu":2147483648}`} {
+			apitest.WantErr(t, string(bad), s.SetTenant(t.Context(), "acme", scheduler.Tenant{MaxUses: bad}), scheduler.ErrInvalid)
+		}
+		apitest.WantErr(t, "level 4", s.SetTenant(t.Context(), "acme", scheduler.Tenant{MaxUsesPerRun: `{"cpu":1}`}), scheduler.ErrFormatLevel)
+	})
+}
