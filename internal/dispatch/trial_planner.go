@@ -182,7 +182,7 @@ func (p *trialPlanner) plan(e *logEntryBuilder) {
 		p.ready.rankAll() // discards the empty groups
 	}
 	p.active = pending || len(p.leases) > 0
-	p.next = p.nextChange(e.elapsed)
+	p.next = e.elapsed + replanEvery
 }
 
 func (p *trialPlanner) idle() bool {
@@ -245,20 +245,6 @@ func (p *trialPlanner) prepareTrials(e *logEntryBuilder, guards map[*workerState
 	}
 	p.delayed = delayed
 	return pending
-}
-
-// nextChange returns when time alone may next change the plan, in elapsed ns.
-func (p *trialPlanner) nextChange(elapsed int64) int64 {
-	next := p.ready.index.crashing.expires
-	for _, g := range p.ready.index.isolated {
-		if g.restriction.until > elapsed {
-			next = min(next, g.restriction.until)
-		}
-	}
-	if p.quorum.wanted || len(p.leases) > 0 {
-		next = min(next, elapsed+replanEvery)
-	}
-	return next
 }
 
 // nextTrial returns the first run of t, if it lacks nothing but a worker.
