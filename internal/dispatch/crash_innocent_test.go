@@ -67,6 +67,35 @@ func TestLongKills_AtAFixedIntervalBlameNobody(t *testing.T) {
 	}
 }
 
+func TestLongKills_NoLongPauseUnlessItCanProveSomething(t *testing.T) {
+	for name, c := range map[string]struct {
+		workers int
+		uptime  time.Duration
+	}{
+		"other workers are lost too":         {6, 10 * time.Minute},
+		"attempts outlast the longest pause": {1, time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCrashWorld(t, 0, c.workers)
+			job := w.add("report", 25, 24*time.Hour, false)
+			for loss, percent := range []time.Duration{100, 80, 120, 70, 110, 90} {
+				for _, h := range w.hosts {
+					w.run(c.uptime * percent / 100 / time.Duration(c.workers))
+					if len(h.running) == 0 {
+						w.kill(h, time.Second)
+					}
+				}
+				w.kill(w.busyHost(), time.Second)
+				w.run(30 * time.Second)
+				if len(job.starts) != loss+2 {
+					t.Fatalf("the run is paused for %v after loss %d", time.Duration(w.st.LiveRun(w.pending(job)).Quarantine().Pause), loss+1)
+				}
+			}
+			w.wantBlamed()
+		})
+	}
+}
+
 func TestKills_SuspectExecutesWhileAVoterIsDown(t *testing.T) {
 	w := newCrashWorld(t, 3, 0)
 	w.add("report", 25, time.Minute, false)

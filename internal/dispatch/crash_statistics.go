@@ -13,6 +13,7 @@ const (
 
 	maxRunPause    = int64(time.Hour)
 	maxTaskPause   = int64(10 * time.Minute)
+	maxNoisyPause  = int64(time.Minute) // see [processLoss.maxPause]
 	maxFirstWindow = int64(30 * time.Second)
 	maxWindow      = int64(10 * time.Minute)
 
@@ -53,9 +54,11 @@ func (o *observation) repeats() bool {
 // controlled reports whether the process survived longer without the suspect than any has
 // with it. The margin allows for a lease that is granted just before the pause ends.
 func (o *observation) controlled() bool {
-	longest := max(o.age, o.record.Longest)
-	return o.localControl >= max(longest+longest/4, minPause-lossPrecision)
+	return o.localControl >= max(minControl(max(o.age, o.record.Longest)), minPause-lossPrecision)
 }
+
+// minControl returns the shortest useful control for an attempt of the given length, in ns.
+func minControl(attempt int64) int64 { return attempt + attempt/4 }
 
 // crashHorizon returns the age (ns) after which an attempt has outlived the suspected crash.
 func crashHorizon(q *store.Quarantine) int64 { return max(2*q.Longest, minPause) }
@@ -95,7 +98,10 @@ func coincidence(q *store.Quarantine, others uint64) float64 {
 
 // nextPause returns the pause (ns) after a lost trial. It grows only while a longer control
 // is likely to settle the question.
-func nextPause(q *store.Quarantine, inconclusive bool) int64 {
+func nextPause(q *store.Quarantine, inconclusive bool, limit int64) int64 {
+	if minControl(q.Longest) > limit {
+		return minPause
+	}
 	pause := max(q.Pause, minPause)
 	if inconclusive {
 		pause *= 2
@@ -103,8 +109,5 @@ func nextPause(q *store.Quarantine, inconclusive bool) int64 {
 	if repeatable := q.Longest <= 2*q.Shortest; repeatable || q.Trials > 2 {
 		pause = max(pause, 2*q.Longest)
 	}
-	if q.Task != "" {
-		return min(pause, maxTaskPause)
-	}
-	return min(pause, maxRunPause)
+	return min(pause, limit)
 }

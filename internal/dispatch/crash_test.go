@@ -261,6 +261,19 @@ func TestCrash_OnlyTheFatalRunFails(t *testing.T) {
 	}
 }
 
+func TestLongCrash_LateCrashIsBlamedWhileOtherWorkersAreLost(t *testing.T) {
+	w := newCrashWorld(t, 0, 6)
+	job := w.add("resize", 25, 90*time.Second, true)
+	for job.last == nil && w.now() < time.Hour {
+		w.run(time.Minute)
+		if h := w.hosts[5]; h.restartAt == 0 && len(h.running) == 0 {
+			w.kill(h, time.Second)
+		}
+	}
+	w.wantBlamed("resize")
+	w.wantCrashesAtMost(10)
+}
+
 func TestCrash_MachineFailureDelaysNothing(t *testing.T) {
 	w := newCrashWorld(t, 3, 0)
 	jobs := w.healthy(30, "report", time.Minute)

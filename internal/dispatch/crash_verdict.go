@@ -47,6 +47,7 @@ type processLoss struct {
 	unexplained uint64     // [store.LossHistory].Unexplained before this loss
 	recent      int        // see [RecentLosses]
 	frequent    bool       // workers were already being lost
+	survivors   int        // attached workers
 	probe       *store.Run // of a held task, if it was lost within its window
 }
 
@@ -171,9 +172,27 @@ func (p *processLoss) isGuilty(o *observation) bool {
 // coincidence corrects [coincidence] for multiple comparisons: the more processes are lost,
 // the more runs become suspects, and the more trials each of them gets.
 func (p *processLoss) coincidence(q *store.Quarantine) float64 {
-	others := p.unexplained - min(q.Baseline, p.unexplained)
+	others := p.lostWithout(q)
 	comparisons := float64(1 + max(p.recent-int(q.Losses), int(others)))
 	return coincidence(q, others) * comparisons * comparisons
+}
+
+// lostWithout returns how many other processes were lost since q's subject became a suspect.
+func (p *processLoss) lostWithout(q *store.Quarantine) uint64 {
+	return p.unexplained - min(q.Baseline, p.unexplained)
+}
+
+// maxPause limits a suspect's pause (ns). If a quarter of the other workers are lost during
+// each of its trials, a long control would show only that they die without it too.
+func (p *processLoss) maxPause(q *store.Quarantine) int64 {
+	noisy := 4*int(p.lostWithout(q)) >= int(q.Trials)*max(p.survivors, 1)
+	switch {
+	case noisy && p.coincidence(q) >= likelyBelow:
+		return maxNoisyPause
+	case q.Task != "":
+		return maxTaskPause
+	}
+	return maxRunPause
 }
 
 // count adds the loss to o's record.
@@ -195,7 +214,7 @@ func (p *processLoss) count(o *observation, reproduced bool) {
 		q.Control += o.control
 		q.Shortest, q.Longest = min(q.Shortest, o.age), max(q.Longest, o.age)
 		q.Guard = reproduced || p.coincidence(q) < likelyBelow
-		q.Pause = nextPause(q, reproduced && !p.isGuilty(o))
+		q.Pause = nextPause(q, reproduced && !p.isGuilty(o), p.maxPause(q))
 	}
 
 	if q.Suspect && !reproduced { // its own loss is not part of the background

@@ -135,7 +135,7 @@ func (t *lossTracker) verdicts(e *logEntryBuilder, session uint64) map[uint64]cr
 // describe gathers the facts about a process that was last in contact at the given time.
 func (t *lossTracker) describe(e *logEntryBuilder, ses *store.Session, at int64) *processLoss {
 	history := e.st.Meta().Losses
-	p := &processLoss{session: ses.ID, at: at, now: e.elapsed}
+	p := &processLoss{session: ses.ID, at: at, now: e.elapsed, survivors: len(t.tracker.workers)}
 	if history != nil {
 		p.unexplained = history.Unexplained
 		p.recent, p.frequent = RecentLosses(history, e.elapsed)
