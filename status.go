@@ -119,7 +119,7 @@ type Explanation struct {
 //	tenant_rate               the tenant is rate limited
 //	queue_rate, key_rate      the queue or key is rate limited
 //	clock                     a suspect clock jump made the run look expired or due
-//	crash_hold                the task is held because its runs crash their process
+//	crash_hold                the task or run is held because it may crash its process
 //	handler                   no live worker handles the task
 //	labels, resources         no live worker meets the run's requirements
 //	tenant_resources          the run does not fit a resource quota; see [Tenant].MaxUses

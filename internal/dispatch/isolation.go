@@ -19,6 +19,7 @@ type isolationClass struct {
 	guard bool // see [store.Quarantine]
 	task  string
 	group uint64
+	early bool // an operator has ended the pause
 }
 
 type isolationKind uint8
@@ -36,7 +37,8 @@ func (c *isolationClass) needsTrial() bool { return c.kind >= probeRuns }
 func isolationOf(r *store.Run) isolationClass {
 	if r.More != nil && r.More.Quarantine != nil {
 		if q := r.Quarantine(); q.Suspect {
-			return isolationClass{kind: suspectRuns, guard: q.Guard, task: r.Spec.Task, group: q.Group}
+			early := r.Clock == store.Elapsed && r.Due < q.At+q.Pause
+			return isolationClass{kind: suspectRuns, guard: q.Guard, task: r.Spec.Task, group: q.Group, early: early}
 		}
 	}
 	return initialIsolation(r.Spec)

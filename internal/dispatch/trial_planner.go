@@ -98,7 +98,7 @@ func (p *trialPlanner) obstacle(l *runStartCandidate, w *workerState) trialObsta
 		return otherTrial
 	case is.trial == class:
 		return noObstacle
-	case is.trial.needsTrial(), p.coolsDown(w, l.elapsed), !p.quorum.mayLose(w.node(), l.elapsed):
+	case is.trial.needsTrial(), !class.early && p.coolsDown(w, l.elapsed), !p.quorum.mayLose(w.node(), l.elapsed):
 		return otherTrial
 	}
 

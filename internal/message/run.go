@@ -43,6 +43,7 @@ const (
 const (
 	TaskHeld            = "task %q is held because its runs keep crashing their process: next probe run in %v; resume queue %q to release it"
 	TaskProbing         = "runs of task %q were lost repeatedly, so the task is quarantined to test whether it is the cause: next run in %v"
+	RunQuarantined      = "run lost its worker repeatedly, and is quarantined until %s to test whether it is the cause; RetryNow ends the pause"
 	SuspectAwaitsWorker = "run is suspected of crashing its process, and is waiting for a worker without other suspects or single-attempt runs"
 	FragileAwaitsTrial  = "run would fail with its process, so it waits up to 30 seconds while a run that may crash that process is tested"
 )

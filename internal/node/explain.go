@@ -109,7 +109,7 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 	e.Gates, e.Ahead = slices.Clone(all), ahead
 	for i := range e.Gates {
 		if g := &e.Gates[i]; g.Name == "due" && !g.Open {
-			explainDue(g, run)
+			r.explainDue(g, run)
 		}
 	}
 	firstUnmet := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })

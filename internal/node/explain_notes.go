@@ -10,8 +10,15 @@ import (
 )
 
 // explainDue sets g.Reason to why a pending run is not due yet, such as a retry backoff.
-func explainDue(g *dispatch.RunStartCheckResult, run *store.Run) {
+func (r *RunService) explainDue(g *dispatch.RunStartCheckResult, run *store.Run) {
+	wall, elapsed := r.replica.LeaderNow()
+	q := run.Quarantine()
+	pauseLeft := q.At + q.Pause - elapsed
+
 	switch {
+	case q.Suspect && q.Fence == 0 && pauseLeft > 0:
+		g.Name = "crash_hold"
+		g.Reason = fmt.Sprintf(message.RunQuarantined, time.Unix(0, wall+pauseLeft).UTC().Format(time.RFC3339))
 	case run.UnreadableTo() != 0: // this does not use up an attempt
 		g.Reason = fmt.Sprintf(message.AwaitingCompatibleCode, displayError(run))
 	case run.Failures+run.Crashes > 0:

@@ -45,6 +45,7 @@ export const patterns = [
   { id: 'SuspectAwaitsWorker', stored: false, pattern: /^run is suspected of crashing its process, and is waiting for a worker without other suspects or single-attempt runs$/ },
   { id: 'WorkflowsHeld', stored: false, pattern: /^task (?<a>"(?:[^"\\]|\\.)*"|'.+?') has failed workflows that are paused before their cleanup \((?<b>-?\d+)\), and run (?<c>\S+) waits until it is retried or resumed: (?<d>(?:[^;]|;\S)+?)$/ },
   { id: 'QuorumUnrecoverable', stored: false, pattern: /^too few nodes have their data to elect a leader: stop this node and run `escapement recover` on its data directory$/ },
+  { id: 'RunQuarantined', stored: false, pattern: /^run lost its worker repeatedly, and is quarantined until (?<a>(?:[^;]|;\S)+?) to test whether it is the cause; RetryNow ends the pause$/ },
   { id: 'WorkflowOversized', stored: false, pattern: /^workflow (?<a>"(?:[^"\\]|\\.)*"|'.+?') keeps adding steps: run (?<b>\S+) has (?<c>-?\d+), and the limit is (?<d>-?\d+); end its loop, or use ContinueAsNew or child workflows$/ },
   { id: 'FragileAwaitsTrial', stored: false, pattern: /^run would fail with its process, so it waits up to 30 seconds while a run that may crash that process is tested$/ },
   { id: 'HintSixFields', stored: false, pattern: /^with six fields, select the Seconds dialect if the first is seconds, or the Year dialect if the last is a year$/ },

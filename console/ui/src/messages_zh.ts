@@ -49,6 +49,7 @@ export const messagesZh: Record<MessageID, string> = {
   RedactedMaxActive: '队列的活跃运行已达上限',
   TaskHeld: '任务 {a} 的运行反复导致进程崩溃，已被暂缓：{b} 后放行一个探测运行；恢复队列 {c} 可立即解除',
   TaskProbing: '任务 {a} 的运行多次丢失，已被隔离以确认它是否为原因：{b} 后放行下一个运行',
+  RunQuarantined: '该运行多次丢失 worker，已被隔离至 {a}，以确认它是否为原因；RetryNow 可结束隔离',
   SuspectAwaitsWorker: '该运行疑似导致进程崩溃，正在等待没有其他可疑运行或单次尝试运行的 worker',
   FragileAwaitsTrial: '该运行会随进程崩溃而失败，因此在测试可疑运行期间最多等待 30 秒',
   RedactedIsolation: '正在排查反复崩溃的原因，该运行需要等待',

@@ -62,6 +62,8 @@ type fleet struct {
 	outage  atomic.Bool
 	running sync.WaitGroup
 
+	doomed chan int // processes that the test is to kill; see fatalHandlers
+
 	mu        sync.Mutex
 	processes []*fleetProcess // nodes first; only the main goroutine writes it
 }
@@ -102,7 +104,7 @@ func simulateFleet(t *testing.T, h hardship, seed uint64, turnOff func(*defenseS
 
 func startFleet(t *testing.T, h hardship, seed uint64, turnOff func(*defenseSwitches)) *fleet {
 	f := &fleet{
-		hardship: h, t: t, turnOff: turnOff, faults: rand.New(rand.NewPCG(seed, 1)),
+		hardship: h, t: t, turnOff: turnOff, faults: rand.New(rand.NewPCG(seed, 1)), doomed: make(chan int),
 		net: sim.NewNetwork(seed, sim.LinkConfig{Latency: time.Millisecond}), processes: make([]*fleetProcess, h.nodes+h.workers),
 	}
 	for i := range h.nodes {
@@ -126,6 +128,7 @@ func (f *fleet) workerOptions(i int) []scheduler.Option {
 	if f.cpus > 0 {
 		opts = append(opts, scheduler.WithResource("cpu", f.cpus))
 	}
+	opts = append(opts, f.fatalHandlers(i)...)
 	if f.busy != nil {
 		opts = append(opts, apitest.Root.Override(bridge.TestOverrides{Load: func() workerload.Report {
 			if f.busy(i) {
@@ -374,7 +377,7 @@ func (f *fleet) count(result *fleetResult) {
 
 // awaitEndless checks that no endless run is left waiting, which the counts would not show.
 func (f *fleet) awaitEndless() {
-	const limit = 61 * time.Minute // a suspect pauses for up to an hour
+	const limit = 5 * time.Minute
 	s := f.liveNodes()[0]
 	ctx, cancel := context.WithTimeout(f.t.Context(), limit)
 	defer cancel()
