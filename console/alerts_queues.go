@@ -47,6 +47,7 @@ func mainGate(q *Queue) string {
 func describeGate(q *Queue, gate string) string {
 	texts := map[string]string{
 		"worker":        "All workers are busy.",
+		"isolation":     "Runs that may crash their process are being kept apart.",
 		"paused":        "The queue is paused.",
 		"breaker":       "The queue's circuit breaker has tripped.",
 		"queue_limit":   fmt.Sprintf("The queue is at its concurrency limit of %d.", q.Limit),

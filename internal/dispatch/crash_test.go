@@ -325,6 +325,9 @@ func TestCrash_GuiltyTaskWaitsForAVoterUntilReleased(t *testing.T) {
 	if got := w.d.TasksAwaitingVoter(); !slices.Equal(got, []string{"resize"}) {
 		t.Errorf("TasksAwaitingVoter = %q, want resize", got)
 	}
+	if got := w.d.Ready()["default"].Gates; got["isolation"] == 0 || got["worker"] > 0 {
+		t.Errorf("the queue's gates are %v, want isolation", got)
+	}
 
 	w.deployFix()
 	w.resumeQueue()

@@ -138,6 +138,9 @@ func (b *readyQueue) heldBy(w *runHeap, now clockReading) string {
 			return gates[i].name
 		}
 	}
+	if l.awaitsIsolation() {
+		return "isolation"
+	}
 	return "worker"
 }
 

@@ -202,6 +202,7 @@ export const zh = {
   'A break in a bar marks a compressed time span.': '断口表示该时段已压缩显示。',
   'running for {d}': '已运行 {d}',
   'panicked after {d}': '{d}后 panic',
+  'worker lost': 'worker 丢失',
   'worker lost after {d}': '{d}后 worker 丢失',
   'succeeded in {d}': '成功，{d}',
   'failed after {d}': '{d}后失败',

@@ -165,7 +165,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
     ),
     h('td.num.end.nowrap', { class: longest > 6e4 ? 'c-amber' : '' }, longest ? span(longest) : h('span.faint', '–')),
     ended && h('td.hide-s', q.ended && h('div.row', spark(q.ended.slice(-30), { H: 22 }), h('span.num', num(q.ended.reduce((a, b) => a + b, 0))))),
-    h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload)), can('change_queue') && !!(q.tripped_keys || q.gates?.crash_hold) && !stands(q) && h('span.row.over.acts', button(t(q.tripped_keys ? 'Reset breakers' : 'Release held tasks'), () => pauseQueue(q.name, false).then(reload), { kind: 'tiny release' }))),
+    h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload)), can('change_queue') && !!(q.tripped_keys || q.gates?.crash_hold || q.gates?.isolation) && !stands(q) && h('span.row.over.acts', button(t(q.tripped_keys ? 'Reset breakers' : 'Release held tasks'), () => pauseQueue(q.name, false).then(reload), { kind: 'tiny release' }))),
   );
 }
 

@@ -124,7 +124,7 @@ function fate(a: Attempt, end: number): string {
     case 'succeeded':
       return t('succeeded in {d}', { d });
     case 'crashed':
-      return t('worker lost after {d}', { d });
+      return end > ms(a.started) ? t('worker lost after {d}', { d }) : t('worker lost'); // it may not have reported its start
     case 'interrupted':
       return t('interrupted after {d}', { d });
     case 'retry_after':
