@@ -100,6 +100,10 @@ func (r *leaseTracker) movableRuns(e *logEntryBuilder, w *workerState) (runs []*
 func (r *leaseTracker) destination(e *logEntryBuilder, run *store.Run, targets []*workerState) (best *workerState) {
 	l := r.ready.inputFor(run.ID, run.Spec, run.KeyID(), run.Crashes, isolationOf(run), e.clockReading)
 	l.prefetch = prefetchNone
+
+	// The run returns its part of the tenant's quota before it starts again.
+	l.tenant.resources.count(run.Spec.Uses, -1)
+	defer l.tenant.resources.count(run.Spec.Uses, +1)
 	for i := range gates {
 		if g := &gates[i]; !g.permit && g.blocks(&l) { // the run already has its permits
 			return nil

@@ -86,6 +86,23 @@ func TestMove_KeepsSlotAndPermitFromOtherRuns(t *testing.T) {
 	}
 }
 
+func TestMove_TenantAtResourceQuota(t *testing.T) {
+	for quota, moves := range map[string]int{"cpu=2\n": 1, "cpu=1\n": 0} {
+		w := newResourceFixture(t, 1, cpus(2))
+		w.batch(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: store.Level5}})
+		w.wantGranted(w.enqueue(spec(func(s *store.Spec) { s.Tenant, s.Uses, s.Preemptible = "a", []store.Use{cpus(2)}, true }), 0))
+		w.enqueue(using("a", cpus(2)), 0)
+		w.setTenant("a", store.Queue{MaxUses: quota})
+
+		f := &fleet{fixture: w.fixture, sessions: []uint64{w.session, w.addWorker("idle", 1, cpus(2))}}
+		f.beat(62, scored(10), scored(100))
+		f.wantMoves(moves)
+		if moves > 0 {
+			f.finishMove()
+		}
+	}
+}
+
 func TestMove_StaysWithoutBetterPlace(t *testing.T) {
 	small := scored(100)
 	small.MemoryAvailable = 799

@@ -25,12 +25,18 @@ type resourceFixture struct {
 
 func newResourceFixture(t *testing.T, slots int, resources ...store.Use) *resourceFixture {
 	t.Helper()
-	w, tasks := &resourceFixture{fixture: newFixture(t, 0), left: make(map[store.RunID]int)}, []string{"work"}
+	w := &resourceFixture{fixture: newFixture(t, 0), left: make(map[store.RunID]int)}
 	w.d.Detach(w.session)
-	w.session = w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "m", Tasks: tasks, Resources: resources}})[0].N
-	w.d.Attach(w.session, &w.worker, tasks, slots)
-	w.d.SetCapacity(w.session, slots, 0)
+	w.session = w.addWorker("m", slots, resources...)
 	return w
+}
+
+func (w *resourceFixture) addWorker(name string, slots int, resources ...store.Use) (session uint64) {
+	tasks := []string{"work"}
+	session = w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: name, Tasks: tasks, Resources: resources}})[0].N
+	w.d.Attach(session, &w.worker, tasks, slots)
+	w.d.SetCapacity(session, slots, 0)
+	return session
 }
 
 func (w *resourceFixture) setTenant(name string, q store.Queue) {
