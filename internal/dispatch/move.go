@@ -29,7 +29,8 @@ func (r *leaseTracker) sheds(h *heartbeatHistory, elapsed int64) bool {
 // receives reports whether a run that needs the given bytes of memory may move to a worker.
 func (r *leaseTracker) receives(h *heartbeatHistory, memory uint64, elapsed int64) bool {
 	healthy := h.goodSince != 0 && elapsed-h.goodSince >= r.moveInterval() && h.health().Score >= goodHealth
-	return healthy && elapsed >= h.nextMove && h.last.MemoryAvailable >= memory
+	silent := time.Duration(elapsed-h.at) >= 2*heartbeatInterval+h.last.Pause // only the next heartbeat lowers the score
+	return healthy && !silent && elapsed >= h.nextMove && h.last.MemoryAvailable >= memory
 }
 
 // moveRuns moves at most one run off each overloaded worker.

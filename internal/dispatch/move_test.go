@@ -103,6 +103,15 @@ func TestMove_TenantAtResourceQuota(t *testing.T) {
 	}
 }
 
+func TestMove_NotToSilentWorker(t *testing.T) {
+	f := loadedFleet(t, store.Level5, 1, true)
+	f.beat(57, scored(10), scored(100))
+	f.beat(5, scored(10))
+	f.wantMoves(0)
+	f.beat(30, scored(10), scored(100))
+	f.wantMoves(1)
+}
+
 func TestMove_StaysWithoutBetterPlace(t *testing.T) {
 	small := scored(100)
 	small.MemoryAvailable = 799
