@@ -75,6 +75,10 @@ func (f *runFinalizer) unblock(r *Run) {
 		f.finishInherited(r)
 		return
 	}
+	if reason := f.oversizedStepReason(r); reason != "" {
+		f.failUnstarted(r, reason)
+		return
+	}
 	n := *r
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {
 		n.More = r.cloneMore()

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Quotas reject only new work. Retries, steps and reports of admitted runs are exempt.
+// Quotas reject only new work. Retries, steps and reports of admitted runs are exempt,
+// except for a step that can never fit a resource quota.
 
 // quotaIncrement is the number of runs that a command adds to a queue or tenant.
 type quotaIncrement struct {
@@ -70,6 +71,52 @@ func (t *queueTable) checkQuotas(specs []*Spec, runs []NewRun, now int64) Result
 		}
 	}
 	return Result{}
+}
+
+// failOversizedSteps fails the new steps that have no unfinished dependency and can never
+// fit their quota. Rejecting the command would also drop its other steps, such as an undo.
+func (h *workflowStepCommandHandler) failOversizedSteps(steps []NewStep, specs []*Spec) {
+	for i := range steps {
+		if len(specs[steps[i].Run.Spec].Uses) == 0 {
+			continue
+		}
+		r := h.runs.LiveRun(steps[i].Run.ID)
+		if r == nil || r.Step.node.unmet > 0 {
+			continue
+		}
+		if reason := h.finalizer.oversizedStepReason(r); reason != "" {
+			h.finalizer.failUnstarted(r, reason)
+		}
+	}
+}
+
+// oversizedStepReason explains why r is a step that must fail instead of starting, or
+// returns "". Cleanup steps and started workflows must not be lost, so they wait.
+func (f *runFinalizer) oversizedStepReason(r *Run) string {
+	if r.Step == nil || r.Step.Kind != StepTask || r.hasStarted() {
+		return ""
+	}
+	reason := f.runs.queues.oversizedReason(r.Spec)
+	if reason != "" && f.withinCleanup(r) {
+		return ""
+	}
+	return reason
+}
+
+// withinCleanup reports whether r is a cleanup step or is nested in one.
+func (f *runFinalizer) withinCleanup(r *Run) bool {
+	for ; r != nil && r.Step != nil; r = f.runs.LiveRun(r.Step.Parent) {
+		if r.Step.When != StepNow {
+			return true
+		}
+	}
+	return false
+}
+
+func (f *runFinalizer) failUnstarted(r *Run, reason string) {
+	n := r.mutableCopy()
+	n.State, n.More.Error = Failed, reason
+	f.finish(r, &n, 0)
 }
 
 // chargeEnqueue counts new runs against their tenants' enqueue rate limits.

@@ -78,6 +78,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 		h.blockResumed(r.ID, &a.Waits.ResumeAfter[i])
 	}
 	h.finishInheritedSteps(a.Steps)
+	h.failOversizedSteps(a.Steps, specs)
 	if r.State.Final() {
 		h.finalizer.startNextCleanupRetry(r.ID)
 	}

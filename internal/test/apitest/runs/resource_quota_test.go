@@ -1,7 +1,10 @@
 package runs_test
 
 import (
+	"context"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,6 +53,49 @@ func TestTenant_ResourceQuota(t *testing.T) {
 		synctest.Wait()
 		apitest.WantState(t, s, second.ID(), scheduler.Running)
 	})
+}
+
+func TestTenant_OversizedStep(t *testing.T) {
+	work, flow := scheduler.NewTask[int, int]("work"), scheduler.NewTask[int, int]("flow", scheduler.StrictRetry())
+	large := scheduler.Uses("cpu", 2)
+	for name, tc := range map[string]struct {
+		steps func(context.Context) scheduler.Future[int]
+		fails bool
+	}{
+		"first": {fails: true, steps: func(ctx context.Context) scheduler.Future[int] {
+			return work.From(ctx, "small", work.Step(ctx, "large", 0, large))
+		}},
+		"dependent": {fails: true, steps: func(ctx context.Context) scheduler.Future[int] {
+			return work.From(ctx, "large", work.Step(ctx, "small", 0), large)
+		}},
+		"cleanup": {steps: func(ctx context.Context) scheduler.Future[int] {
+			work.Step(ctx, "large", 0, large, scheduler.Finally())
+			return work.Step(ctx, "small", 0)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var executed atomic.Int32
+				s := apitest.Start(t, scheduler.WithResource("cpu", 2),
+					scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{MaxUsesPerRun: `{"cpu":1}`}),
+					scheduler.WithHandler(work, func(context.Context, int) (int, error) { return int(executed.Add(1)), nil }),
+					scheduler.WithHandler(flow, func(ctx context.Context, _ int) (int, error) { return tc.steps(ctx).Wait(ctx) }))
+				id := apitest.Enqueue(t, s, flow, 0).ID()
+				time.Sleep(time.Minute)
+				if r := apitest.Get(t, s, id); r.State.Final() != tc.fails || strings.Contains(r.Error, "quota") != tc.fails {
+					t.Fatalf("workflow is %v with error %q, want a failure over the quota: %v", r.State, r.Error, tc.fails)
+				}
+
+				apitest.NoError(t, s.SetTenant(t.Context(), scheduler.AnyTenant, scheduler.Tenant{}))
+				if tc.fails {
+					apitest.NoError(t, s.RetryNow(t.Context(), id))
+				}
+				time.Sleep(time.Minute)
+				apitest.WantState(t, s, id, scheduler.Succeeded)
+				apitest.WantEqual(t, "executed steps", executed.Load(), 2)
+			})
+		})
+	}
 }
 
 func TestTenant_RejectedResourceQuotas(t *testing.T) {
