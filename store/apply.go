@@ -96,6 +96,8 @@ func (s *State) execute(c *Command) Result {
 		return s.attempts.complete(c.Complete)
 	case KindLateResult:
 		return s.attempts.lateResult(c.LateResult)
+	case KindMove:
+		return s.attempts.move(c.Move)
 	case KindEndLease:
 		return s.attempts.endLease(c.EndLease)
 	case KindCheckpoint:

@@ -159,10 +159,6 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 		if r.Crashes+r.Interrupts == 0 { // progress has made the record obsolete
 			n.setQuarantine(nil)
 		}
-		if rep.Move != nil && format.Moves.Open(h) {
-			n.More = n.cloneMore()
-			n.More.Move = rep.Move
-		}
 		n.Interrupts++
 		h.fail(r, &n, rep, false)
 	case OutcomePermanent:
@@ -328,6 +324,18 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 		rep.Error += crashAdvice
 	}
 	h.fail(r, &n, &rep, final)
+	return Result{}
+}
+
+// move records that the leader will preempt an attempt. The event follows when it ends.
+func (h *attemptCommandHandler) move(c *MoveRun) Result {
+	r := h.runs.leasedRun(c.Run, c.Move.Fence)
+	if r == nil {
+		return Result{Code: CodeStale, Run: c.Run}
+	}
+	n := r.mutableCopy()
+	n.More.Move = new(c.Move)
+	h.runs.replace(r, &n)
 	return Result{}
 }
 

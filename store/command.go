@@ -82,6 +82,7 @@ const (
 	KindResolve
 	KindLoseSession
 	KindLateResult
+	KindMove
 	kindEnd
 )
 
@@ -136,6 +137,7 @@ type Command struct {
 	Resolve    *Resolve        `msg:"rv,omitempty"`
 	Lose       *LoseSession    `msg:"ls,omitempty"`
 	LateResult *LateResult     `msg:"lr,omitempty"`
+	Move       *MoveRun        `msg:"mv,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -280,8 +282,13 @@ type Report struct {
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; requires format level 3
 
 	Logged uint32 `msg:"lg,omitempty"` // OutcomeWaits: see [Steps]; ignored below format level 3
+}
 
-	Move *Move `msg:"mv,omitempty"` // OutcomeInterrupted: stamped by the leader; requires format level 5
+// MoveRun records a [Move] before the leader asks the attempt to stop. It requires
+// format level 5.
+type MoveRun struct {
+	Run  RunID `msg:"r"`
+	Move Move  `msg:"m"`
 }
 
 // LateResult replaces a lost attempt with the outcome that its worker delivered afterward;
@@ -658,7 +665,7 @@ func (c *Command) hasBody() bool {
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
-		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil,
+		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil, KindMove: c.Move != nil,
 		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]

@@ -434,8 +434,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(42)
-	var zb0001Mask uint64 /* 42 bits */
+	zb0001Len := uint32(43)
+	var zb0001Mask uint64 /* 43 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -600,6 +600,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.LateResult == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
+	}
+	if z.Move == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1273,6 +1277,29 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.LateResult.Report.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "LateResult", "Report")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+			// string "mv"
+			o = append(o, 0xa2, 0x6d, 0x76)
+			if z.Move == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "r"
+				o = append(o, 0x82, 0xa1, 0x72)
+				o, err = z.Move.Run.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Move", "Run")
+					return
+				}
+				// string "m"
+				o = append(o, 0xa1, 0x6d)
+				o, err = z.Move.Move.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Move", "Move")
 					return
 				}
 			}
@@ -2390,6 +2417,52 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "mv":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Move = nil
+			} else {
+				if z.Move == nil {
+					z.Move = new(MoveRun)
+				}
+				var zb0021 uint32
+				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Move")
+					return
+				}
+				for zb0021 > 0 {
+					zb0021--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Move")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "r":
+						bts, err = z.Move.Run.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Move", "Run")
+							return
+						}
+					case "m":
+						bts, err = z.Move.Move.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Move", "Move")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Move")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2632,6 +2705,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + z.LateResult.Run.Msgsize() + 2 + z.LateResult.Report.Msgsize()
+	}
+	s += 3
+	if z.Move == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + z.Move.Run.Msgsize() + 2 + z.Move.Move.Msgsize()
 	}
 	return
 }
@@ -4100,6 +4179,75 @@ func (z *Lease) Msgsize() (s int) {
 	for za0001 := range z.Runs {
 		s += z.Runs[za0001].Msgsize()
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *MoveRun) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "r"
+	o = append(o, 0x82, 0xa1, 0x72)
+	o, err = z.Run.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Run")
+		return
+	}
+	// string "m"
+	o = append(o, 0xa1, 0x6d)
+	o, err = z.Move.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Move")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *MoveRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "r":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "m":
+			bts, err = z.Move.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Move")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *MoveRun) Msgsize() (s int) {
+	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Move.Msgsize()
 	return
 }
 
@@ -5696,8 +5844,8 @@ func (z *RearmTick) Msgsize() (s int) {
 func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(17)
-	var zb0001Mask uint32 /* 17 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Started == 0 {
 		zb0001Len--
@@ -5750,10 +5898,6 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Logged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
-	}
-	if z.Move == nil {
-		zb0001Len--
-		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -5860,19 +6004,6 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			o = msgp.AppendUint32(o, z.Logged)
-		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
-			// string "mv"
-			o = append(o, 0xa2, 0x6d, 0x76)
-			if z.Move == nil {
-				o = msgp.AppendNil(o)
-			} else {
-				o, err = z.Move.MarshalMsg(o)
-				if err != nil {
-					err = msgp.WrapError(err, "Move")
-					return
-				}
-			}
 		}
 	}
 	return
@@ -6016,23 +6147,6 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Logged")
 				return
 			}
-		case "mv":
-			if msgp.IsNil(bts) {
-				bts, err = msgp.ReadNilBytes(bts)
-				if err != nil {
-					return
-				}
-				z.Move = nil
-			} else {
-				if z.Move == nil {
-					z.Move = new(Move)
-				}
-				bts, err = z.Move.UnmarshalMsg(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Move")
-					return
-				}
-			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -6057,12 +6171,7 @@ func (z *Report) Msgsize() (s int) {
 	} else {
 		s += z.Typed.Msgsize()
 	}
-	s += 3 + msgp.Uint32Size + 3
-	if z.Move == nil {
-		s += msgp.NilSize
-	} else {
-		s += z.Move.Msgsize()
-	}
+	s += 3 + msgp.Uint32Size
 	return
 }
 

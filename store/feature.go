@@ -90,9 +90,7 @@ var features = append([]versionGatedFeature{
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
 	{"storing a typed error", format.TypedErrors.Level(), usesTypedErrors},
-	{"moving a run off an overloaded worker", format.Moves.Level(), func(c *Command) bool {
-		return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.Move != nil })
-	}},
+	{"moving a run off an overloaded worker", format.Moves.Level(), func(c *Command) bool { return c.Kind == KindMove }},
 	{"recording the sender of a signal", format.SignalSender.Level(), func(c *Command) bool { return c.Signal != nil && !c.Signal.Sender.IsZero() }},
 	{"isolating runs that crash their process", format.CrashIsolation.Level(), func(c *Command) bool {
 		return c.EndLease != nil && (c.EndLease.Suspicion != nil || c.EndLease.Blame != 0)

@@ -22,7 +22,6 @@ func format5Records() map[string]record {
 
 	move := &store.Move{Fence: 1, From: "w", Cause: "cpu"}
 	records["moved-run"] = &store.RunMore{Move: move}
-	records["move-report"] = &store.Report{Run: id(1), Fence: 1, Outcome: store.OutcomeInterrupted, Move: move}
 
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level5
@@ -48,6 +47,7 @@ func format5Records() map[string]record {
 		Run:    store.RunCommand{ID: lost.ID, Row: lost},
 		Report: store.Report{Run: lost.ID, Fence: 7, Outcome: store.OutcomeSucceeded, Started: 1},
 	}})
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindMove, Move: &store.MoveRun{Run: id(1), Move: *move}})
 	records["resolution-index"] = &store.Resolution{At: 1, Was: store.Failed, Index: 9}
 
 	return records

@@ -178,8 +178,8 @@ type RunMore struct {
 	evicted *evictedFailures // nil unless Attempts or Error is incomplete; see [Run.Evicted]
 }
 
-// A Move records that an attempt was interrupted because its worker was overloaded. It is
-// immutable.
+// A Move records that an attempt was asked to stop because its worker was overloaded. It
+// is immutable.
 type Move struct {
 	Fence uint64 `msg:"g"`           // of the attempt
 	From  string `msg:"w"`           // the worker's name

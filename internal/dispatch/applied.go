@@ -68,6 +68,8 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		}
 	case c.Kind == store.KindCancel && res.Code == store.OK:
 		d.tracker.recallLock(st.LiveRun(c.Run.ID))
+	case c.Move != nil && res.Code == store.OK:
+		d.tracker.startMove(st, c.Move)
 	case c.Tick != nil && res.Code != store.OK:
 		d.timers.tickRejected(st, c.Tick, res)
 	case c.Start != nil && res.Code != store.OK:

@@ -486,8 +486,7 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 		if !ok || l.fence != rep.Fence {
 			continue
 		}
-		rep.Move = r.moveOf(rep)
-		if rep.Move != nil { // no other run may take its permits before it is pending again
+		if rep.Outcome == store.OutcomeInterrupted && r.moving(rep.Run) { // no other run may take its permits before it is pending again
 			continue
 		}
 		r.limits.recordAttempt(&l, rep.Outcome)

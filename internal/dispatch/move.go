@@ -10,7 +10,7 @@ import (
 )
 
 // A [store.Spec.Preemptible] run moves off an overloaded worker by preemption, with a claim
-// on a healthy worker. The move is stored with the worker's report, so that it happens once.
+// on a healthy worker. The move is committed first, so that it happens once.
 const (
 	defaultMoveInterval = 20 * time.Second       // lets both workers' scores reflect a move
 	overloadedAfter     = 3                      // such intervals of poor health
@@ -74,8 +74,9 @@ func (r *leaseTracker) moveFrom(e *logEntryBuilder, from *workerState, h *heartb
 
 		victim := r.victims[run.ID]
 		victim.requested = e.elapsed
-		victim.move = &store.Move{Fence: run.Fence, From: from.capabilities.Node, Cause: h.last.Cause}
-		from.Preempt(run, run.Fence)
+		victim.moving = true
+		move := store.Move{Fence: run.Fence, From: from.capabilities.Node, Cause: h.last.Cause}
+		e.add(store.Command{Kind: store.KindMove, Move: &store.MoveRun{Run: run.ID, Move: move}})
 		return
 	}
 }
@@ -88,7 +89,7 @@ func (r *leaseTracker) movableRuns(e *logEntryBuilder, w *workerState) (runs []*
 		if lease.session != w.session || run == nil || run.Fence != lease.fence {
 			continue
 		}
-		moved := run.More != nil && run.More.Move != nil
+		moved := run.More != nil && run.More.Move != nil && run.More.Move.Fence != run.Fence // a new leader may ask again
 		if !moved && victim.interruptible(run, e.elapsed) && e.st.PausedBy(run) == nil {
 			runs = append(runs, run)
 		}
@@ -122,10 +123,15 @@ func (r *leaseTracker) destination(e *logEntryBuilder, run *store.Run, targets [
 	return best
 }
 
-// moveOf returns the move that interrupted the reported attempt, or nil.
-func (r *leaseTracker) moveOf(rep *store.Report) *store.Move {
-	if rep.Outcome != store.OutcomeInterrupted || r.victims[rep.Run] == nil {
-		return nil
+// startMove preempts the attempt of a committed move. After a rebuild it does not, since
+// the claim on the destination is gone.
+func (r *leaseTracker) startMove(st *store.State, c *store.MoveRun) {
+	run := st.LiveRun(c.Run)
+	if run != nil && r.moving(c.Run) && r.workers[run.Session] != nil {
+		r.workers[run.Session].Preempt(run, c.Move.Fence)
 	}
-	return r.victims[rep.Run].move
+}
+
+func (r *leaseTracker) moving(run store.RunID) bool {
+	return r.victims[run] != nil && r.victims[run].moving
 }

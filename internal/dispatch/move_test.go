@@ -42,12 +42,12 @@ func (f *fleet) wantMoves(n int) {
 	}
 }
 
-// finishMove reports the first move's interruption, and checks that the run restarts on
+// finishMove reports the first move's outcome, and checks that the run restarts on
 // the second worker.
-func (f *fleet) finishMove() {
+func (f *fleet) finishMove(outcome store.Outcome) {
 	f.t.Helper()
 	id := f.worker.preempted[0]
-	f.end(dispatch.LeaseGrant{Run: f.st.LiveRun(id)}, store.OutcomeInterrupted)
+	f.end(dispatch.LeaseGrant{Run: f.st.LiveRun(id)}, outcome)
 	f.batch()
 	if r := f.st.LiveRun(id); r.State != store.Running || r.Session != f.sessions[1] || r.Failures+r.Crashes > 0 {
 		f.t.Fatalf("moved run = %+v, want it running on the healthy worker", r)
@@ -65,14 +65,25 @@ func TestMove_ThreeAMinuteAfterAMinute(t *testing.T) {
 }
 
 func TestMove_OnceEvenUnderNewLeader(t *testing.T) {
+	for _, outcome := range []store.Outcome{store.OutcomeInterrupted, store.OutcomeSnoozed} {
+		f := loadedFleet(t, store.Level5, 1, true)
+		f.beat(62, scored(10), scored(100))
+		f.wantMoves(1)
+		f.d.Lead(f.st, false)
+		f.d.Lead(f.st, true)
+		f.finishMove(outcome)
+		f.beat(120, scored(100), scored(10))
+		f.wantMoves(1)
+	}
+}
+
+func TestMove_NewLeaderRepeatsLostRequest(t *testing.T) {
 	f := loadedFleet(t, store.Level5, 1, true)
 	f.beat(62, scored(10), scored(100))
-	f.wantMoves(1)
-	f.finishMove()
-	f.d.Lead(f.st, false)
 	f.d.Lead(f.st, true)
-	f.beat(120, scored(100), scored(10))
-	f.wantMoves(1)
+	f.beat(62, scored(10), scored(100))
+	f.wantMoves(2)
+	f.finishMove(store.OutcomeInterrupted)
 }
 
 func TestMove_KeepsSlotAndPermitFromOtherRuns(t *testing.T) {
@@ -82,7 +93,7 @@ func TestMove_KeepsSlotAndPermitFromOtherRuns(t *testing.T) {
 		f.beat(62, scored(10), scored(100))
 		f.wantMoves(1)
 		f.enqueue(spec(), 0)
-		f.finishMove()
+		f.finishMove(store.OutcomeInterrupted)
 	}
 }
 
@@ -98,7 +109,7 @@ func TestMove_TenantAtResourceQuota(t *testing.T) {
 		f.beat(62, scored(10), scored(100))
 		f.wantMoves(moves)
 		if moves > 0 {
-			f.finishMove()
+			f.finishMove(store.OutcomeInterrupted)
 		}
 	}
 }

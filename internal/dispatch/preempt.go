@@ -24,8 +24,8 @@ type preemptionVictim struct {
 	since     int64 // lease time, elapsed ns
 	requested int64 // time of the preemption request, or 0
 
-	claim *preemptionClaim // nil unless a Critical run caused the request
-	move  *store.Move      // nil unless its worker's load did
+	claim  *preemptionClaim // nil unless a Critical run caused the request
+	moving bool             // its worker's load did
 }
 
 // interruptible reports whether the victim's run may be asked to stop.

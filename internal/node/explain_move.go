@@ -13,7 +13,14 @@ func moveReason(run *store.Run) string {
 	if run.More == nil || run.More.Move == nil {
 		return ""
 	}
-	switch m := run.More.Move; m.Cause {
+	if run.More.Move.Fence == run.Fence && run.State != store.Scheduled { // it has not stopped, or finished instead
+		return ""
+	}
+	return describeMove(run.More.Move)
+}
+
+func describeMove(m *store.Move) string {
+	switch m.Cause {
 	case load.CPU:
 		return fmt.Sprintf(message.MovedForCPU, m.From)
 	case load.Memory:
@@ -33,5 +40,5 @@ func (r *RunService) EventDetail(e *store.EventRecord) string {
 	if err != nil || run.More == nil || run.More.Move == nil || run.More.Move.Fence != e.Fence {
 		return ""
 	}
-	return moveReason(run)
+	return describeMove(run.More.Move)
 }

@@ -198,8 +198,6 @@ func (g *Generator) complete(s *store.State) store.Command {
 		switch {
 		case rep.Outcome == store.OutcomeSucceeded && g.oneIn(2):
 			rep.Result = []byte(`"done"`)[:6*g.rng.IntN(2)]
-		case rep.Outcome == store.OutcomeInterrupted && format.Moves.Open(s) && rep.Fence%2 == 0:
-			rep.Move = &store.Move{Fence: rep.Fence, From: "busy", Cause: "cpu"}
 		case rep.Outcome == store.OutcomeFailed:
 			rep.Error, rep.Panicked = "it broke", g.oneIn(3)
 			if g.Level >= store.Level4 && rep.Fence%4 > 0 { // long enough to be evicted
@@ -284,6 +282,9 @@ func (g *Generator) checkpoint(s *store.State) store.Command {
 	}
 	if g.oneIn(4) {
 		c.Data = []byte{}
+	}
+	if format.Moves.Open(s) && c.Fence%5 == 1 {
+		return store.Command{Kind: store.KindMove, Move: &store.MoveRun{Run: id, Move: store.Move{Fence: c.Fence, From: "busy", Cause: "cpu"}}}
 	}
 	return store.Command{Kind: store.KindCheckpoint, Checkpoint: c}
 }
