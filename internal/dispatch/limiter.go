@@ -198,9 +198,7 @@ func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 	l.tenant.used[slotTime] += shortRun / l.tenant.weight()
 	if len(l.uses) > 0 {
 		l.tenant.used[dominantShare] += shortRun / l.tenant.weight()
-		if r := &l.tenant.resources; r.reserved.run == run {
-			r.reserved = quotaReservation{}
-		}
+		l.tenant.resources.reserved.started(run)
 	}
 	if s := &l.queue.rateShare; s.active(lim.elapsed) {
 		s.charge(l.tenant, l.cost)

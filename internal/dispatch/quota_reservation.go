@@ -20,7 +20,14 @@ type quotaReservation struct {
 	off   bool
 	phase int64 // length of this phase, ns
 	until int64 // end of this phase, elapsed ns
+
+	class     store.Priority // the run's priority before aging
+	overtaken int            // runs with resources that have started ahead of it
 }
+
+// maxOvertakes is how many runs of equal priority may start ahead of a run before its
+// reservation applies to them. Most runs fit by then, so little of the quota sits idle.
+const maxOvertakes = 8
 
 // withheld returns the amount of a resource that the candidate must leave unused. Runs of
 // the same size need no reservation, because they start in order.
@@ -29,7 +36,19 @@ func (s *quotaReservation) withheld(l *runStartCandidate, resource string) int {
 	if at < 0 || s.off || int64(l.class) > s.rank || slices.Equal(s.uses, l.at.uses()) {
 		return 0
 	}
+	if l.class >= s.class && s.overtaken < maxOvertakes {
+		return 0
+	}
 	return int(s.uses[at].N)
+}
+
+// started records a lease for one of the tenant's runs with resources.
+func (s *quotaReservation) started(run store.RunID) {
+	if s.run == run {
+		*s = quotaReservation{}
+	} else {
+		s.overtaken++
+	}
 }
 
 // reserveFor moves the reservation to the first run of w, or ends it if w is nil.
@@ -40,7 +59,8 @@ func (r *tenantResources) reserveFor(w *runHeap, elapsed int64) {
 	} else {
 		s.follow(w, elapsed)
 	}
-	if s.run != before.run || s.off != before.off || s.rank != before.rank || !slices.Equal(s.uses, before.uses) {
+	reranked := s.rank != before.rank || s.class != before.class
+	if s.run != before.run || s.off != before.off || reranked || !slices.Equal(s.uses, before.uses) {
 		r.unblock()
 	}
 }
@@ -56,7 +76,7 @@ func (s *quotaReservation) follow(w *runHeap, elapsed int64) {
 		s.off = !s.off
 		s.until = elapsed + s.phase
 	}
-	s.uses = w.partition.at.uses()
+	s.uses, s.class = w.partition.at.uses(), w.class
 	s.rank = w.head().rank(w.class, w.partition.at.within, elapsed)
 }
 

@@ -193,6 +193,9 @@ func TestResourceQuota_Reservation(t *testing.T) {
 			large.Queue = "large"
 			s.large = s.enqueue(large, 0)
 			s.pass(time.Second)
+			for range 8 { // these may overtake it
+				s.complete(s.wantGranted(s.enqueue(using("a", cpus(1)), 0))[0], store.OutcomeSucceeded)
+			}
 			s.small = s.enqueue(using("a", cpus(1)), 0)
 			s.wantGate(s.small, "tenant_resources")
 
@@ -213,4 +216,15 @@ func TestLongResourceQuota_LargeRunOutlastsLongSmallOnes(t *testing.T) {
 	if w.st.LiveRun(large) != nil {
 		t.Errorf("the large run is unfinished: %s", w.why(large))
 	}
+}
+
+func TestResourceQuota_LowerPriorityDoesNotOvertake(t *testing.T) {
+	w := newResourceFixture(t, 10, cpus(32))
+	w.setTenant("a", store.Queue{MaxUses: "cpu=4\n"})
+	w.wantGranted(w.enqueue(using("a", cpus(1)), 0))
+	large := using("a", cpus(4))
+	large.Priority = store.High
+	w.enqueue(large, 0)
+	w.pass(time.Second)
+	w.wantGate(w.enqueue(using("a", cpus(1)), 0), "tenant_resources")
 }

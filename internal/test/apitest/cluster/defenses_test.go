@@ -91,8 +91,7 @@ var hardships = map[string]hardship{
 	"backlog": {nodes: 1, workers: 3, slots: 2, takes: 5 * time.Second, load: 1.5, disturb: func(f *fleet) {
 		time.Sleep(6 * time.Minute)
 	}},
-	// Only bursts reach the quotas. With a lasting backlog, starving large runs would raise the count.
-	"tenants at their quotas": {nodes: 1, workers: 3, slots: 6, cpus: 8, takes: 5 * time.Second, load: 0.4, disturb: func(f *fleet) {
+	"tenants at their quotas": {nodes: 1, workers: 3, slots: 6, cpus: 8, takes: 5 * time.Second, load: 0.55, disturb: func(f *fleet) {
 		f.pause(time.Minute)
 		f.restart(0)
 		f.pause(2 * time.Minute)
