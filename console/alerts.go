@@ -181,7 +181,7 @@ func ticksTitle(n *Need) string {
 	case "skipped":
 		return n.Values.Schedule + " is skipping ticks"
 	case "blocked":
-		return n.Values.Schedule + " cannot evaluate its trigger"
+		return n.Values.Schedule + " has blocked ticks"
 	default:
 		return n.Values.Schedule + " missed ticks"
 	}

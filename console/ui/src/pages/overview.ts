@@ -78,7 +78,7 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
     case 'ticks missed':
       return [tx('{id} missed ticks', { id: id(v.schedule) }), tn('{n} tick did not run.', '{n} ticks did not run.', v.count ?? 1)];
     case 'ticks blocked':
-      return [tx('{id} cannot evaluate its trigger', { id: id(v.schedule) }), t('No node can evaluate the trigger.')];
+      return [tx('{id} has blocked ticks', { id: id(v.schedule) }), t('Its trigger failed or a quota was exceeded. Open the schedule for the reason.')];
     case 'queue':
       return [
         tx('Backlog in {queue}', { queue: id(v.queue) }),
