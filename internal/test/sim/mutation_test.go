@@ -140,7 +140,7 @@ var mutants = []struct {
 		{"store/table_limit_usage.go", `u.permits--; t.idle(u)`, `u.permits -= r.Attempt & 1; t.idle(u)`},
 	}},
 	{"tenant usage is not counted", shares, []patch{
-		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
+		{"internal/dispatch/fair_share.go", `t.used[m] += t.load(m) *`, `t.used[m] += 0 *`},
 	}},
 	{"restart resets rate limits", singleNode, []patch{
 		{"store/state.go", `s.queueTable.usage.load(r); return nil`, `return nil`},
