@@ -113,7 +113,10 @@ func TestCommands_StartFromFallback(t *testing.T) {
 		wantInvalid("saved.conf")
 		writeText(t, path, requestsFile("a"))
 		wantInvalid("./" + path)
-		apitest.NoError(t, apitest.ErrOf(load("no-such-directory/saved.conf")))
+		wantInvalid(t.TempDir())
+		apitest.NoError(t, apitest.ErrOf(load(path+"/unwritable")))
+		apitest.NoError(t, apitest.ErrOf(load("new-directory/saved.conf")))
+		apitest.NoError(t, apitest.ErrOf(os.Stat("new-directory/saved.conf")))
 		apitest.NoError(t, apitest.ErrOf(load("saved.conf")))
 
 		writeText(t, path, typo)

@@ -77,8 +77,8 @@ type Commands struct {
 // Load reads a commands file. A command that this machine cannot execute is not an error:
 // it is reported, and its runs fail. Load waits while the file is being written.
 func Load(ctx context.Context, cfg Config) (*Commands, error) {
-	if cfg.Fallback != "" && sameFile(cfg.Path, cfg.Fallback) {
-		return nil, &InvalidError{cfg.Path, errors.New("the commands file cannot be its own fallback")}
+	if err := cfg.checkFallback(); err != nil {
+		return nil, &InvalidError{cfg.Fallback, err}
 	}
 
 	c := &Commands{cfg: cfg, writes: settle.Tracker{StateFile: cfg.StateFile}}

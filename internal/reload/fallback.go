@@ -5,11 +5,23 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/settle"
 )
+
+// checkFallback rejects a path that saving a copy must not replace.
+func (cfg Config) checkFallback() error {
+	if info, err := os.Stat(cfg.Fallback); err == nil && !info.Mode().IsRegular() {
+		return errors.New("the commands fallback must be a regular file")
+	}
+	if sameFile(cfg.Path, cfg.Fallback) {
+		return errors.New("the commands file cannot be its own fallback")
+	}
+	return nil
+}
 
 // compareWithFallback returns a [settle.ErrIncomplete] if the saved copy shows that text
 // is truncated.
@@ -51,6 +63,7 @@ func (c *Commands) saveFallback() {
 		return
 	}
 
+	_ = os.MkdirAll(filepath.Dir(path), 0o700) // the write reports a failure
 	err := disk.WriteFile(path+".tmp", bytes.NewReader(c.text))
 	if err == nil {
 		err = os.Rename(path+".tmp", path)
