@@ -210,6 +210,7 @@ func (c *schedulerConfig) clone() *schedulerConfig {
 	d.Handlers, d.taskDefaults, d.inputs = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.inputs)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
 	d.Tenants, d.Batched, d.stubs = maps.Clone(c.Tenants), maps.Clone(c.Batched), maps.Clone(c.stubs)
+	d.FeedTasks = maps.Clone(c.FeedTasks)
 	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)
 	d.background, d.Middleware = slices.Clip(c.background), slices.Clip(c.Middleware)
 	return &d

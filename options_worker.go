@@ -41,11 +41,12 @@ func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Ha
 		c.addError(fmt.Errorf("handler for an uninitialized Task; use NewTask: %w", ErrInvalid))
 	case base.err != nil:
 		c.addError(fmt.Errorf("task %q: %w", name, base.err))
-	case c.Handlers[name] != nil || isBuiltinTask(name):
+	case c.Handlers[name] != nil && !c.FeedTasks[name], isBuiltinTask(name):
 		c.addError(fmt.Errorf("task %q: %w", name, ErrDuplicate))
 	case runspec.BroadcastPolicy(&base.spec) != "":
 		c.addError(fmt.Errorf("task %q: %w", name, &OptionConflictError{Option: "WithHandler", Other: "Broadcast", Reason: "register the handler for the task that was passed to Broadcast"}))
 	default:
+		delete(c.FeedTasks, name)
 		c.Handlers[name] = withBroadcast(h)
 		c.taskDefaults[name] = base
 		c.inputs[name] = inputs

@@ -12,12 +12,14 @@ func newHandlerSet(handlers []Option) (*node.HandlerSet, error) {
 }
 
 // withHandlerFeed makes a node or remote worker take handlers from feed. It must precede
-// those registered in code, so that a duplicate is reported.
+// those registered in code, which replace the feed's handlers for the same tasks.
 func withHandlerFeed(feed *node.HandlerFeed) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.Feed = feed
+		c.FeedTasks = make(map[string]bool)
 		initial := feed.Installed().Source.(*schedulerConfig)
 		for task, h := range initial.Handlers {
+			c.FeedTasks[task] = true
 			c.Handlers[task], c.taskDefaults[task], c.inputs[task] = h, initial.taskDefaults[task], initial.inputs[task]
 		}
 	})

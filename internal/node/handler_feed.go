@@ -83,7 +83,7 @@ func (f *HandlerFeed) describeProblems() (problems []health.Problem) {
 // FromFeed reports whether c's feed decides the handler of task. It does not for one that
 // is built in or registered in code.
 func (c *Config) FromFeed(task string) bool {
-	return c.Feed != nil && (c.Handlers[task] == nil || c.Feed.initial.Handlers[task] != nil)
+	return c.Feed != nil && (c.Handlers[task] == nil || c.FeedTasks[task])
 }
 
 // currentDefaults returns the defaults of a locally handled task, or nil.
@@ -192,13 +192,13 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 				t.GrowSlots(slots)
 			}
 		}
-		if err == nil {
-			err = c.checkDistinct(set)
-		}
 		if err == nil && set != declared && t.Declare != nil {
 			if err = t.Declare(ctx, set); err == nil {
 				declared = set
 			}
+		}
+		if err == nil {
+			err = c.checkDistinct(set)
 		}
 		if set != applied && t.Applied != nil && t.Applied(ctx, set) == nil {
 			applied = set

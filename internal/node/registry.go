@@ -13,6 +13,7 @@ import (
 // component may copy or read it earlier.
 type Registry struct {
 	Handlers      map[string]worker.Handler             // by task
+	FeedTasks     map[string]bool                       // tasks whose handlers came from the feed
 	Batched       map[string]bool                       // tasks whose handlers process runs in batches
 	Defaults      map[string]*store.TaskDefaults        // of locally handled tasks
 	HandlerQueues []string                              // queues of locally handled tasks

@@ -186,6 +186,32 @@ func TestHandlerFeed_AddsSlots(t *testing.T) {
 	}
 }
 
+func TestHandlerFeed_StartsWithTaskOfCode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		feed, option := feedOf(t, returning("job", "file"), returning("own", "file"), returning("added", "file"))
+		s, err := scheduler.New(apitest.Quiet, option, returning("own", "code"))
+		apitest.NoError(t, err)
+		apitest.NoError(t, s.Add(returning("added", "code")))
+		apitest.WantErr(t, "second handler in code", s.Add(returning("job", "code"), returning("own", "code")), scheduler.ErrDuplicate)
+		apitest.NoError(t, s.Start(t.Context()))
+		defer func() { apitest.NoError(t, s.Shutdown(t.Context())) }()
+
+		wantResults := func(job string) {
+			t.Helper()
+			time.Sleep(reloadDelay)
+			for task, want := range map[string]string{"job": job, "own": "code", "added": "code"} {
+				wantFirstResult(t, s, enqueueNamed(t, s, task, 0), want)
+			}
+		}
+		wantResults("file")
+		wantProblems(t, s, "commands_not_applied")
+
+		feed.Publish(handlerSet(t, "second", returning("job", "second")))
+		wantResults("second")
+		wantProblems(t, s)
+	})
+}
+
 func TestHandlerFeed_KeepsHandlersOfCode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
