@@ -31,7 +31,8 @@ func (h *MemberHealth) Responded() bool { return h.OK || len(h.Problems) > 0 }
 // MemberHealth queries every cluster member, including this node. A member that
 // does not respond is not OK and has no problems.
 func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
-	if n.Replica.Historical() {
+	_, raft := n.Replica.Identity() // nil until the data directory is open
+	if raft == nil || n.Replica.Historical() {
 		return []MemberHealth{n.LocalHealth()}
 	}
 	members := n.Replica.Members()

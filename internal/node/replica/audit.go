@@ -72,6 +72,9 @@ func WithAuthor(ctx context.Context, name, note, address string) context.Context
 // RecordDenial records in the audit log that the user in ctx (see [WithAuthor]) was
 // denied an action on target. times is the number of denials that the record covers.
 func (r *Replica) RecordDenial(ctx context.Context, action, target string, times int) error {
+	if _, raft := r.Identity(); raft == nil { // the data directory is not open yet
+		return cluster.ErrClosed
+	}
 	return r.Call(ctx, store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: action, Target: target, Count: uint32(times)}})
 }
 
