@@ -42,7 +42,12 @@ until kubectl get --raw /readyz >/dev/null 2>&1; do
 done
 
 kubectl version
+./create-secrets.sh
+apply() { kubectl apply -k "$1" --server-side --validate=strict --warnings-as-errors; }
+apply .
+
 kubectl create -f "$crds"
 kubectl wait --for condition=Established crd --all
-./create-secrets.sh
-kubectl apply -k . --server-side --validate=strict --warnings-as-errors
+cp -R .. "$work/deploy"
+echo 'components: [keda]' >>"$work/deploy/kubernetes/kustomization.yaml"
+apply "$work/deploy/serve"

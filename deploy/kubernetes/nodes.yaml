@@ -30,16 +30,31 @@ spec:
   selector:
     matchLabels: {app: escapement-node}
 ---
+# Nodes read the replica count, to tell a scale-down from a restart.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: node
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [node], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: node
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: node}
+subjects:
+  - {kind: ServiceAccount, name: default} # the nodes' account
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: node
 spec:
-  replicas: 3 # must match CLUSTER_PEERS
+  replicas: 3
   serviceName: peers
-  # Readiness requires a quorum, so sequential startup would deadlock. Updates
-  # replace one pod at a time, but may do so while another is down: check that
-  # all are ready first, as docs/deployment.md describes.
+  # Readiness requires a quorum, so sequential startup would deadlock.
+  # rollout-policies.yaml makes pods stop one at a time nevertheless.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
@@ -50,7 +65,7 @@ spec:
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080"}
     spec:
       terminationGracePeriodSeconds: 60
-      automountServiceAccountToken: false
+      automountServiceAccountToken: true
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -79,7 +94,9 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - {name: CLUSTER_ADDR, value: ":7400"}
             - {name: CLUSTER_ADVERTISE, value: "$(NODE_ID).peers:7400"}
-            - {name: CLUSTER_PEERS, value: "node-0=node-0.peers:7400,node-1=node-1.peers:7400,node-2=node-2.peers:7400"}
+            - {name: CLUSTER_JOIN, value: "node-0.peers:7400,node-1.peers:7400"} # for any number of replicas
+            - {name: ESCAPEMENT_STATEFULSET, value: node}
+            - {name: DRAIN_TIMEOUT, value: 30s} # includes leaving after a scale-down
             - {name: CONCURRENCY, value: "0"} # the workers execute all runs
             - {name: GRPC_ADDR, value: ":7443"}
             - {name: GRPC_TLS_CERT, value: /tls/tls.crt}
@@ -91,13 +108,16 @@ spec:
           lifecycle:
             preStop:
               sleep: {seconds: 5} # until the Service stops routing to this pod
+          # With short timeouts, CPU starvation takes working nodes out of the Service,
+          # and the workers cannot reconnect.
           readinessProbe:
             httpGet: {path: /readyz, port: http}
-            periodSeconds: 2
-            timeoutSeconds: 2
+            periodSeconds: 5
+            timeoutSeconds: 15
           livenessProbe:
             httpGet: {path: /livez, port: http}
-            timeoutSeconds: 5
+            periodSeconds: 15
+            timeoutSeconds: 15
             failureThreshold: 6
           securityContext:
             allowPrivilegeEscalation: false

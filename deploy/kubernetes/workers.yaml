@@ -3,6 +3,8 @@ kind: Deployment
 metadata:
   name: worker
 spec:
+  strategy:
+    rollingUpdate: {maxUnavailable: 0} # a broken release stops no worker
   selector:
     matchLabels: {app: escapement-worker}
   template:
@@ -35,11 +37,12 @@ spec:
             limits: {memory: 256Mi}
           readinessProbe:
             httpGet: {path: /readyz, port: http}
-            periodSeconds: 2
-            timeoutSeconds: 2
+            periodSeconds: 5
+            timeoutSeconds: 15
           livenessProbe:
             httpGet: {path: /livez, port: http}
-            timeoutSeconds: 5
+            periodSeconds: 15
+            timeoutSeconds: 15
             failureThreshold: 6
           securityContext:
             allowPrivilegeEscalation: false
