@@ -346,6 +346,10 @@ image-check: ## build the container image with PODMAN_BUILD_FLAGS and run a clus
 kubernetes-check: ## validate the manifests (needs etcd, kube-apiserver, kubectl and the file KEDA_CRDS)
 	@scripts/kubernetes-check.sh
 
+.PHONY: kubernetes-scenarios
+kubernetes-scenarios: ## run SCENARIOS (or --help) with IMAGE on the cluster TEST_CONTEXT, whose node port 30080 is at NODE_URL
+	@python3 -B scripts/kubernetes-scenarios/run.py $(SCENARIOS) --context '$(TEST_CONTEXT)' --image '$(IMAGE)' --url '$(NODE_URL)'
+
 # Benchmarks and documentation
 
 BENCH ?= .
