@@ -233,7 +233,7 @@ func (p *processLoss) suspectAfter(o *observation) uint32 {
 		return suspectRunAfter
 	case o.record.Returned:
 		return suspectReturningAfter
-	case fragile(o.run.Spec):
+	case fragile(o.run.Spec) && o.run.Place == store.PlaceHeld: // a waiting workflow survives a loss
 		return suspectFragileTaskAfter
 	}
 	return suspectTaskAfter

@@ -196,13 +196,14 @@ func (t *lossTracker) leasesOf(e *logEntryBuilder, session uint64) (runs []*stor
 }
 
 // countsAgainstTask reports whether the loss of r suggests that any run of its task is fatal.
+// A handler that waits for a step counts too, since its other goroutines keep running.
 func countsAgainstTask(r *store.Run) bool {
 	if r.More != nil && r.More.Progress != nil {
 		if p := r.More.Progress; p.Fence == r.Fence && p.Sum != p.StartSum {
 			return false
 		}
 	}
-	return r.Place == store.PlaceHeld && !r.Quarantine().Suspect
+	return !r.Quarantine().Suspect
 }
 
 // observe measures the attempt and the control of the run or task with the given record.

@@ -14,7 +14,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-var fatalTask = scheduler.NewJob[time.Duration]("fatal")
+var (
+	fatalTask     = scheduler.NewJob[time.Duration]("fatal")          // after that time
+	parentOfFatal = scheduler.NewJob[time.Duration]("parent")         // its step is fatalTask
+	fatalWorkflow = scheduler.NewJob[time.Duration]("fatal-workflow") // its healthy step takes that long
+)
 
 // fatalHandlers returns the handlers with which process i asks to be killed.
 func (f *fleet) fatalHandlers(i int) []scheduler.Option {
@@ -25,10 +29,19 @@ func (f *fleet) fatalHandlers(i int) []scheduler.Option {
 		}
 	}
 	return []scheduler.Option{
-		scheduler.WithFunc(fatalTask, func(ctx context.Context, _ time.Duration) error {
-			doom(ctx)
+		scheduler.WithFunc(fatalTask, func(ctx context.Context, after time.Duration) error {
+			defer time.AfterFunc(after, func() { doom(ctx) }).Stop()
 			<-ctx.Done()
 			return context.Cause(ctx)
+		}),
+		scheduler.WithFunc(parentOfFatal, func(ctx context.Context, after time.Duration) error {
+			_, err := fatalTask.Step(ctx, "fatal", after).Wait(ctx)
+			return err
+		}),
+		scheduler.WithFunc(fatalWorkflow, func(ctx context.Context, takes time.Duration) error {
+			defer time.AfterFunc(3*time.Second, func() { doom(ctx) }).Stop()
+			_, err := ordinaryTask.Step(ctx, "healthy", fleetJob{Takes: takes}).Wait(ctx)
+			return err
 		}),
 	}
 }
@@ -36,7 +49,7 @@ func (f *fleet) fatalHandlers(i int) []scheduler.Option {
 func withIdleFleet(t *testing.T, nodes, workers int, test func(*testing.T, *fleet)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := startFleet(t, hardship{nodes: nodes, workers: workers, slots: 2}, 1, func(*defenseSwitches) {})
+		f := startFleet(t, hardship{nodes: nodes, workers: workers, slots: 32}, 1, func(*defenseSwitches) {})
 		defer f.stopAll()
 		test(t, f)
 	})
@@ -125,4 +138,46 @@ func TestLongHealth_GuiltyTaskAwaitsVoter(t *testing.T) {
 		f.awaitAttempt(5 * time.Second)
 		apitest.WantEqual(t, "reported after ResumeQueue", f.reports("task_awaits_voter"), false)
 	})
+}
+
+// New runs keep crashing the process, so no single run ever has a control.
+func TestLongCrash_TellsAStreamOfWorkflowsFromTheirSteps(t *testing.T) {
+	for name, c := range map[string]struct {
+		call    scheduler.Call
+		culprit string
+	}{
+		"short healthy step": {fatalWorkflow.With(10 * time.Second), fatalWorkflow.Name()},
+		"long healthy step":  {fatalWorkflow.With(time.Hour), fatalWorkflow.Name()},
+		"fatal step":         {parentOfFatal.With(3 * time.Second), fatalTask.Name()},
+	} {
+		for _, every := range []time.Duration{4 * time.Second, 20 * time.Second} {
+			t.Run(fmt.Sprint(name, " every ", every), func(t *testing.T) {
+				withIdleFleet(t, 1, 0, func(t *testing.T, f *fleet) {
+					apitest.WantEqual(t, "blamed tasks", f.enqueueUntilBlamed(c.call, every), []string{c.culprit})
+				})
+			})
+		}
+	}
+}
+
+// enqueueUntilBlamed supervises a single node for up to 15 minutes, and returns the blamed tasks.
+func (f *fleet) enqueueUntilBlamed(call scheduler.Call, every time.Duration) (tasks []string) {
+	began, arrivals := time.Now(), time.Tick(every)
+	for len(tasks) == 0 && time.Since(began) < 15*time.Minute {
+		select {
+		case <-arrivals:
+			apitest.NoError(f.t, apitest.ErrOf(f.liveNodes()[0].Enqueue(f.t.Context(), call)))
+		case process := <-f.doomed:
+			f.restart(process)
+			time.Sleep(time.Second)
+		}
+
+		for _, p := range f.liveNodes()[0].Health(f.t.Context()).Problems {
+			if p.Kind == "task_crashing" {
+				tasks = append(tasks, p.Subject)
+			}
+		}
+	}
+	f.t.Logf("blamed %q after %v", tasks, time.Since(began))
+	return tasks
 }
