@@ -132,18 +132,21 @@ func (p *processLoss) evaluateTrial(lose *store.LoseSession) (*store.Run, store.
 		}
 	}
 
-	lose.Tasks = p.taskRecords()
+	for _, o := range p.tasks {
+		lose.Tasks = append(lose.Tasks, o.record)
+	}
 	lose.Explained = reproduced
 	for _, o := range tried {
 		if o.record.Pause > o.record.Longest {
 			lose.Cooldown = max(lose.Cooldown, trialWindow(&o.record))
 		}
 	}
-	if reproduced {
-		bisect(triedRuns)
-	}
-	if ambiguous {
+	if !reproduced {
 		return nil, 0
+	}
+	bisect(triedRuns)
+	if ambiguous { // among the many runs that the trial of a task lets in, some always repeat
+		tried = tried[len(triedRuns):]
 	}
 
 	guilty := slices.IndexFunc(tried, p.isGuilty)
@@ -249,20 +252,6 @@ func (p *processLoss) quarantine(o *observation) {
 	q.Pause = minPause
 	q.Baseline = p.unexplained
 	q.Shortest = o.age
-}
-
-// taskRecords returns the records of p's tasks. It staggers the pauses of new suspects,
-// because the trial of a task outlasts the lease that keeps other suspects away.
-func (p *processLoss) taskRecords() (records []store.Quarantine) {
-	var delay int64
-	for _, o := range p.tasks {
-		if o.record.Suspect && o.record.Returned && o.record.Pause == minPause {
-			o.record.Pause = min(minPause+delay, maxTaskPause)
-			delay += 2 * minPause
-		}
-		records = append(records, o.record)
-	}
-	return records
 }
 
 // bisect assigns the halves of the runs to separate trials.

@@ -65,7 +65,8 @@ type taskRestriction struct {
 
 // crashingTasks derives each task's [taskRestriction] from the state.
 type crashingTasks struct {
-	byTask map[string]taskRestriction
+	byTask  map[string]taskRestriction
+	onTrial string // a task whose trial is in its window, on any of its workers
 
 	blamed  []store.TaskCrashes // immutable
 	losses  *store.LossHistory  // immutable
@@ -86,8 +87,11 @@ func newCrashingTasks(blamed []store.TaskCrashes, losses *store.LossHistory, ela
 		case !q.Suspect:
 		case q.Fence == 0:
 			t.byTask[q.Task] = taskRestriction{probing: true, until: q.At + q.Pause, guard: q.Guard}
-		case !q.Returned && elapsed < probed:
-			t.byTask[q.Task] = taskRestriction{probing: true, until: probed, guard: q.Guard}
+		case elapsed < probed:
+			if !q.Returned {
+				t.byTask[q.Task] = taskRestriction{probing: true, until: probed, guard: q.Guard}
+			}
+			t.onTrial = q.Task
 			t.expires = min(t.expires, probed)
 		}
 	}

@@ -91,10 +91,11 @@ func (p *trialPlanner) follow(st *store.State, elapsed int64) {
 // obstacle returns what keeps the trial of l from w.
 func (p *trialPlanner) obstacle(l *runStartCandidate, w *workerState) trialObstacle {
 	class, is := l.group.class, &w.isolation
+	onTrial := p.ready.index.crashing.onTrial
 	switch {
 	case l.group.restriction.guilty && p.quorum.lacksMargin(w.node()):
 		return missingVoter
-	case class.kind == probeRuns && p.probed[class.task]:
+	case class.kind == probeRuns && p.probed[class.task], w.tasks[onTrial] && class.task != onTrial:
 		return otherTrial
 	case is.trial == class:
 		return noObstacle

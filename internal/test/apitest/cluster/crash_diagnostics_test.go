@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	fatalTask     = scheduler.NewJob[time.Duration]("fatal")          // after that time
+	fatalTask     = scheduler.NewJob[time.Duration]("fatal")          // after that time; a negative one is a healthy run's length
 	parentOfFatal = scheduler.NewJob[time.Duration]("parent")         // its step is fatalTask
 	fatalWorkflow = scheduler.NewJob[time.Duration]("fatal-workflow") // its healthy step takes that long
 )
@@ -30,6 +30,10 @@ func (f *fleet) fatalHandlers(i int) []scheduler.Option {
 	}
 	return []scheduler.Option{
 		scheduler.WithFunc(fatalTask, func(ctx context.Context, after time.Duration) error {
+			if after < 0 {
+				time.Sleep(-after)
+				return nil
+			}
 			defer time.AfterFunc(after, func() { doom(ctx) }).Stop()
 			<-ctx.Done()
 			return context.Cause(ctx)
@@ -153,20 +157,32 @@ func TestLongCrash_TellsAStreamOfWorkflowsFromTheirSteps(t *testing.T) {
 		for _, every := range []time.Duration{4 * time.Second, 20 * time.Second} {
 			t.Run(fmt.Sprint(name, " every ", every), func(t *testing.T) {
 				withIdleFleet(t, 1, 0, func(t *testing.T, f *fleet) {
-					apitest.WantEqual(t, "blamed tasks", f.enqueueUntilBlamed(c.call, every), []string{c.culprit})
+					apitest.WantEqual(t, "blamed tasks", f.enqueueUntilBlamed(every, c.call), []string{c.culprit})
 				})
 			})
 		}
 	}
 }
 
+func TestLongCrash_NamesABusyStepWithSomeFatalInputs(t *testing.T) {
+	for _, takes := range []time.Duration{time.Second, 5 * time.Second} {
+		t.Run(takes.String(), func(t *testing.T) {
+			withIdleFleet(t, 1, 0, func(t *testing.T, f *fleet) {
+				healthy, fatal := parentOfFatal.With(-takes), parentOfFatal.With(3*time.Second)
+				blamed := f.enqueueUntilBlamed(4*time.Second, healthy, healthy, healthy, fatal)
+				apitest.WantEqual(t, "blamed tasks", blamed, []string{fatalTask.Name()})
+			})
+		})
+	}
+}
+
 // enqueueUntilBlamed supervises a single node for up to 15 minutes, and returns the blamed tasks.
-func (f *fleet) enqueueUntilBlamed(call scheduler.Call, every time.Duration) (tasks []string) {
+func (f *fleet) enqueueUntilBlamed(every time.Duration, calls ...scheduler.Call) (tasks []string) {
 	began, arrivals := time.Now(), time.Tick(every)
 	for len(tasks) == 0 && time.Since(began) < 15*time.Minute {
 		select {
 		case <-arrivals:
-			apitest.NoError(f.t, apitest.ErrOf(f.liveNodes()[0].Enqueue(f.t.Context(), call)))
+			apitest.NoError(f.t, apitest.ErrOf(f.liveNodes()[0].EnqueueMany(f.t.Context(), calls)))
 		case process := <-f.doomed:
 			f.restart(process)
 			time.Sleep(time.Second)
