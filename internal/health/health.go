@@ -94,7 +94,9 @@ func (p Problem) Is(d *Definition) bool { return p.Kind == d.Kind() }
 
 // Blames reports whether p names a schedule or task as the cause of trouble, or as its
 // victim. All nodes report it, and only an alert with the same error can replace it.
-func (p Problem) Blames() bool { return p.Urgent() && p.Subject != "" || slices.ContainsFunc(blaming, p.Is) }
+func (p Problem) Blames() bool {
+	return p.Urgent() && p.Subject != "" || slices.ContainsFunc(blaming, p.Is)
+}
 
 // Urgent reports whether p's cause may kill the process, so that its alert cannot wait.
 func (p Problem) Urgent() bool { return slices.ContainsFunc(urgent, p.Is) }

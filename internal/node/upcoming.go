@@ -34,7 +34,7 @@ const (
 // leader's release cannot estimate it.
 func (p *PeerClient) Upcoming(ctx context.Context, lead time.Duration) (map[string]upcoming.Work, error) {
 	if p.replica.Raft().Leading() {
-		return p.upcoming.estimate(lead), nil
+		return p.upcoming.estimate(lead), nil //nolint:contextcheck // all callers share the durations that it reads
 	}
 	bounded, cancel := context.WithTimeout(ctx, upcomingTimeout)
 	defer cancel()

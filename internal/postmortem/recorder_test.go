@@ -58,7 +58,7 @@ func panicWithLabels(ctx context.Context) {
 
 func overflowStack(context.Context) {
 	debug.SetMaxStack(1 << 16)
-	recurse(1 << 30)
+	os.Exit(recurse(1 << 30))
 }
 
 func recurse(n int) int {

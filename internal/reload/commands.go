@@ -217,7 +217,7 @@ func (c *Commands) read() snapshot {
 // checkComplete returns a [settle.ErrIncomplete] if s may be only a part of the file.
 func (c *Commands) checkComplete(s snapshot) error {
 	if !c.watched || s.err != nil {
-		return nil
+		return nil //nolint:nilerr // the caller reports an unreadable file
 	}
 	if err := c.writes.Check(map[string][]byte{c.cfg.Path: s.text}); err != nil {
 		return err

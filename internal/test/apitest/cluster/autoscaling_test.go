@@ -30,7 +30,8 @@ func simulateNight(t *testing.T, lead time.Duration) (late time.Duration, sizes 
 	const slots, startup = 8, 2 * time.Minute
 	s := apitest.Start(t, scheduler.WithTasks(nightlyReport.Name()))
 	network := sim.NewNetwork(1, sim.LinkConfig{})
-	defer remotetest.Serve(t, network.Host("node"), "node:rpc", s)()
+	stopServing := remotetest.Serve(t, network.Host("node"), "node:rpc", s)
+	defer stopServing()
 	for i := range 24 {
 		apitest.NoError(t, s.Schedule(t.Context(), fmt.Sprint("report", i), scheduler.Cron("8 0 * * *"), nightlyReport.With(90*time.Second)))
 	}

@@ -63,7 +63,9 @@ func checkMove(t *testing.T, node bridge.TestOverrides, work func(context.Contex
 	future, err := task.Enqueue(ctx, s, 7)
 	apitest.NoError(t, err)
 
-	idle := bridge.TestOverrides{Load: func() workerload.Report { return workerload.Report{Score: 90, Cause: workerload.Memory, MemoryAvailable: 1 << 50} }}
+	idle := bridge.TestOverrides{Load: func() workerload.Report {
+		return workerload.Report{Score: 90, Cause: workerload.Memory, MemoryAvailable: 1 << 50}
+	}}
 	remotetest.StartWorker(t, s, apitest.Root.Override(idle), scheduler.WithHandler(task, func(ctx context.Context, _ int) (frame int, _ error) {
 		scheduler.Current(ctx).Resume(&frame)
 		return frame, nil
@@ -84,12 +86,12 @@ func checkMove(t *testing.T, node bridge.TestOverrides, work func(context.Contex
 	if got, err := s.Explain(ctx, future.ID()); err != nil || !strings.Contains(got.Reason, want) {
 		t.Errorf("Explain = %q, %v, want %q", got.Reason, err, want)
 	}
-	var details string
+	var details strings.Builder
 	for e, err := range s.Events(ctx, scheduler.EventFilter{Run: future.ID()}) {
 		apitest.NoError(t, err)
-		details += e.Detail
+		details.WriteString(e.Detail)
 	}
-	if details != want {
-		t.Errorf("details of the events = %q, want %q", details, want)
+	if details.String() != want {
+		t.Errorf("details of the events = %q, want %q", details.String(), want)
 	}
 }
