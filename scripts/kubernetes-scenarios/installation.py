@@ -110,6 +110,13 @@ class Installation:
         service = {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec}
         self.kubectl("create", "--filename=-", stdin=json.dumps(service))
 
+    def delete(self) -> None:
+        # A namespace that still has pods lingers in proportion to their grace period.
+        self.kubectl("delete", "deployments,statefulsets", "--all", "--cascade=orphan")
+        self.kubectl("delete", "replicasets", "--all", "--cascade=orphan")
+        self.kubectl("delete", "pods", "--all", "--now")
+        self.kubectl("delete", "namespace", self.namespace, "--ignore-not-found")
+
     def use_release(self, revision: str, image: str) -> None:
         """Switches to the manifests of a Git revision, without those that need KEDA."""
         release = self.directory / "release"

@@ -89,7 +89,7 @@ def main() -> None:
             run(site, args)
         finally:
             if not args.keep:
-                site.kubectl("delete", "namespace", site.namespace, "--ignore-not-found")
+                site.delete()
 
 
 if __name__ == "__main__":
