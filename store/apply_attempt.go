@@ -327,7 +327,7 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 	return Result{}
 }
 
-// move records that the leader will preempt an attempt. The event follows when it ends.
+// move records that the leader will preempt an attempt.
 func (h *attemptCommandHandler) move(c *MoveRun) Result {
 	r := h.runs.leasedRun(c.Run, c.Move.Fence)
 	if r == nil {
@@ -335,7 +335,7 @@ func (h *attemptCommandHandler) move(c *MoveRun) Result {
 	}
 	n := r.mutableCopy()
 	n.More.Move = new(c.Move)
-	h.runs.replace(r, &n)
+	h.runs.publish(r, &n, EventSteps)
 	return Result{}
 }
 
