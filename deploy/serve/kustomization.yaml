@@ -7,8 +7,8 @@ configMapGenerator:
   - name: jobs
     files: [jobs/commands.conf, jobs/schedules.yaml]
     options: {disableNameSuffixHash: true} # an edit is reloaded, and restarts no node
-  # Workers have no volume for a last valid copy. Each edit gets a new name instead, so it
-  # starts a rollout, which an invalid file stops while the old workers keep the old one.
+  # Workers have no volume for a last valid copy. If they mount this ConfigMap instead, each
+  # edit starts a rollout, which an invalid file stops while the old workers keep the old one.
   - name: worker-jobs
     files: [jobs/commands.conf]
 patches:
@@ -32,4 +32,4 @@ patches:
             containers:
               - name: service
                 env: [{name: DRAIN_TIMEOUT, value: 1h}] # set both above your longest job
-            volumes: [{name: jobs, configMap: {name: worker-jobs}}]
+            volumes: [{name: jobs, configMap: {name: jobs}}] # or worker-jobs

@@ -126,6 +126,9 @@ def apply_commands(site: Installation, *extra: str) -> None:
     commands = ["{task: echo, shell: ':'}", "{task: hello, shell: ':'}", *extra]
     text = "commands:\n" + "".join(f"  - {command}\n" for command in commands)
     (site.directory / "deploy/serve/jobs/commands.conf").write_text(text)
+    manifest = site.directory / "deploy/serve/kustomization.yaml"
+    protected = manifest.read_text().replace("jobs}}] # or worker-jobs", "worker-jobs}}]")
+    manifest.write_text(protected)
     site.base = "deploy/serve"
     site.apply()
 
