@@ -5,11 +5,12 @@ import (
 	"errors"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
-func init() { notify.WithMail = func(c notify.MailChannel) any { return withMail(c) } }
+var _ = bridge.Register(bridge.Console[notify.MailChannel, scheduler.Option]{WithMail: withMail})
 
 // withMail is like [WithWebhook], but sends the alerts as plain text.
 func withMail(c notify.MailChannel) scheduler.Option {

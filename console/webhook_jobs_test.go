@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
@@ -46,7 +47,8 @@ type mailbox struct {
 
 func (b *mailbox) option() scheduler.Option {
 	recipients := func(task string) []string { return []string{task + "-owner@example.com"} }
-	return notify.WithMail(notify.MailChannel{Recipients: recipients, ConsoleURL: "https://console.invalid/ops", NewSender: func(*slog.Logger) notify.SendFunc {
+	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option]]().WithMail
+	return withMail(notify.MailChannel{Recipients: recipients, ConsoleURL: "https://console.invalid/ops", NewSender: func(*slog.Logger) notify.SendFunc {
 		return func(_ context.Context, m notify.Message) error {
 			if b.down.Load() {
 				return notify.ErrPaused
@@ -55,7 +57,7 @@ func (b *mailbox) option() scheduler.Option {
 			b.Add("%s%s", map[bool]string{true: "resolved: "}[m.Resolved], m.Title)
 			return nil
 		}
-	}}).(scheduler.Option)
+	}})
 }
 
 func TestLongJobs_FailureIsSentWithCommandAndOutput(t *testing.T) {

@@ -1,6 +1,7 @@
-// Package bridge converts between the root package's opaque public types and
-// their internal forms, for sibling packages such as console and outbox. It keeps
-// those conversions out of the public API. Operations belong on [node.Node].
+// Package bridge lets the module's packages call unexported functions of the root
+// package, worker/exec and console, which keeps those out of the public API. Most convert
+// opaque public types or build options. The rest are operations that need the root's
+// types, such as Replay and SendUpdate; any other operation belongs on [node.Node].
 package bridge
 
 import (
@@ -114,20 +115,4 @@ type TestOverrides struct {
 
 	Dispatch func(*dispatch.Config) // adjusts the dispatcher's configuration
 	Load     func() load.Report     // replaces the measured load, also of a remote worker
-}
-
-var registered any
-
-// Register gives other packages access, through c, to the root package's internals.
-// The root package calls it once, as "var _ = Register(...)", hence the empty result.
-func Register[S, O, C, F, R any](c PublicTypeConverters[S, O, C, F, R]) struct{} {
-	registered = c
-	return struct{}{}
-}
-
-// Of gives access to the internals of package scheduler, the module's root package.
-// It returns the functions that package scheduler passed to [Register]. It panics
-// if its type arguments differ from those of the Register call.
-func Of[S, O, C, F, R any]() PublicTypeConverters[S, O, C, F, R] {
-	return registered.(PublicTypeConverters[S, O, C, F, R])
 }

@@ -15,14 +15,3 @@ type Commands[Task, Program, Option any] struct {
 
 // ErrUserRequired means that a process running as root has a command without a user.
 var ErrUserRequired = errors.New("running as root requires a user for each command")
-
-var commands any
-
-// RegisterCommands is like [Register], for package exec.
-func RegisterCommands[T, P, O any](c Commands[T, P, O]) struct{} {
-	commands = c
-	return struct{}{}
-}
-
-// CommandsOf returns the functions that package exec passed to [RegisterCommands].
-func CommandsOf[T, P, O any]() Commands[T, P, O] { return commands.(Commands[T, P, O]) }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/notify/mail"
@@ -57,7 +58,8 @@ func (f *mailFixture) options(more ...scheduler.Option) []scheduler.Option {
 		return nil
 	}
 	channel := notify.MailChannel{Recipients: f.config.Recipients, NewSender: f.config.NewSender}
-	return append(more, notify.WithMail(channel).(scheduler.Option), scheduler.WithBackground(report))
+	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option]]().WithMail
+	return append(more, withMail(channel), scheduler.WithBackground(report))
 }
 
 // expect waits, and compares the mail about the problem with lines such as "ops firing".

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/notify/mail"
@@ -64,7 +65,8 @@ func (a *app) mailOptions(cfg *service.Config, env *service.Env, commands *taski
 		log.Warn("only commands with mail_to get mail; pass --mail-to for all other alerts")
 	}
 
-	return []scheduler.Option{notify.WithMail(notify.MailChannel{ConsoleURL: cfg.ConsoleURL, Recipients: config.Recipients, NewSender: config.NewSender}).(scheduler.Option)}, nil
+	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option]]().WithMail
+	return []scheduler.Option{withMail(notify.MailChannel{ConsoleURL: cfg.ConsoleURL, Recipients: config.Recipients, NewSender: config.NewSender})}, nil
 }
 
 func mailSender(env *service.Env) string {

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-var commands = bridge.CommandsOf[scheduler.Task[exec.Args, exec.Exit], exec.Program, scheduler.Option]()
+var commands = bridge.Lookup[bridge.Commands[scheduler.Task[exec.Args, exec.Exit], exec.Program, scheduler.Option]]()
 
 // programOption registers c's program. It is converted again for each attempt, because its
 // account and home directory may come and go.

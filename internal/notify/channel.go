@@ -25,7 +25,3 @@ type MailChannel struct {
 	Recipients func(task string) []string  // task is empty if the alert concerns none
 	NewSender  func(*slog.Logger) SendFunc // called once per goroutine that sends
 }
-
-// WithMail returns a scheduler.Option that sends alerts to a channel. Package console
-// sets it, which keeps the option out of the public API and SMTP out of the console.
-var WithMail func(MailChannel) any

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-var _ = bridge.RegisterCommands(bridge.Commands[scheduler.Task[Args, Exit], Program, scheduler.Option]{
+var _ = bridge.Register(bridge.Commands[scheduler.Task[Args, Exit], Program, scheduler.Option]{
 	PerAttempt: withCommandPerAttempt,
 	CheckHost: func(p Program) error {
 		_, _, err := resolve(&p)
