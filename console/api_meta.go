@@ -20,4 +20,6 @@ type Meta struct {
 	Retention string `json:"retention,omitempty"` // maximum age of finished runs; omitted if unlimited
 
 	Unauthenticated bool `json:"unauthenticated,omitempty"` // the console has no password, token or Authorize function
+
+	Release string `json:"release,omitempty"` // Escapement's version number on the serving node, such as 0.6.0
 }

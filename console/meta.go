@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/version"
 )
 
 type metadataHTTPHandler struct {
@@ -27,6 +28,7 @@ func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
 		Zone: internals.Node(h.sched).Zone(), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,
 	}
+	m.Release = version.Release
 	m.Unauthenticated = h.config.localOnly()
 	if age := internals.Node(h.sched).RetentionPeriod(); age > 0 {
 		m.Retention = age.String()

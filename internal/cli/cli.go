@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/version"
 )
 
 // Env is the process environment of a command.
@@ -131,12 +132,13 @@ func (a *app) setOutput(format string) error {
 	return nil
 }
 
-// buildVersion returns the tool's module version, which is "(devel)" in a checkout.
+// buildVersion returns the version of the program, which may be an application's.
 func buildVersion() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
+	var main debug.Module
+	if info, ok := debug.ReadBuildInfo(); ok {
+		main = info.Main
 	}
-	return "(devel)"
+	return version.Of(main)
 }
 
 func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {

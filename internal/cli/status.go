@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/version"
 )
 
 func (a *app) statusCommand() *cobra.Command {
@@ -189,7 +190,10 @@ func (a *app) versionCommand() *cobra.Command {
 		versions := struct {
 			Client string `json:"client"`
 			Server string `json:"server,omitempty"`
-		}{Client: buildVersion()}
+
+			ClientRelease string `json:"client_release"`
+			ServerRelease string `json:"server_release,omitempty"`
+		}{Client: buildVersion(), ClientRelease: version.Release}
 
 		target, err := a.client.selectContext()
 		if err == nil && target.URL != "" {
@@ -198,11 +202,22 @@ func (a *app) versionCommand() *cobra.Command {
 				if json.Unmarshal(jsonField(meta, "version"), &versions.Server) != nil || versions.Server == "" {
 					versions.Server = "unknown"
 				}
+				_ = json.Unmarshal(jsonField(meta, "release"), &versions.ServerRelease) // absent before 0.6.0
 			}
 		}
-		if err := a.print(versions, details()); err != nil {
+		if err := a.print(versions, details("client_release", "server_release")); err != nil {
 			return err
 		}
+		a.noteRelease("tool", versions.Client, versions.ClientRelease)
+		a.noteRelease("node", versions.Server, versions.ServerRelease)
 		return err
 	})
+}
+
+// noteRelease prints the release of a program whose version does not show it. It uses
+// standard error, because scripts parse the lines on standard output.
+func (a *app) noteRelease(program, build, release string) {
+	if release != "" && !a.json && !strings.HasPrefix(build, "v"+release) {
+		a.notef("The %s is built with Escapement %s.", program, release)
+	}
 }

@@ -417,6 +417,7 @@ export type Meta = {
   node: string;
   now: string;
   read_only: boolean;
+  release?: string;
   retention?: string;
   title?: string;
   unauthenticated?: boolean;

@@ -584,6 +584,7 @@ export const zh = {
   'already compensated': '已补偿',
   'To cancel': '将取消',
   'Unfinished runs': '未结束的运行',
+  'Escapement version': 'Escapement 版本',
   'Storage format level': '存储格式级别',
   'Log entries applied': '已应用的日志条目',
   'Clock accuracy': '时钟误差',

@@ -87,6 +87,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
+		{Path: "internal/version"},
 		{Path: "internal/textparse", Pure: true},
 		{Path: "internal/httpbind"},
 
@@ -223,7 +224,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/version", "internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

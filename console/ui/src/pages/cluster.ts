@@ -8,7 +8,7 @@ import { mark } from '../marks';
 import { button, facts, failed, input, link, note, pageHead, Since, snippet, waiting, when } from '../parts';
 import { problemSentence, sentence } from '../reasons';
 import { asOf, mount, to } from '../router';
-import { can, has as hasFeature } from '../session';
+import { can, has as hasFeature, meta } from '../session';
 import { goDuration, ms, span } from '../time';
 import type { Cluster as Answer, Need, Node, Worker } from '../types';
 import { type Key, num, size, t, tn, tx } from '../words';
@@ -52,6 +52,7 @@ export function Cluster() {
     h(
       'section.section',
       facts(
+      !!meta.value?.release && ['Escapement version', meta.value.release],
       !!health.applied && ['Log entries applied', h('span.num', num(health.applied))],
       !!health.level && ['Storage format level', num(health.level)],
       ),

@@ -1,0 +1,27 @@
+// Package version identifies the release that this source tree belongs to.
+package version
+
+import (
+	"runtime/debug"
+	"strings"
+)
+
+// Release is the number of this release. It is a constant because Go's build information
+// has no number in a checkout, or for a commit without a tag.
+const Release = "0.6.0"
+
+const module = "github.com/escapement-go/scheduler"
+
+// Of returns the version of a program's main module. A version that Go has recorded is
+// returned unchanged, so that scripts can pass it to "go install". Without one,
+// Escapement's own commands report the release, and applications "(devel)".
+func Of(main debug.Module) string {
+	switch {
+	case main.Version != "" && main.Version != "(devel)":
+		return main.Version
+	case strings.HasPrefix(main.Path+"/", module+"/"):
+		return "v" + Release + "+devel"
+	default:
+		return "(devel)"
+	}
+}
