@@ -46,7 +46,7 @@ func (d Demand) MarshalJSON() ([]byte, error) {
 
 // Slots returns the total concurrency, including current runs, needed to start all
 // ready and upcoming runs within the given time. If there is no estimate of the ready
-// work yet, it asks for twice the current concurrency unless a limit is reached.
+// work yet, it returns twice the current concurrency unless a limit is reached.
 func (d Demand) Slots(within time.Duration) int {
 	if within <= 0 {
 		return d.Running
@@ -77,7 +77,7 @@ func (s *Scheduler) DemandAhead(ctx context.Context, lead time.Duration) (list [
 		return nil, err
 	}
 
-	// In this order, a run that becomes due meanwhile is not missed.
+	// In this order, a run that becomes due between the two reads is not missed.
 	var ahead map[string]upcoming.Work
 	if lead > 0 {
 		if ahead, err = componentsOf(s).node.Peers.Upcoming(ctx, lead); err != nil {

@@ -1,7 +1,7 @@
 package scheduler
 
-// This file keeps programs written against release a39920b working.
-// docs/compatibility.md lists the names that could not be kept.
+// This file keeps programs written against release 0.1.0 working.
+// docs/upgrading.md lists the names that could not be kept.
 
 import (
 	"context"
@@ -26,7 +26,7 @@ const DefaultAttempts = 25
 const DefaultMaxPayload = defaultMaxPayload
 
 // DefaultDrainTimeout is how long shutdown waited for handlers by default in an earlier
-// release (commit a39920b). The default is now five seconds.
+// release (0.1.0). The default is now five seconds.
 //
 // Deprecated: Pass a duration to [WithDrainTimeout].
 const DefaultDrainTimeout = 30 * time.Second

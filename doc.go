@@ -137,7 +137,7 @@
 //
 // Programs written against a release keep working: names are deprecated, never
 // removed or changed. Data stored by a release opens in every later one. See
-// docs/compatibility.md for the details and upgrade steps.
+// docs/compatibility.md for the details, and docs/upgrading.md for the steps.
 //
 // A feature that requires a format level returns [ErrFormatLevel] until every
 // node of the cluster has been upgraded to support it.

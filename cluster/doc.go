@@ -10,6 +10,9 @@
 // background, and tracks leadership. It shields its callers from disk faults
 // and from known defects of the Raft library; see DESIGN.md.
 //
+// A follower never fills Raft's apply queue, so waiting for a flush cannot block
+// heartbeats.
+//
 // # Shutdown
 //
 // [Node.Shutdown] rejects new calls, gives up leadership, waits for in-flight

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// backlogAlertAge is how long a run may be ready before its queue raises an alert.
+// backlogAlertAge is the time that a run may be ready before its queue raises an alert.
 const backlogAlertAge = time.Minute
 
 func queueAlerts(in *alertRuleInput) (alerts []Need) {

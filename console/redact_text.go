@@ -42,7 +42,7 @@ func maskText(text string) string {
 }
 
 // maskDiagnostic masks the secrets in one of the scheduler's own errors about a file,
-// which puts what it copies from that file in quotes.
+// which quotes any text copied from that file.
 func maskDiagnostic(text string) string {
 	return maskSecrets(quotation.ReplaceAllStringFunc(text, maskText), literalAssignment)
 }

@@ -68,7 +68,7 @@ func (d dataDirReader) nodeID() string {
 }
 
 // mayBeLegacy reports whether the directory may be from the first release
-// (a39920b), because it lacks the files that later releases write. Such a directory
+// (0.1.0), because it lacks the files that later releases write. Such a directory
 // cannot be recovered from its Raft log alone: the first release applied entries
 // under different rules, and only state.db records which rules to use.
 func (d dataDirReader) mayBeLegacy() bool { return !d.hasAny("in-use-by", "starts") }

@@ -28,13 +28,13 @@ type App struct {
 	Name string
 
 	// Handlers are the options of nodes and workers, such as handlers, middleware and a
-	// codec. Declarations are those of nodes only, such as schedules, queues and hooks.
+	// codec. Declarations are options for nodes only, such as schedules, queues and hooks.
 	// Both override the flags and variables. Leave the data directory, node ID and cluster
 	// to those, since --statefulset and --commands also use them.
 	Handlers     []scheduler.Option
 	Declarations []scheduler.Option
 
-	// Flags, if set, are parsed with the standard flags, and replace those of the same name.
+	// Flags, if set, are parsed with the standard flags, and replace any with the same name.
 	Flags *flag.FlagSet
 
 	// Help is printed at the top of --help.

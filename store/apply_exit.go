@@ -70,7 +70,7 @@ func (e *ProcessExit) quarantine() *Quarantine {
 	return &Quarantine{Suspect: true, Guard: true, Group: e.Fence}
 }
 
-// chargeRevoked charges r for an attempt whose lease had ended before the record arrived.
+// chargeRevoked charges r for an attempt whose lease was revoked before the record arrived.
 func (h *attemptCommandHandler) chargeRevoked(r *Run, exit *ProcessExit) {
 	n := r.mutableCopy()
 	n.More.Lost = slices.Clone(r.More.Lost)

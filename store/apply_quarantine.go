@@ -10,7 +10,7 @@ const (
 	// maxRecentLosses limits [LossHistory].Recent, which every flush writes.
 	maxRecentLosses = 64
 
-	// minTaskSurvival is how long (ns) a process must survive with a task before a handler
+	// minTaskSurvival is the time (ns) that a process must survive with a task before a handler
 	// that returns clears the task. In a crash loop, some inputs may be fatal and others not.
 	minTaskSurvival = int64(10 * time.Second)
 )
@@ -76,7 +76,7 @@ func (r *Run) setQuarantine(q *Quarantine) {
 	}
 }
 
-// withholds reports whether a task is a suspect whose pause has not ended. It stops the
+// withholds reports whether a task is a suspect that is still paused. It stops the
 // leases that were proposed before the suspicion was stored.
 func (s *stateMachineContext) withholds(task string) bool {
 	if s.meta.Losses == nil {

@@ -30,13 +30,32 @@
 // Idle schedules and pending runs may be packed once they are on disk: they are
 // kept encoded and decoded on demand.
 //
+// # Scheduling invariants
+//
+//   - Ticks, catch-up ticks, backfills, manual runs and retries all pass through
+//     Schedule.checkOverlap. Pending ticks are stored as spans, so a long outage takes
+//     constant space.
+//   - Only table_task_defaults.go selects a task's defaults. A node applies them before it
+//     proposes a run, so the log holds complete options. The exception is AtMostOnce,
+//     which a lease adds if the session's handler declares it.
+//   - A tenant is stored as a queue, a lock is a run, and a broadcast is a workflow whose
+//     steps are pinned to worker sessions.
+//   - Only [Outcome.FailsCanary] decides whether an outcome counts against a canary, of a
+//     worker release or of a schedule. A lost attempt also needs evidence.
+//   - Ordered and MaxActive admit a run once, and never block it or its steps again.
+//   - A debounce key has one current run and at most one blocked follow-up. A lease
+//     freezes the input.
+//   - A canceled run keeps its ordered or debounce key until its handlers return or are
+//     lost; see State.BlocksKey.
+//
 // # Clocks
 //
 // The elapsed clock is monotonic and measures delays, backoff, leases, intervals,
 // expiry and retention. The wall clock is the proposer's time of day, is used for
 // cron expressions and absolute times, and may step either way. Both are int64
 // nanoseconds since the Unix epoch, written "ns elapsed" and "ns wall". The elapsed
-// clock starts at the wall time of the first entry.
+// clock starts at the wall time of the first entry. After a full restart, the downtime
+// expires nothing until the wall clock is confirmed; see [Leap].
 //
 // # Encoding
 //

@@ -15,10 +15,10 @@ import (
 // through the log once all members support the next one. The commands, fields
 // and [State.Apply] behavior of a released level never change.
 const (
-	Level1 = 1 // frozen at commit d5bda56b
-	Level2 = 2 // frozen at commit a098e0ee
-	Level3 = 3 // frozen at commit ce73d4f1
-	Level4 = 4 // frozen at commit 9bc8fd90
+	Level1 = 1 // frozen in release 0.2.0
+	Level2 = 2 // frozen in release 0.3.0
+	Level3 = 3 // frozen in release 0.4.0
+	Level4 = 4 // frozen in release 0.5.0
 	Level5 = 5
 )
 

@@ -10,7 +10,7 @@ import (
 // A Suspicion records what the leader concluded from a run's lost attempts. A process
 // takes all its runs with it, so a loss alone does not show which run is at fault.
 //
-// Suspect, Group, Struck and Confined are written only by release 9bc8fd90; see [Quarantine].
+// Suspect, Group, Struck and Confined are written only by release 0.5.0; see [Quarantine].
 // The record is obsolete while Run.Crashes is zero. It is immutable, and requires format
 // level 4.
 type Suspicion struct {

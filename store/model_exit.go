@@ -30,7 +30,7 @@ type LostAttempt struct {
 	Interrupted bool   `msg:"i,omitempty"` // counted in [Run].Interrupts
 	Blamed      bool   `msg:"b,omitempty"` // counted in [TaskCrashes]
 
-	// Error, if set, replaces that of the Attempt, whose outcome is then [OutcomeCrashed].
+	// Error, if set, replaces the error of the Attempt, whose outcome is then [OutcomeCrashed].
 	Error string `msg:"e,omitempty"`
 }
 

@@ -59,7 +59,7 @@ func (t *queueTable) oversizedReason(spec *Spec) string {
 	return fmt.Sprintf("the run uses %d %s, but the quota of tenant %q allows a run at most %d", use.N, use.Name, spec.Tenant, limit)
 }
 
-// Oversized returns the first of a run's resources that by itself exceeds a quota of the
+// Oversized returns the first of a run's resources that alone exceeds a quota of the
 // tenant whose effective limits are q, and that quota.
 func (q *Queue) Oversized(uses []Use) (use Use, limit int, found bool) {
 	for _, use := range uses {

@@ -11,7 +11,7 @@ import (
 )
 
 // addOnceFlag adds the smoke test that every example has; an application does not need it.
-// The returned context ends when the test has passed.
+// The returned context is canceled when the test has passed.
 func addOnceFlag(ctx context.Context, app *service.App) context.Context {
 	var once bool
 	app.Flags = flag.CommandLine

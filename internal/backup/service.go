@@ -1,5 +1,14 @@
 // Package backup writes periodic backups of a replica and archives the Raft log
 // between them, for point-in-time recovery. Package archive defines the files.
+//
+// Every restore creates a new cluster ID, and no two processes write the same object.
+// Backups are compared by log position and the order of restores, never by time.
+//
+// Directories and buckets share their rules, each of which has one owner:
+//
+//   - [Custodian] selects the history to which a node writes.
+//   - [Survey] selects the current history, which a restore reads.
+//   - [Retention] selects the expired backups, and only [Collect] deletes them.
 package backup
 
 import (

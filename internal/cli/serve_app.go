@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/service"
 )
 
-// A Service is what an application adds to the serve command. The public package service
+// A Service holds an application's additions to the serve command. The public package service
 // documents its fields. The zero value is "escapement serve".
 type Service struct {
 	Name, Help             string

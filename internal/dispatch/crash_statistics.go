@@ -27,7 +27,7 @@ const (
 	likelyBelow = 0.05 // worth delaying fragile runs for
 )
 
-// An observation is what the loss of a process shows about one run or task. Durations are
+// An observation is the evidence from a lost process about one run or task. Durations are
 // in ns.
 type observation struct {
 	run    *store.Run // for a task, one of its runs
@@ -97,7 +97,7 @@ func coincidence(q *store.Quarantine, others uint64) float64 {
 }
 
 // nextPause returns the pause (ns) after a lost trial. It grows only while a longer control
-// is likely to settle the question.
+// is likely to be conclusive.
 func nextPause(q *store.Quarantine, inconclusive bool, limit int64) int64 {
 	if minControl(q.Longest) > limit {
 		return minPause

@@ -1,12 +1,26 @@
 // Package dispatch decides, on the leader, when and where runs execute.
 //
-// Its data is derived: it is built from the replicated state at the start of a
-// leader term, updated from applied entries, and discarded when the term ends.
-// Only [lossTracker] and [failureTracker] hold observations that a new leader lacks.
+// Its queues and timers are derived: they are built from the replicated state at the
+// start of a leader term, updated from applied entries, and discarded when the term ends.
+// Its measurements are not, so a new leader starts without them. They include worker
+// losses ([lossTracker]), failure rates ([failureTracker]), heartbeats and tenants' usage.
 // Start reading at [Dispatcher], then prepare.go and applied.go.
 //
 // A schedule's armed tick is the next one to fire, [store.Schedule.Next]. Its
 // pending starts are the ticks and runs queued in [store.Schedule.Waiting].
+//
+// # Invariants
+//
+//   - The dispatcher is rebuilt after a panic or a failed audit (repair.go, audit.go).
+//     Only a fault that recurs at once halts the node. Tests fail on the first fault.
+//   - A pending run has no goroutine or runtime timer.
+//   - A blocked run reserves no permit, rate limit token or worker that another run
+//     could use.
+//   - A worker is penalized for failures only relative to others on the same task, and
+//     never loses runs that only it can execute.
+//   - A run is blamed for a lost process only on evidence or after controlled trials
+//     (crash_verdict.go). Only [trialPlanner] decides where suspects execute, and it
+//     delays no other run that could survive a crash.
 //
 // # Lock order
 //

@@ -19,7 +19,7 @@ const (
 	numMeasures
 )
 
-// load returns how fast the tenant's unweighted usage grows, in slots.
+// load returns the growth rate of the tenant's unweighted usage, in slots.
 func (t *tenantState) load(m usageMeasure) float64 {
 	slots := float64(t.permits[store.PlaceHeld])
 	if m == dominantShare && t.resources.share > slots {
@@ -59,7 +59,7 @@ func (f *fairShareScheduler) urgencyInGroup(w *runHeap, elapsed int64) runSortKe
 }
 
 // contestsResources reports whether a new run must enter the ready queue, so that its
-// tenant's dominant share is compared with those of the waiting tenants.
+// tenant's dominant share is compared with the waiting tenants' shares.
 func (f *fairShareScheduler) contestsResources(l *runStartCandidate) bool {
 	if l.group.measure != dominantShare || !f.contested() {
 		return false

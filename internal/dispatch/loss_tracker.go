@@ -16,7 +16,7 @@ const (
 	frequentLosses   = 3
 )
 
-// RecentLosses returns how many processes were lost, with no run as the cause, in the
+// RecentLosses returns the number of processes lost, with no run as the cause, in the
 // [RecentLossPeriod] before now (elapsed ns), and whether that is frequent. Simultaneous
 // losses, as in a power failure, are one event. h may be nil.
 func RecentLosses(h *store.LossHistory, now int64) (lost int, frequent bool) {
@@ -38,7 +38,7 @@ func RecentLosses(h *store.LossHistory, now int64) (lost int, frequent bool) {
 
 // A lossTracker gathers the facts of each [processLoss], and keeps its verdicts while the
 // leases end, which may take several entries. It is not derived from the state, so a new
-// leader judges the remaining leases by themselves.
+// leader judges the remaining leases separately.
 type lossTracker struct {
 	tracker *leaseTracker
 	absent  map[uint64]*absentWorker // by session
@@ -61,7 +61,7 @@ func (t *lossTracker) lead(st *store.State, elapsed int64) {
 	}
 }
 
-// leave records that a session has ended or lost its connection.
+// leave records that a session was closed or lost its connection.
 func (t *lossTracker) leave(ses *store.Session, elapsed int64) *absentWorker {
 	a := t.absent[ses.ID]
 	if a == nil {

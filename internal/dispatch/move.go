@@ -53,7 +53,7 @@ func (r *leaseTracker) moveRuns(e *logEntryBuilder) {
 }
 
 func (r *leaseTracker) moveFrom(e *logEntryBuilder, from *workerState, h *heartbeatHistory) {
-	// A run's memory is not measured, so assume an equal share of all that is in use.
+	// A run's memory is not measured, so assume an equal share of the worker's usage.
 	memory := h.last.MemoryUsed / uint64(max(min(from.held, from.effectiveSlots), 1))
 	targets := slices.DeleteFunc(slices.Clone(r.ready.index.workers), func(w *workerState) bool {
 		return !r.receives(r.heartbeatsOf(w.session), memory, e.elapsed)
@@ -89,7 +89,7 @@ func (r *leaseTracker) movableRuns(e *logEntryBuilder, w *workerState) (runs []*
 		if lease.session != w.session || run == nil || run.Fence != lease.fence {
 			continue
 		}
-		moved := run.More != nil && run.More.Move != nil && run.More.Move.Fence != run.Fence // a new leader may ask again
+		moved := run.More != nil && run.More.Move != nil && run.More.Move.Fence != run.Fence // a new leader may repeat the request
 		if !moved && victim.interruptible(run, e.elapsed) && e.st.PausedBy(run) == nil {
 			runs = append(runs, run)
 		}

@@ -25,7 +25,7 @@ type quotaReservation struct {
 	overtaken int            // runs with resources that have started ahead of it
 }
 
-// maxOvertakes is how many runs of equal priority may start ahead of a run before its
+// maxOvertakes limits the runs of equal priority that start ahead of a run before its
 // reservation applies to them. Most runs fit by then, so little of the quota sits idle.
 const maxOvertakes = 8
 

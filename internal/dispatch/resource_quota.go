@@ -79,7 +79,7 @@ func (l *runStartCandidate) quotaReason() string {
 	return reason
 }
 
-// runsWithinQuota returns how many more runs with these resources t may execute at once,
+// runsWithinQuota returns the number of additional runs with these resources that t may execute at once,
 // if planned is in use besides its leases.
 func (t *tenantState) runsWithinQuota(uses []store.Use, planned map[string]int) int {
 	if _, _, oversized := t.Oversized(uses); oversized {

@@ -15,7 +15,7 @@ const (
 	poorHealth = 30 // below this, a worker is used only as a last resort
 
 	// minHeartbeatHealth keeps heartbeats from making a worker's health poor, since the
-	// network or the leader may be what is slow.
+	// network or the leader may cause the delay.
 	minHeartbeatHealth = 40
 )
 
@@ -67,7 +67,7 @@ func (h *heartbeatHistory) record(b Heartbeat, elapsed int64) {
 	h.goodSince = since(b.Score >= goodHealth, h.goodSince)
 }
 
-// health combines the score that the worker reported with those of its heartbeats.
+// health combines the score that the worker reported with its heartbeat scores.
 func (h *heartbeatHistory) health() load.Report {
 	r := load.Report{Score: fullHealth}
 	if h.last.Score > 0 {

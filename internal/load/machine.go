@@ -91,7 +91,7 @@ func (c cpuCounters) pressureSince(before cpuCounters, seconds float64) float64 
 	return min(contended, ownBusy) / max(c.cpus, 1)
 }
 
-// readCPU returns the counters of the cgroup with the lowest quota, or those of the machine
+// readCPU returns the counters of the cgroup with the lowest quota, or the machine's
 // if no quota is below the number of CPUs that the process may use.
 func (m *machineSampler) readCPU() cpuCounters {
 	c := m.readMachineCPU()

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// An OOMCount is the number of processes that the kernel's OOM killer has ended in a cgroup.
+// An OOMCount is the number of processes that the kernel's OOM killer has killed in a cgroup.
 type OOMCount struct {
 	Cgroup string `json:"cgroup"` // differs if the cgroup is created again; empty if unknown
 	Kills  uint64 `json:"kills"`
@@ -27,7 +27,7 @@ var ownOOMCounter = sync.OnceValues(func() (file, cgroup string) {
 	return file, disk.Identity(path.Dir(file))
 })
 
-// OOMKills returns the count of this process's cgroup, or zero if it has none.
+// OOMKills returns the count of this process's cgroup, or zero if it is unavailable.
 func OOMKills() OOMCount {
 	file, cgroup := ownOOMCounter()
 	kills, ok := readOOMCounter(os.DirFS("/"), file)

@@ -19,7 +19,7 @@ const (
 	manySlots = 8
 
 	// Attempts are overdue at overdueFactor times the longest of their task's latest
-	// successes, or at firstAttemptLimit if it has none.
+	// successes, or at firstAttemptLimit if the task never succeeded.
 	overdueFactor     = 2
 	firstAttemptLimit = 30 * time.Minute
 	sampledSuccesses  = 100
@@ -52,7 +52,7 @@ func (d *troubleDetector) checkSlots(ctx context.Context) []health.Problem {
 		switch usual := d.durations.longest(ctx, d.replica, task); {
 		case w.For >= overdueAfter(usual):
 			overdue = append(overdue, p)
-		case usual == 0 && len(undecided) < health.MaxListed: // slow and hung attempts still look alike
+		case usual == 0 && len(undecided) < health.MaxListed: // slow and hung attempts are still indistinguishable
 			p.Severity = health.Info
 			undecided = append(undecided, p)
 		}
@@ -60,7 +60,7 @@ func (d *troubleDetector) checkSlots(ctx context.Context) []health.Problem {
 	return append(health.Summarize(overdue, health.MoreSlotHolders), undecided...)
 }
 
-// horizon returns how long after the last log entry a new problem can appear.
+// horizon returns the period after the last log entry in which a new problem can appear.
 func (d *troubleDetector) horizon() time.Duration {
 	horizon := failing.MaxWait
 	for _, usual := range d.durations.byTask {

@@ -49,7 +49,7 @@ type upcomingEstimator struct {
 	triggers *TriggerService
 
 	mu       sync.Mutex
-	recorded map[string]time.Duration // durations from the history, by task; 0 if it has none
+	recorded map[string]time.Duration // durations from the history, by task; 0 if unknown
 	expires  int64                    // of recorded, elapsed ns
 }
 
@@ -102,7 +102,7 @@ func (e *upcomingEstimator) setDurations(sources []upcoming.Source, recent map[s
 	}
 }
 
-// readDurations returns the median duration of the tasks that have succeeded lately.
+// readDurations returns the median duration of the tasks that succeeded recently.
 func (e *upcomingEstimator) readDurations(tasks []string, now store.Moment) map[string]time.Duration {
 	ctx, cancel := context.WithTimeout(context.Background(), durationTimeout) //nolint:forbidigo // all callers share the result
 	defer cancel()

@@ -43,7 +43,7 @@ const (
 // a process must be able to work without a record. Calls of Previous, Start and Stop must
 // not overlap, and do nothing on a nil *Recorder.
 type Recorder struct {
-	id  string // tells its labels from those of other recorders in the process
+	id  string // makes its labels unique within the process
 	dir string
 	log *slog.Logger
 
@@ -60,7 +60,7 @@ func New(dir string, log *slog.Logger) *Recorder {
 	return &Recorder{id: strconv.FormatUint(rand.Uint64(), 36), dir: dir, log: log}
 }
 
-// Previous returns how the directory's previous process died, and the ID of its cluster.
+// Previous returns the exit record and cluster ID of the directory's previous process.
 // It returns nil after a clean shutdown, and once [Recorder.Start] has replaced the record.
 func (r *Recorder) Previous() (exit *store.ProcessExit, cluster string) {
 	if r == nil || r.status != nil {

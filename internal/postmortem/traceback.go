@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Size limits of the texts in a [store.ProcessExit], in bytes.
+// Size limits of the strings in a [store.ProcessExit], in bytes.
 const (
 	MaxReport  = 4 << 10
 	MaxSummary = 512
@@ -31,7 +31,7 @@ var sharedCreators = []string{
 	"database/sql.",
 }
 
-// allocators lists the functions of the runtime that throw when the system refuses memory.
+// allocators lists the functions of the runtime that throw when an allocation fails.
 var allocators = []string{
 	"runtime.sysMapOS", "runtime.sysUsedOS", "runtime.(*mcache).allocLarge", "runtime.(*mcache).refill",
 	"runtime.(*mheap).sysAlloc", "runtime.(*pageAlloc).grow", "runtime.stackalloc", "runtime.stackpoolalloc",

@@ -17,7 +17,7 @@ import (
 // unlimited is the amount that only overrides an inherited limit.
 const unlimited = math.MaxInt32
 
-// Encode returns the encoding of limits, which is empty if there are none.
+// Encode returns the encoding of limits, which is empty for no limits.
 func Encode(limits map[string]int) string {
 	var text strings.Builder
 	for _, resource := range slices.Sorted(maps.Keys(limits)) {
@@ -39,7 +39,7 @@ func All(limits string) iter.Seq2[string, int] {
 	}
 }
 
-// Limit returns the limit on a resource, or [math.MaxInt] if there is none.
+// Limit returns the limit on a resource, or [math.MaxInt] if it is unlimited.
 func Limit(limits, resource string) int {
 	for name, n := range All(limits) {
 		if name == resource && n != unlimited {

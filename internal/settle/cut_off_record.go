@@ -11,12 +11,12 @@ import (
 
 // A cutOffRecord holds, by digest, when each truncated text was first read. It is saved
 // because a restarted process has no earlier version from which to recognize one. The
-// texts themselves may contain passwords.
+// files themselves may contain passwords.
 type cutOffRecord map[string]time.Time
 
 func digest(text []byte) string { return fmt.Sprintf("%x", sha256.Sum256(text)) }
 
-// loadCutOff reads the record of the previous process. A damaged one delays nothing.
+// loadCutOff reads the record of the previous process. A corrupt one delays nothing.
 func (t *Tracker) loadCutOff() {
 	if data, err := os.ReadFile(t.StateFile); err == nil {
 		_ = json.Unmarshal(data, &t.cutOff)

@@ -114,7 +114,7 @@ func (t *Tracker) reasonToWait(old, v version) string {
 	return fmt.Sprintf("it ends in the middle of a line, so it is applied only after %v without a change (add a final newline if it is complete)", delay)
 }
 
-// delay returns how long v must stay unchanged, once closed, before it replaces old.
+// delay returns the time that v must stay unchanged, once closed, before it replaces old.
 func (t *Tracker) delay(old, v version) time.Duration {
 	if _, recorded := t.cutOff[digest(v.text)]; recorded {
 		return truncatedDelay
@@ -130,7 +130,7 @@ func Truncated(old, text []byte) bool {
 	return EndsMidLine(text) && cutOffDelay(old, text) == truncatedDelay
 }
 
-// cutOffDelay returns how long to wait before text, which ends in mid-line, replaces old.
+// cutOffDelay returns the delay before text, which ends in mid-line, replaces old.
 func cutOffDelay(old, text []byte) time.Duration {
 	end := lastLine(text)
 	if bytes.Equal(end, lastLine(bytes.TrimRight(old, "\r\n"))) {

@@ -9,15 +9,15 @@ import (
 
 const zfsSuperMagic = 0x2fc12fc1
 
-// localFilesystems refuse a read lease only because of a writer. NFS and SMB also refuse
+// localFilesystems deny a read lease only because of a writer. NFS and SMB also deny
 // one that the server has not delegated.
 var localFilesystems = []uint32{
 	unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC,
 	unix.TMPFS_MAGIC, unix.OVERLAYFS_SUPER_MAGIC, zfsSuperMagic,
 }
 
-// hasWriter reports whether any process is known to have path open for writing. It asks
-// for a read lease, which requires owning the file or CAP_LEASE; see fcntl(2).
+// hasWriter reports whether any process is known to have path open for writing. It
+// requests a read lease, which requires owning the file or CAP_LEASE; see fcntl(2).
 func hasWriter(path string) bool {
 	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {

@@ -51,7 +51,7 @@ type Store struct {
 // Open opens and locks the database in dir, creating both if necessary. It reads no
 // sealed file, and all of state.db once unless [Options].DeferChecks is set.
 //
-// A database from the first release (commit a39920b) is migrated in place. Open converts
+// A database from the first release (0.1.0) is migrated in place. Open converts
 // its schedules and queues in one transaction; if that fails, the content is unchanged. Runs and
 // events are converted on read, until [Store.Maintain] has rewritten them.
 //

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// recordLateResults handles the reports whose leases had ended, as marked in late, and
+// recordLateResults handles the reports whose leases were revoked, as marked in late, and
 // returns the indexes of those that it discards. sender is the worker's name, or empty if
-// the cluster has forgotten its session. If ctx ends first, a repeated call does the rest.
+// the cluster has forgotten its session. If ctx is done first, a repeated call does the rest.
 func (w workersServer) recordLateResults(ctx context.Context, sender string, reports []store.Report, late []bool) (discarded []uint32, _ error) {
 	if len(late) == 0 {
 		return nil, nil

@@ -44,7 +44,7 @@ func decodeExit(m *pb.ProcessExit) (*store.ProcessExit, error) {
 	return exit, errors.Join(runspec.CheckName("task name", m.Task), runspec.CheckName("queue name", m.Queue))
 }
 
-// previousExit returns the record in q, or nil if there is none that can be stored. An
+// previousExit returns the record in q, or nil if it is missing or cannot be stored. An
 // unusable record is only logged: rejecting it would keep the worker from ever starting.
 func (w workersServer) previousExit(ctx context.Context, q *pb.OpenRequest) (*store.ProcessExit, error) {
 	if q.PreviousExit == nil {

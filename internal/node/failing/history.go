@@ -10,7 +10,7 @@ import (
 
 const maxCountedRuns = 1000
 
-// Recent describes a job's latest failures, for users who are told of each one.
+// Recent describes a job's latest failures, for notifications that report each one.
 type Recent struct {
 	// Run is the newest run that failed in the period, or else one that is being retried, or
 	// else the last of the job's [Verdict].Streak. It is nil if there is nothing to report.

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// MaxWait is how long a run may wait for a retry or a slot before it is reported. It
+	// MaxWait is the time that a run may wait for a retry or a slot before it is reported. It
 	// leaves time to notify within 15 minutes.
 	MaxWait = 10 * time.Minute
 
@@ -99,7 +99,7 @@ func keepsFailing(f *store.Failing, wall, elapsed int64) bool {
 }
 
 // DelayedRuns yields the unfinished runs of sc that are older than [store.LongFailure],
-// and the steps that they wait for. It omits those of paused workflows.
+// and the steps that they wait for. It omits paused workflows' runs.
 func DelayedRuns(st *store.State, sc *store.Schedule, wall int64) iter.Seq[*store.Run] {
 	return func(yield func(*store.Run) bool) {
 		for _, id := range sc.Live[:min(len(sc.Live), maxCheckedRuns)] {

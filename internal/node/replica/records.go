@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Record returns a record from this node's state, or the zero value if there is none.
+// Record returns a record from this node's state, or the zero value if it is missing.
 // The caller must not modify its data.
 func (r *Replica) Record(space, key string) (record store.Record) {
 	r.View(func(st *store.State) {
@@ -20,7 +20,7 @@ func (r *Replica) Record(space, key string) (record store.Record) {
 }
 
 // UpdateRecord replaces a record's data with the result of change by compare-and-swap,
-// so it may call change repeatedly. Nil data stands for a missing record, in both
+// so it may call change repeatedly. Nil data means a missing record, in both
 // directions. It writes nothing if the data in this node's state is unchanged.
 func (r *Replica) UpdateRecord(ctx context.Context, space, key string, change func(old []byte) ([]byte, error)) error {
 	for {

@@ -131,7 +131,7 @@ func (q *queueLoad) allowed(queue *store.QueueStats) int {
 	return min(total, q.room(queue.Rate, queue.Leased-queue.Yielded, queue.Limit, queue.MaxActive))
 }
 
-// room returns the concurrency that a rate sustains and that limits leave beside busy runs.
+// room returns the concurrency that a rate sustains and that limits allow in addition to busy runs.
 func (q *queueLoad) room(rate store.Rate, busy int, limits ...uint32) int {
 	n := rate.RoomUntil(0, 0, int64(q.longest))
 	for _, limit := range limits {

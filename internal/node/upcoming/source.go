@@ -105,7 +105,7 @@ func (s *Source) starts(now, end int64, maxTicks int) iter.Seq[int64] {
 	}
 }
 
-// nextTick returns the next tick that starts a run, if that of tick ends at finish.
+// nextTick returns the next tick that starts a run, if tick's run completes at finish.
 func (s *Source) nextTick(tick, finish int64) int64 {
 	switch trigger := &s.schedule.Trigger; {
 	case trigger.Kind == store.TriggerDelay:

@@ -101,7 +101,7 @@ func transmit(session *smtp.Client, msg *gomail.Msg) error {
 		return err
 	}
 
-	// A relay may bounce mail that asked for SMTPUTF8 if the next server lacks it.
+	// A relay may bounce mail that requires SMTPUTF8 if the next server lacks it.
 	session.SkipSMTPUTF8(!strings.ContainsFunc(from+to[0], func(r rune) bool { return r > unicode.MaxASCII }))
 
 	if err := within(session, commandTimeout, func() error { return session.Mail(from) }); err != nil {
@@ -132,7 +132,7 @@ func writeData(session *smtp.Client, msg *gomail.Msg) error {
 	return err
 }
 
-// within runs one SMTP command. A permanent refusal wraps [notify.ErrRejected].
+// within runs one SMTP command. A permanent error wraps [notify.ErrRejected].
 func within(session *smtp.Client, timeout time.Duration, command func() error) error {
 	if err := session.UpdateDeadline(timeout); err != nil {
 		return err

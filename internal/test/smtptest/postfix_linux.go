@@ -131,7 +131,7 @@ func (p *Postfix) configure(settings []string) {
 }
 
 func (p *Postfix) control(verb string) {
-	out, err := exec.Command("postfix", "-c", filepath.Join(p.dir, "etc"), verb).CombinedOutput() //nolint:noctx // stop runs after the test's context ends
+	out, err := exec.Command("postfix", "-c", filepath.Join(p.dir, "etc"), verb).CombinedOutput() //nolint:noctx // stop runs after the test's context is canceled
 	if err != nil {
 		p.must(fmt.Errorf("postfix %s: %w\n%s%s", verb, err, out, p.Log()))
 	}

@@ -20,7 +20,7 @@ var (
 	fatalWorkflow = scheduler.NewJob[time.Duration]("fatal-workflow") // its healthy step takes that long
 )
 
-// fatalHandlers returns the handlers with which process i asks to be killed.
+// fatalHandlers returns the handlers with which process i requests its own termination.
 func (f *fleet) fatalHandlers(i int) []scheduler.Option {
 	doom := func(ctx context.Context) {
 		select {

@@ -48,7 +48,7 @@ func TestLongOverload_MovesRunOffBusyMachine(t *testing.T) {
 }
 
 // checkMove starts a run that calls work on a node, and expects it to finish on a remote
-// worker, which stands for an idle machine.
+// worker, which simulates an idle machine.
 func checkMove(t *testing.T, node bridge.TestOverrides, work func(context.Context)) {
 	task := scheduler.NewTask[int, int]("render", scheduler.Preemptible(), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	ctx := apitest.Context(t)

@@ -26,7 +26,7 @@ var (
 )
 
 // runRelay continues as new twice. The last run replies to one request, and then succeeds
-// or fails as a signal says.
+// or fails, depending on a signal.
 func runRelay(ctx context.Context, leg int) (int, error) {
 	scheduler.Current(ctx).Logger().Info("running")
 	if err := errors.Join(relayLegs.Append(ctx, leg), scheduler.Publish(ctx, leg)); err != nil {
