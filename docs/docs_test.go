@@ -101,7 +101,7 @@ var (
 )
 
 func TestDocs_LinksResolve(t *testing.T) {
-	others := []string{"../README.md", "../README.zh-CN.md", "../CONTRIBUTING.md", "../ARCHITECTURE.md", "../bench/README.md"}
+	others := []string{"../README.md", "../README.zh-CN.md", "../CONTRIBUTING.md", "../ARCHITECTURE.md", "../CHANGELOG.md", "../SECURITY.md", "../bench/README.md"}
 	for _, page := range append(pages(t), others...) {
 		for _, found := range link.FindAllStringSubmatch(readProse(t, page), -1) {
 			target, anchor := page, found[2]
