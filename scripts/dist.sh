@@ -3,7 +3,7 @@
 #
 # Builds escapement and escapement-advisor for each platform, and writes the archives
 # and SHA256SUMS to DIR. The archive for this machine is also unpacked and tried.
-# VERSION names the archives; the default is from git describe.
+# VERSION names the archives; the default is the release number and the commit.
 set -euo pipefail
 
 : "${2:?usage: dist.sh DIR GOOS/GOARCH...}"
@@ -13,7 +13,8 @@ shift
 cd "$(dirname "$0")/.."
 
 GO=${GO:-go}
-version=${VERSION:-$(git describe --tags --always --dirty --match 'v[0-9]*')}
+release=$(sed -n 's/^const Release = "\(.*\)"$/\1/p' internal/version/version.go)
+version=${VERSION:-v$release-$(git describe --always --dirty --exclude '*')}
 modified=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 native=$("$GO" env GOHOSTOS)/$("$GO" env GOHOSTARCH)
 

@@ -28,16 +28,10 @@ quietly() {
   "$@" >"$work/output" 2>&1 || fail "$* failed:"$'\n'"$(grep -v '^go: downloading' "$work/output")"
 }
 
-# Publishes HEAD in an untagged repository. Tags are added only if the version
-# that ai requires is based on one; @latest then no longer selects HEAD.
+# Publishes HEAD in an untagged repository.
 publish() {
   git init -q --bare -b main "$work/origin.git"
   git -C "$work/origin.git" fetch -q --no-tags "$repo" HEAD:main
-  query=latest
-  if [[ $(git show HEAD:ai/go.mod) != *"$root v0.0.0"* ]]; then
-    git -C "$work/origin.git" fetch -q "$repo" 'refs/tags/v*:refs/tags/v*'
-    query=main
-  fi
 }
 
 # Usage: install_module SOURCE MODULE_DIR
@@ -86,7 +80,7 @@ install_module() {
 # A static proxy cannot resolve branches, so zips use the version Git selected.
 version_query() {
   if [ "$1" = git ]; then
-    echo "$query"
+    echo latest
   else
     grep -o "$2 v[^ ]*" "$work/git/${2##*/}/go.mod" | cut -d ' ' -f 2
   fi

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Usage: pin-root.sh REVISION
 #
-# Makes the ai module require the root module at REVISION, a tag or a commit on
-# main. The version is computed locally, so the commit need not be pushed yet.
+# Makes the ai module require the root module at REVISION, a commit on main.
+# The version is computed locally and based on no tag, so it resolves whether or not
+# tags are pushed. tag-releases.sh replaces it in the tagged versions of ai.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -15,15 +16,7 @@ fi
 
 # See https://go.dev/ref/mod#pseudo-versions.
 suffix=$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=%cd "$commit")-${commit:0:12}
-if ! tag=$(git describe --tags --abbrev=0 --match 'v[0-9]*' "$commit" 2>/dev/null); then
-  version=v0.0.0-$suffix
-elif [ "$(git rev-parse "$tag^{commit}")" = "$commit" ]; then
-  version=$tag
-elif [[ $tag == *-* ]]; then
-  version=$tag.0.$suffix
-else
-  version=${tag%.*}.$((${tag##*.} + 1))-0.$suffix
-fi
+version=v0.0.0-$suffix
 
 "${GO:-go}" -C ai mod edit -require="github.com/escapement-go/scheduler@$version"
 echo "ai requires the root module at $version"
