@@ -9,7 +9,7 @@ export GO
 export GOLANGCI_LINT_CACHE ?= $(CURDIR)/.cache/golangci-lint
 
 # The releases to compare with and to upgrade from, newest first. The first release,
-# a39920b, supports neither; its data is tested in internal/test/releasedata.
+# 0.1.0, supports neither; its data is tested in internal/test/releasedata.
 BASELINE ?= 9bc8fd90 ce73d4f1 a098e0ee d5bda56b
 RELEASE := $(firstword $(BASELINE))
 
@@ -17,9 +17,18 @@ RELEASE := $(firstword $(BASELINE))
 PUBLIC_MODULES := . ai
 MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser integration outbox/outboxtest scripts/compat
 
+FIRST_TARGETS := demo test test-long fmt lint generate check stress compat bench
+
+describe = awk -F ':.*\#\# ' '/^$(1):.*\#\# / {printf "  %-22s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
 .PHONY: help
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: ## list the targets that a contributor needs first
+	@$(foreach target,$(FIRST_TARGETS),$(call describe,$(target));)
+	@echo 'Run "make help-all" for the others.'
+
+.PHONY: help-all
+help-all: ## list all targets
+	@$(call describe,[a-z-]+)
 
 # Omitting inlining and debug information shortens the first build.
 .PHONY: demo
@@ -67,7 +76,7 @@ tidy-check: ## fail if a go.mod or go.sum is not tidy
 	@set -e; for m in $(MODULES); do $(GO) -C $$m mod tidy -diff; done
 
 .PHONY: typescript
-typescript: ## lint and type-check TypeScript files added after d5bda56b (needs npm)
+typescript: ## lint and type-check TypeScript files added after 0.2.0 (needs npm)
 	@scripts/typescript-check.sh
 
 .PHONY: archtest
