@@ -108,6 +108,9 @@ type enqueueRequest struct {
 	Meta      map[string]string `json:"meta,omitempty"`         // searchable key-value pairs
 	ID        scheduler.RunID   `json:"id,omitzero"`            // a UUIDv7; takes precedence over Idempotency-Key
 
+	Requires    map[string][]string `json:"requires,omitempty"`    // worker labels and their accepted values; a label without values accepts any
+	Preemptible bool                `json:"preemptible,omitempty"` // a critical run may interrupt this one and take its slot
+
 	Debounce         string `json:"debounce,omitempty"`           // merge requests with this key into one run with the last input
 	DebounceDelay    string `json:"debounce_delay,omitempty"`     // time from the last debounced request to the run; default 0s
 	DebounceMaxDelay string `json:"debounce_max_delay,omitempty"` // maximum time from the first debounced request to the run

@@ -213,6 +213,10 @@ func (req *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	add(req.Unique != "", scheduler.Unique(req.Unique))
 	add(req.Debounce != "" && req.DebounceDelay == "", scheduler.Debounce(req.Debounce, 0))
 	add(!req.ID.IsZero(), scheduler.WithID(req.ID))
+	add(req.Preemptible, scheduler.Preemptible())
+	for label, values := range req.Requires {
+		opts = append(opts, scheduler.Requires(label, values...))
+	}
 	for key, value := range req.Meta {
 		opts = append(opts, scheduler.Meta(key, value))
 	}

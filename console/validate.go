@@ -43,6 +43,11 @@ func (req *enqueueRequest) validate(prefix string) error {
 	case req.Attempts < 0 || int64(req.Attempts) > math.MaxUint32:
 		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), req.Attempts)
 	}
+	for label, values := range req.Requires {
+		if values == nil { // a client's unset variable must not match every value
+			return invalidField(prefix+"requires", "has null for label %.64q; list its values, or send [] for any", label)
+		}
+	}
 	_, err := req.parseTableOptions(prefix)
 	return cmp.Or(err, checkUnmasked(prefix+"input", req.Input), checkUnmasked(prefix+"payload", req.Payload))
 }

@@ -1,6 +1,11 @@
 package cli_test
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
 
 func TestRuns_DebounceAndReschedule(t *testing.T) {
 	withServer(t, func(sh *shell) {
@@ -55,4 +60,30 @@ func TestRuns_Broadcast(t *testing.T) {
 		sh.run(`runs enqueue echo "a" --broadcast all`, 2, `skip_if_lost`)
 		sh.run(`runs enqueue echo "a" --broadcast skip_if_lost --at-most-once`, 2, `AtMostOnce conflicts with Broadcast`)
 	})
+}
+
+func TestRuns_EnqueueWithPlacement(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		const enqueue = `runs enqueue echo "a" `
+		for flags, state := range map[string]string{
+			"--requires site=berlin":                       "succeeded",
+			"--requires site --preemptible":                "succeeded",
+			"--requires site=berlin --requires site=paris": "succeeded",
+			"--requires site=paris":                        "ready",
+			"--requires site=paris --requires site":        "ready",
+			"--requires gpu --requires site=berlin":        "ready",
+		} {
+			id := sh.run(enqueue+flags, 0)
+			time.Sleep(10 * time.Second)
+			sh.run("runs show "+id, 0, `state: +`+state)
+		}
+
+		sh.run(enqueue+"--requires site=", 2, `value of label site is empty`)
+		sh.run(enqueue+"--requires =berlin", 2, `label is empty`)
+		sh.run(enqueue+`--requires {"site":[]}`, 2, `key or key=value`)
+		sh.run(enqueue+"--preemptible --at-most-once", 2, `AtMostOnce conflicts with Preemptible`)
+		sh.run(`runs enqueue-many [{"task":"echo","input":"a","requires":{"site":[]}}]`, 0)
+		sh.run(`runs enqueue-many [{"task":"echo","requires":{"site":null}}]`, 2, `null for label "site"`)
+		sh.run(`runs enqueue-many [{"task":"echo","requires":{"site":"berlin"}}]`, 2, `requires`)
+	}, scheduler.WithLabel("site", "berlin"))
 }

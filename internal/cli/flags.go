@@ -94,6 +94,9 @@ func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) err
 // more than one.
 func parseValues(s *jsonSchema, rawValues []string, stdin io.Reader) (any, error) {
 	kind := s.kind()
+	if kind == "key[=value]" {
+		return parseLists(rawValues)
+	}
 	isArray := kind == "array" && s.Items != nil
 	if isArray {
 		kind = s.Items.kind()
@@ -125,6 +128,24 @@ func parseValues(s *jsonSchema, rawValues []string, stdin io.Reader) (any, error
 		return nil, errors.New("must be given only once")
 	}
 	return items[0], nil
+}
+
+// parseLists collects the values of each key. A key without "=" adds no value.
+func parseLists(rawValues []string) (map[string][]string, error) {
+	lists := make(map[string][]string)
+	for _, text := range rawValues {
+		if !utf8.ValidString(text) || strings.HasPrefix(text, "{") {
+			return nil, fmt.Errorf("must have the form key or key=value, got %q", text)
+		}
+		key, value, hasValue := strings.Cut(text, "=")
+		if lists[key] == nil {
+			lists[key] = []string{}
+		}
+		if hasValue {
+			lists[key] = append(lists[key], value)
+		}
+	}
+	return lists, nil
 }
 
 // parseValue converts text to a value of the given [jsonSchema.kind].

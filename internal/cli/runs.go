@@ -49,7 +49,7 @@ func (a *app) runsCommand() *cobra.Command {
 		a.streamCommand(),
 		a.buildEnqueue(apiCommand{
 			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
-			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --wait",
+			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --requires site=berlin --wait",
 		}),
 		a.buildCommand(apiCommand{
 			use: "enqueue-many RUNS", route: "POST runs/many", hidden: []string{"runs"}, idempotent: true, run: a.enqueueMany,

@@ -97,7 +97,8 @@ func (s *apiSpec) resolve(in jsonSchema) jsonSchema {
 }
 
 // kind returns the schema's type, or "time" for a date-time, "value" for a union
-// of scalars, "key=value" for a map of strings and "json" for any value.
+// of scalars, "key=value" for a map of strings, "key[=value]" for a map of lists
+// and "json" for any value.
 func (s *jsonSchema) kind() string {
 	name, _ := s.Type.(string)
 	if union, ok := s.Type.([]any); ok {
@@ -113,6 +114,8 @@ func (s *jsonSchema) kind() string {
 		return "string"
 	case formatCell(jsonField(s.AdditionalProperties, "type")) == "string":
 		return "key=value"
+	case jsonField(s.AdditionalProperties, "items") != nil:
+		return "key[=value]"
 	}
 	return cmp.Or(name, "json")
 }

@@ -31,10 +31,11 @@ type Command struct {
 	MailTo      Recipients `yaml:"mail_to,omitempty"`
 
 	// Defaults for the task's runs.
-	Queue      Text  `yaml:"queue,omitempty"`
-	Timeout    Text  `yaml:"timeout,omitempty"`
-	Attempts   Count `yaml:"attempts,omitempty"`
-	AtMostOnce bool  `yaml:"at_most_once,omitempty"`
+	Queue       Text  `yaml:"queue,omitempty"`
+	Timeout     Text  `yaml:"timeout,omitempty"`
+	Attempts    Count `yaml:"attempts,omitempty"`
+	AtMostOnce  bool  `yaml:"at_most_once,omitempty"`
+	Preemptible bool  `yaml:"preemptible,omitempty"`
 
 	Requires map[Text]Choices `yaml:"requires,omitempty"` // by label
 	Uses     map[Text]Count   `yaml:"uses,omitempty"`     // by resource

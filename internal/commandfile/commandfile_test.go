@@ -94,6 +94,18 @@ func TestOptions_SendRequests(t *testing.T) {
 	apitest.WantEqual(t, "response", string(res.Body), `"PUT /7 true"`)
 }
 
+func TestOptions_PreemptibleConflictsWithAtMostOnce(t *testing.T) {
+	for _, atMostOnce := range []bool{false, true} {
+		opts, err := load(fmt.Sprintf("commands: [{task: a, path: echo, preemptible: true, at_most_once: %t}]", atMostOnce))
+		if err == nil {
+			_, err = scheduler.New(opts...)
+		}
+		if (err != nil) != atMostOnce {
+			t.Errorf("with at_most_once %t: got error %v", atMostOnce, err)
+		}
+	}
+}
+
 func TestParse_RejectsMistakes(t *testing.T) {
 	for entry, want := range map[string]string{
 		"{task: a, shel: ls}":                                    `line 2: unknown field "shel"`,

@@ -100,6 +100,9 @@ func (c *converter) defaults() (opts []scheduler.RunOption) {
 	if c.AtMostOnce {
 		opts = append(opts, scheduler.AtMostOnce())
 	}
+	if c.Preemptible {
+		opts = append(opts, scheduler.Preemptible())
+	}
 	for label, values := range c.Requires {
 		opts = append(opts, scheduler.Requires(string(label), stringList(values)...))
 	}

@@ -85,13 +85,13 @@ def test_options():
         "timeout": None,
         "backoff": timedelta(minutes=1),
         "backoff_factor": 1.5,
-        "requires": {"gpu": "h100", "zone": ("eu", "us")},
+        "requires": {"gpu": "h100", "zone": ("eu", "us"), "site": []},
     }
     assert json.loads(_options.encode(options)) == {
         "timeout": "none",
         "backoff": "60000000000ns",
         "backoff_factor": 1.5,
-        "requires": {"gpu": ["h100"], "zone": ["eu", "us"]},
+        "requires": {"gpu": ["h100"], "zone": ["eu", "us"], "site": []},
     }
 
 

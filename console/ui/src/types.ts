@@ -996,8 +996,10 @@ export type Submission = {
   name?: string;
   pause_on_failure?: string;
   payload?: unknown;
+  preemptible?: boolean;
   priority?: string;
   queue?: string;
+  requires?: Record<string, Array<string>>;
   retain?: string;
   retain_failed?: string;
   shared_trace?: boolean;
