@@ -104,6 +104,9 @@ func (c *schedulerConfig) apply(opts []Option) error {
 	if c.Backups.Dir != "" && c.Dir == "" && c.Storage == nil {
 		c.addError(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
+	if c.Site != "" && c.Dir == "" && c.Storage == nil {
+		c.addError(fmt.Errorf("remote.WithHub requires WithDataDir: %w", ErrInvalid))
+	}
 	if c.Offsite != nil && c.Dir == "" {
 		c.addError(fmt.Errorf("offsite.WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
@@ -183,7 +186,8 @@ func newWorkerConfig(opts []Option) (node.Config, *reconcile.WorkerDeclarations,
 		{"WithOnFailed", c.Failed != nil},
 		{"WithOnRecovered", c.Recovered != nil},
 		{"WithOnMissed", c.Missed != nil},
-		{"WithBackground", len(c.background) > 0},
+		{"WithHub", c.Site != ""},
+		{"WithBackground", len(c.background) > 0 && c.Site == ""},
 		{"WithRouter", c.router != nil},
 	} {
 		if o.given {

@@ -474,7 +474,7 @@ func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[L
 			return
 		}
 
-		for l, err := range componentsOf(s).node.Logs(ctx, store.RunID(id), node.LogFilter(f)) {
+		for l, err := range componentsOf(s).node.Logs(ctx, store.RunID(id), node.LogFilter{Attempt: f.Attempt, Last: f.Last, Follow: f.Follow}) {
 			if err != nil {
 				yield(LogLine{}, opError(err, "read log of run %v", id))
 				return

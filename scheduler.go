@@ -334,6 +334,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	},
 	Codec:         func(o Option) worker.Codec { cfg, _ := newSchedulerConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker:        newWorkerConfig,
+	Site:          withSite,
 	HandlerSet:    newHandlerSet,
 	HandlerFeed:   withHandlerFeed,
 	Override:      withOverrides,

@@ -128,7 +128,14 @@ func (s *State) execute(c *Command) Result {
 	case KindPutQueue:
 		return s.putQueue(c.Queue, c.QueuePart)
 	case KindOpenSession:
+		if c.Open.Site != nil {
+			return s.openSite(c.Open)
+		}
 		return s.attempts.openSession(c.Open)
+	case KindRemoveSite:
+		return s.removeSite(c.RemoveSite)
+	case KindAcceptRuns:
+		return s.acceptRuns(c.Accept)
 	case KindSetDefaults:
 		return s.sessionTable.setDefaults(c.Defaults)
 	case KindEndSession:
@@ -162,6 +169,9 @@ func (s *State) execute(c *Command) Result {
 	case KindSignal:
 		return s.steps.signalOnce(c.Signal, c.By)
 	case KindPauseRun:
+		if r := s.LiveRun(c.Run.ID); r != nil && s.GoesToSite(r.Spec) {
+			return unsupportedAtSite("PauseRun")
+		}
 		return s.finalizer.pauseRun(c.Run, true)
 	case KindResumeRun:
 		return s.finalizer.pauseRun(c.Run, false)

@@ -51,6 +51,7 @@ func (h *attemptCommandHandler) lease(l *Lease) Result {
 // leaseRun leases a run to a worker's session with a new fencing token, if it may start.
 func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	r := h.runs.LiveRun(id)
+	toSite := len(h.sessions.sites) > 0 && h.sessions.byID[session].Site != nil
 	switch {
 	case r == nil:
 		return CodeNotFound
@@ -60,6 +61,8 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 		return CodeNotDue
 	case r.More != nil && r.More.expiredBy(h.meta.Elapsed):
 		return CodeConflict
+	case toSite && !requiresSite(r.Spec.Labels):
+		return CodeFull
 	case h.runs.PausedBy(r) != nil, h.withholds(r.Spec.Task):
 		return CodePaused
 	case h.queues.admissionQueues > 0 && !h.runs.admission.admits(r):
@@ -87,8 +90,13 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	if format.TaskDefaults.Open(h) && !r.hasSteps() { // a workflow must be able to finish
 		n.Spec = h.sessions.defaults.specFor(&h.sessions.byID[session].Session, r.Spec)
 	}
-	h.beginTrial(&n)
-	h.sessions.recordLease(&n)
+	if toSite {
+		n.More = n.cloneMore()
+		n.More.Site = new(Delegation)
+	} else {
+		h.beginTrial(&n)
+		h.sessions.recordLease(&n)
+	}
 	h.runs.streams.lease(&n)
 	h.runs.replace(r, &n)
 	h.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
@@ -110,6 +118,10 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 	if r == nil || r.State != Running || r.Fence != rep.Fence || r.Session != session {
 		h.finalizer.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
 		return CodeStale
+	}
+	if r.AtSite() {
+		h.finishAtSite(r, rep)
+		return OK
 	}
 	if rep.Outcome == OutcomeSucceeded && !rep.Follow.IsZero() && !h.steps.canDelegateResult(r, rep.Follow) {
 		// Rejecting the report would leave the run leased forever.
@@ -287,7 +299,7 @@ const maxFreeInterrupts = 100
 // endLease ends the attempt of a lost worker.
 func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 	r := h.runs.leasedRun(e.Run, e.Fence)
-	if r == nil {
+	if r == nil || r.AtSite() {
 		h.finalizer.handlerStopped(RevokedLease{e.Run, e.Fence, h.finalizer.stepIndex.revoked[e.Fence].Session})
 		return Result{Code: CodeStale, Run: e.Run}
 	}

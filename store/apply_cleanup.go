@@ -155,6 +155,7 @@ func (f *runFinalizer) propagateToOwner(step *Run) {
 
 	var failed []FailedCleanup
 	atMostOnce := step.Spec.AtMostOnce && (step.hasStarted() || step.Step.skipsExecution() && format.StepRetryFacts.Open(f))
+	atMostOnce = atMostOnce || step.unknownAtSite()
 	strict := step.Spec.StrictRetry
 	if st := step.Steps(); st != nil {
 		failed, atMostOnce, strict = slices.Clip(st.FailedCleanup), atMostOnce || st.AtMostOnce, strict || st.StrictSteps

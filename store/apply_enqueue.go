@@ -26,6 +26,12 @@ func (h *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 		if !h.sessions.KnownTask(spec.Task) {
 			return Result{Code: CodeUnknownTask, Text: spec.Task}
 		}
+		if res := h.sessions.checkSiteOptions(spec, nil); res.Code != OK {
+			return res
+		}
+		if e.Signal != nil && h.sessions.GoesToSite(spec) {
+			return unsupportedAtSite(signalsAndUpdates)
+		}
 	}
 	res := h.plan(e, specs)
 	if res.Code != OK {
@@ -97,6 +103,9 @@ func (h *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 		return h.retryPaused(c)
 	case r != nil:
 		return h.expedite(r)
+	}
+	if res := checkLocalRetry(c); res.Code != OK {
+		return res
 	}
 	if res := h.checkRetry(c); res.Code != OK {
 		return res
@@ -237,6 +246,7 @@ func (r *Run) beginRetry(now int64) {
 	r.Finished, r.Index, r.Failures, r.Crashes, r.Asked = 0, 0, 0, 0, false
 	r.More.Revived++
 	r.More.Quarantine = nil
+	r.More.Site = r.HubSource()
 	r.More.Unread, r.More.Failing, r.More.TimedOut = 0, 0, false
 	r.setDeadline(now)
 }

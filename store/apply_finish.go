@@ -73,7 +73,7 @@ func (f *runFinalizer) cancelRun(c *RunCommand, author *Author) Result {
 func (f *runFinalizer) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		r := f.runs.LiveRun(id)
-		if r == nil || r.More == nil {
+		if r == nil || r.More == nil || r.AtSite() {
 			continue
 		}
 		if at := r.stopDeadline(); at != 0 && f.passed(at) {
@@ -135,6 +135,11 @@ func (f *runFinalizer) cancel(r *Run, reason string) { f.cancelAs(r, reason, fal
 
 // cancelAs is [runFinalizer.cancel] with a value for [RunMore].EndedWithParent.
 func (f *runFinalizer) cancelAs(r *Run, reason string, withParent bool) {
+	if r.AtSite() {
+		f.requestCancel(r, reason, withParent)
+		return
+	}
+
 	r = f.setPaused(r, false)
 	if f.cleaningUp(r) {
 		return
@@ -318,7 +323,7 @@ func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining
 	for _, id := range group.steps {
 		r := f.stepIndex.liveStep(id)
 		switch {
-		case r == nil, f.cleaningUp(r):
+		case r == nil, f.cleaningUp(r), r.awaitsSiteCancel():
 			continue
 		case r.hasStarted() && f.neededByCleanup(r):
 			f.expedite(r, false) // compensation is waiting for these last attempts

@@ -92,6 +92,9 @@ func (s *stepIndex) stillRevoked(leases []RevokedLease) (remaining []RevokedLeas
 // revokedBy returns a slice holding r's lease if r is running and outcome is a cancel
 // or timeout. It returns nil otherwise, or if the data format is older than [Level2].
 func (f *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
+	if r.AtSite() { // the site has reported the outcome
+		return nil
+	}
 	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !f.AtLevel(Level2) {
 		return nil
 	}
@@ -103,8 +106,9 @@ func (f *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 //
 // If such a run is canceled, it stays unfinished until its handler and its steps'
 // handlers have stopped. This keeps the next run from overlapping it.
+// A site's copy counts too, because keys and cleanup steps at the hub wait for it.
 func (t *runTable) BlocksKey(r *Run) bool {
-	if r.DebounceState() != nil {
+	if r.DebounceState() != nil || r.HubSource() != nil {
 		return true
 	}
 	return t.queues.admissionQueues > 0 && r.Key != "" && !r.admissionExempt() && t.queues.peek(r.Spec.Queue).Ordered

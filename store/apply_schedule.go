@@ -109,6 +109,9 @@ func (h *scheduleCommandHandler) validate(n *Schedule) Result {
 	if n.ID == "" {
 		return Result{Code: CodeInvalid, Text: "schedule ID is empty"}
 	}
+	if res := h.sessions.checkSiteOptions(n.Spec, nil); res.Code != OK {
+		return res
+	}
 	if !h.sessions.KnownTask(n.Spec.Task) {
 		return Result{Code: CodeUnknownTask, Text: n.Spec.Task}
 	}

@@ -28,6 +28,10 @@ func (h *workflowStepCommandHandler) sendSignal(c *SendSignal, author *Author, s
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
 	}
+	if h.sessions.GoesToSite(r.Spec) {
+		return unsupportedAtSite(signalsAndUpdates)
+	}
+
 	message := c.Signal
 	if message.At = h.meta.Wall; author != nil {
 		message.By = author.Name

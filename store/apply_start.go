@@ -369,10 +369,12 @@ func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID
 	for _, id := range n.Live {
-		if r := s.runs.LiveRun(id); r != nil {
+		r := s.runs.LiveRun(id)
+		if r != nil {
 			s.finalizer.cancel(r, reason)
 		}
-		if s.AtLevel(Level2) && s.finalizer.stepIndex.hasCleanup(id) {
+		atSite := r != nil && r.AtSite()
+		if atSite || s.AtLevel(Level2) && s.finalizer.stepIndex.hasCleanup(id) {
 			cleaning = append(cleaning, id)
 		}
 	}

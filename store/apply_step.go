@@ -122,6 +122,9 @@ func (h *workflowStepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []
 
 		if n.Step.Kind == StepTask {
 			known = specs[n.Run.Spec] // skip the lookup for repeated specs
+			if res := h.sessions.checkSiteOptions(known, &n.Step); res.Code != OK {
+				return res
+			}
 		}
 
 		// Load considers all needs, so those marked as met must have finished.

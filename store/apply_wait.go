@@ -253,6 +253,7 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 		lowest = next.ID
 	}
 	next.More.Steps.Waits.LowestID = lowest
+	next.More.Site = n.HubSource()
 	if n.Spec.SharedTrace {
 		next.More.Trace = n.More.Trace
 	}

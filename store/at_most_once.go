@@ -10,7 +10,12 @@ import (
 // from its handler, so that its side effects may or may not have happened. That is so if
 // its last started attempt lost its worker, was interrupted or canceled, timed out or
 // panicked. Every decision about repeating such a run must use this method.
+//
+// Any run's outcome is unknown if its site was removed, or lost the run's copy.
 func (r *Run) OutcomeUnknown() bool {
+	if r.More != nil && r.More.Site != nil && r.HubSource() == nil {
+		return r.unknownAtSite()
+	}
 	if state := r.Becomes(); !r.Spec.AtMostOnce || r.More == nil || !state.Final() || state == Succeeded {
 		return false
 	}

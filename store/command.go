@@ -83,6 +83,8 @@ const (
 	KindLoseSession
 	KindLateResult
 	KindMove
+	KindAcceptRuns
+	KindRemoveSite
 	kindEnd
 )
 
@@ -138,6 +140,8 @@ type Command struct {
 	Lose       *LoseSession    `msg:"ls,omitempty"`
 	LateResult *LateResult     `msg:"lr,omitempty"`
 	Move       *MoveRun        `msg:"mv,omitempty"`
+	Accept     *AcceptRuns     `msg:"ar,omitempty"`
+	RemoveSite string          `msg:"rm,omitempty"` // its name
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -282,6 +286,8 @@ type Report struct {
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; requires format level 3
 
 	Logged uint32 `msg:"lg,omitempty"` // OutcomeWaits: see [Steps]; ignored below format level 3
+
+	Site *SiteOutcome `msg:"si,omitempty"` // set by a site; requires format level 5
 }
 
 // MoveRun records a [Move] before the leader asks the attempt to stop. It requires
@@ -543,6 +549,7 @@ type OpenSession struct {
 
 	Defaults *SetDefaults `msg:"td,omitempty"` // of its tasks; requires format level 3
 	Exit     *ProcessExit `msg:"ex,omitempty"` // of the previous process; requires format level 5
+	Site     *SiteBinding `msg:"si,omitempty"` // makes it open or update a site; requires format level 5
 
 	// These fields describe a remote worker. Node then holds the worker's name, in
 	// a separate namespace.
@@ -666,6 +673,7 @@ func (c *Command) hasBody() bool {
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
 		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil, KindMove: c.Move != nil,
+		KindAcceptRuns: c.Accept != nil, KindRemoveSite: c.RemoveSite != "",
 		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]

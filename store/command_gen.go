@@ -434,8 +434,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(43)
-	var zb0001Mask uint64 /* 43 bits */
+	zb0001Len := uint32(45)
+	var zb0001Mask uint64 /* 45 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -604,6 +604,14 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
+	}
+	if z.Accept == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80000000000
+	}
+	if z.RemoveSite == "" {
+		zb0001Len--
+		zb0001Mask |= 0x100000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1303,6 +1311,24 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+			// string "ar"
+			o = append(o, 0xa2, 0x61, 0x72)
+			if z.Accept == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Accept.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Accept")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+			// string "rm"
+			o = append(o, 0xa2, 0x72, 0x6d)
+			o = msgp.AppendString(o, z.RemoveSite)
 		}
 	}
 	return
@@ -2463,6 +2489,29 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "ar":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Accept = nil
+			} else {
+				if z.Accept == nil {
+					z.Accept = new(AcceptRuns)
+				}
+				bts, err = z.Accept.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Accept")
+					return
+				}
+			}
+		case "rm":
+			z.RemoveSite, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RemoveSite")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2712,6 +2761,13 @@ func (z *Command) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + z.Move.Run.Msgsize() + 2 + z.Move.Move.Msgsize()
 	}
+	s += 3
+	if z.Accept == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Accept.Msgsize()
+	}
+	s += 3 + msgp.StringPrefixSize + len(z.RemoveSite)
 	return
 }
 
@@ -4550,8 +4606,8 @@ func (z *NewRun) Msgsize() (s int) {
 func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -4601,17 +4657,21 @@ func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Worker == false {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Process == 0 {
+	if z.Worker == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Patience == 0 {
+	if z.Process == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.Patience == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -4721,16 +4781,29 @@ func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "si"
+			o = append(o, 0xa2, 0x73, 0x69)
+			if z.Site == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Site.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Site")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBool(o, z.Worker)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendUint64(o, z.Process)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendInt64(o, z.Patience)
@@ -4922,6 +4995,23 @@ func (z *OpenSession) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "si":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Site = nil
+			} else {
+				if z.Site == nil {
+					z.Site = new(SiteBinding)
+				}
+				bts, err = z.Site.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Site")
+					return
+				}
+			}
 		case "w":
 			z.Worker, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -4985,6 +5075,12 @@ func (z *OpenSession) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Exit.Msgsize()
+	}
+	s += 3
+	if z.Site == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Site.Msgsize()
 	}
 	s += 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.Int64Size
 	return
@@ -5844,8 +5940,8 @@ func (z *RearmTick) Msgsize() (s int) {
 func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Started == 0 {
 		zb0001Len--
@@ -5898,6 +5994,10 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Logged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.Site == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -6004,6 +6104,19 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			o = msgp.AppendUint32(o, z.Logged)
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "si"
+			o = append(o, 0xa2, 0x73, 0x69)
+			if z.Site == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Site.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Site")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -6147,6 +6260,23 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Logged")
 				return
 			}
+		case "si":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Site = nil
+			} else {
+				if z.Site == nil {
+					z.Site = new(SiteOutcome)
+				}
+				bts, err = z.Site.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Site")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -6171,7 +6301,12 @@ func (z *Report) Msgsize() (s int) {
 	} else {
 		s += z.Typed.Msgsize()
 	}
-	s += 3 + msgp.Uint32Size
+	s += 3 + msgp.Uint32Size + 3
+	if z.Site == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Site.Msgsize()
+	}
 	return
 }
 

@@ -103,6 +103,11 @@ var features = append([]versionGatedFeature{
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"Resolve", format.Resolve.Level(), func(c *Command) bool { return c.Kind == KindResolve }},
 	{"recording a late result", format.LateResults.Level(), func(c *Command) bool { return c.Kind == KindLateResult }},
+	{"attaching a site", format.Sites.Level(), func(c *Command) bool { return c.Kind == KindAcceptRuns || c.Open != nil && c.Open.Site != nil }},
+	{"RemoveSite", format.Sites.Level(), func(c *Command) bool { return c.Kind == KindRemoveSite }},
+	{"reporting a site's outcome", format.Sites.Level(), func(c *Command) bool {
+		return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.Site != nil })
+	}},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
 	{"redacting the audit log", format.AuditRedaction.Level(), func(c *Command) bool { return c.Prune != nil && c.Prune.RedactThrough != 0 }},

@@ -48,6 +48,22 @@ func format5Records() map[string]record {
 		Report: store.Report{Run: lost.ID, Fence: 7, Outcome: store.OutcomeSucceeded, Started: 1},
 	}})
 	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindMove, Move: &store.MoveRun{Run: id(1), Move: *move}})
+
+	binding := &store.SiteBinding{Cluster: "c", Epoch: 1, Token: 2, Contested: true}
+	delegation := store.Delegation{
+		Cancel: "canceled", WithParent: true, Unknown: true,
+		Run: id(1), Hub: "h", Created: 2, Revived: 3, Key: id(4), KeyOf: id(5), Schedule: "s", ScheduledAt: 6,
+	}
+	lease := store.HubLease{Run: id(1), Fence: 2, Attempt: 3, Copy: id(4), Error: "e"}
+	records["site-session"] = &store.Session{Site: binding}
+	records["site-open-session"] = &store.OpenSession{Site: binding}
+	records["site-run"] = &store.RunMore{Site: &delegation}
+	records["site-report"] = &store.Report{Site: &store.SiteOutcome{Expired: true, TimedOut: true, Unknown: true}}
+	accepted := store.AcceptedRun{Lease: lease, Source: delegation, New: lost, Retry: &store.RunCommand{ID: id(1)}, Cancel: "c", ExpireIn: 1, EndIn: 2}
+	batch.Commands = append(batch.Commands,
+		store.Command{Kind: store.KindAcceptRuns, Accept: &store.AcceptRuns{Runs: []store.AcceptedRun{accepted}, AsOf: 1, Reported: []store.HubLease{lease}}},
+		store.Command{Kind: store.KindRemoveSite, RemoveSite: "berlin"})
+
 	records["resolution-index"] = &store.Resolution{At: 1, Was: store.Failed, Index: 9}
 
 	return records

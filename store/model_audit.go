@@ -175,6 +175,8 @@ func (c *Command) auditEntry() Change {
 		set("purge", "", "")
 	case KindSetCluster:
 		set("remove node", strings.Join(c.Cluster.Remove, ", "), "")
+	case KindRemoveSite:
+		set("remove site", c.RemoveSite, "")
 	case KindRefused:
 		n = *c.Refused
 		n.Refused, n.Count = true, max(n.Count, 1)

@@ -163,6 +163,7 @@ type RunMore struct {
 
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
 	Move  *Move        `msg:"mv,omitempty"` // level 5
+	Site  *Delegation  `msg:"si,omitempty"` // level 5; see [Run.AtSite] and [Run.HubSource]
 
 	Suspicion  *Suspicion  `msg:"su,omitempty"` // level 4; see [Run.Suspicion]
 	Quarantine *Quarantine `msg:"qu,omitempty"` // level 5; see [Run.Quarantine]
@@ -405,9 +406,10 @@ func (r *Run) setDeadline(due int64) {
 
 // Deadline returns an unfinished run's earliest deadline in monotonic ns, or 0 if
 // it has none. It considers the deadline to start, the deadline to finish, the end of
-// a pause on failure, and the time limit for canceled handlers to stop.
+// a pause on failure, and the time limit for canceled handlers to stop. A site
+// enforces the deadlines of the runs that it holds, so they have none here.
 func (r *Run) Deadline() int64 {
-	if r.More == nil {
+	if r.More == nil || r.AtSite() {
 		return 0
 	}
 	start, end := r.More.ExpireAt, r.More.EndBy

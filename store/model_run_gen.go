@@ -1174,8 +1174,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(40)
-	var zb0001Mask uint64 /* 40 bits */
+	zb0001Len := uint32(41)
+	var zb0001Mask uint64 /* 41 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1305,37 +1305,41 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Suspicion == nil {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Quarantine == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Resolution == nil {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.LostFence == 0 {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Lost == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Attempts == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1582,6 +1586,19 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+			// string "si"
+			o = append(o, 0xa2, 0x73, 0x69)
+			if z.Site == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Site.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Site")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "su"
 			o = append(o, 0xa2, 0x73, 0x75)
 			if z.Suspicion == nil {
@@ -1594,7 +1611,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "qu"
 			o = append(o, 0xa2, 0x71, 0x75)
 			if z.Quarantine == nil {
@@ -1607,7 +1624,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1620,12 +1637,12 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "lf"
 			o = append(o, 0xa2, 0x6c, 0x66)
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "la"
 			o = append(o, 0xa2, 0x6c, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
@@ -1637,7 +1654,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1649,7 +1666,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1662,7 +1679,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2027,6 +2044,23 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "si":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Site = nil
+			} else {
+				if z.Site == nil {
+					z.Site = new(Delegation)
+				}
+				bts, err = z.Site.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Site")
+					return
+				}
+			}
 		case "su":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -2201,6 +2235,12 @@ func (z *RunMore) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Move.From) + 2 + msgp.StringPrefixSize + len(z.Move.Cause)
+	}
+	s += 3
+	if z.Site == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Site.Msgsize()
 	}
 	s += 3
 	if z.Suspicion == nil {

@@ -470,6 +470,7 @@ type Session struct {
 
 	Lost bool         `msg:"ls,omitempty"` // see [LoseSession]; level 5
 	Exit *ProcessExit `msg:"ex,omitempty"` // how its process died, if known; level 5
+	Site *SiteBinding `msg:"si,omitempty"` // nil unless the worker is a site; level 5
 
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command

@@ -37,8 +37,7 @@ func (t *documentTable) put(p *PutRecord) Result {
 		return Result{Code: CodeConflict, Text: "the record has changed", N: version}
 	}
 	if p.Delete {
-		t.bytes -= size
-		t.set(n.ID(), nil)
+		t.remove(n.Space, n.Key)
 		return Result{}
 	}
 
@@ -47,18 +46,23 @@ func (t *documentTable) put(p *PutRecord) Result {
 	}
 	t.meta.Record++
 	n.Version, n.Changed = t.meta.Record, t.meta.Wall
-	t.bytes += n.size() - size
-	t.set(n.ID(), &n)
+	t.store(&n)
 	return Result{N: n.Version}
 }
 
-func (t *documentTable) set(id string, r *Record) {
-	if r == nil {
-		delete(t.byID, id)
-	} else {
-		t.byID[id] = r
+func (t *documentTable) store(r *Record) {
+	t.remove(r.Space, r.Key)
+	t.load(r)
+	t.dirty.Records[r.ID()] = r
+}
+
+func (t *documentTable) remove(space, key string) {
+	id := (&Record{Space: space, Key: key}).ID()
+	if old := t.byID[id]; old != nil {
+		t.bytes -= old.size()
 	}
-	t.dirty.Records[id] = r
+	delete(t.byID, id)
+	t.dirty.Records[id] = nil
 }
 
 func (t *documentTable) load(r *Record) {

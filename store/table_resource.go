@@ -7,8 +7,11 @@ import (
 
 // Labeled reports whether the worker satisfies a run's label requirements, which
 // must be sorted by key. If a key is listed with several values, any of them
-// matches.
+// matches. A site matches only requirements that include [SiteLabel].
 func (ses *Session) Labeled(wanted []Pair) bool {
+	if ses.Site != nil && !requiresSite(wanted) {
+		return false
+	}
 	for i := 0; i < len(wanted); {
 		key, has := wanted[i].Key, false
 		for ; i < len(wanted) && wanted[i].Key == key; i++ {

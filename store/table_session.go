@@ -17,6 +17,7 @@ type sessionTable struct {
 	defaults *taskDefaultsTable
 
 	byID          map[uint64]*sessionState
+	sites         map[string]*sessionState // by name, which an ordinary worker may also have
 	dirtySessions map[uint64]struct{}
 	tasks         map[string]struct{}
 }
@@ -30,6 +31,7 @@ func newSessionTable(shared *stateMachineContext, q *queueTable, defaults *taskD
 	return &sessionTable{
 		stateMachineContext: shared, queues: q, defaults: defaults,
 		byID: make(map[uint64]*sessionState), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
+		sites: make(map[string]*sessionState),
 	}
 }
 
@@ -40,6 +42,9 @@ func (t *sessionTable) load(rec *Session) {
 	}
 	ses.Results = nil
 	t.byID[rec.ID] = ses
+	if ses.Site != nil {
+		t.sites[ses.Node] = ses
+	}
 	t.queues.slots += ses.capacity()
 	for _, id := range ses.Defaults {
 		t.defaults.holders[id]++
@@ -77,7 +82,7 @@ func (t *sessionTable) deduplicate(c *Command) (*sessionState, Result) {
 func (t *sessionTable) open(o *OpenSession) Result {
 	if o.Below != 0 {
 		for id, ses := range t.byID { // order does not matter
-			if ses.Node == o.Node && ses.Worker == o.Worker && id >= o.Below {
+			if ses.Node == o.Node && ses.Worker == o.Worker && ses.Site == nil && id >= o.Below {
 				return Result{Code: CodeConflict}
 			}
 		}
@@ -139,7 +144,7 @@ func (t *sessionTable) setDefaults(c *SetDefaults) Result {
 
 func (t *sessionTable) stop(e *EndSession) Result {
 	ses := t.byID[e.ID]
-	if ses == nil {
+	if ses == nil || ses.Site != nil {
 		return Result{Code: CodeNotFound}
 	}
 	ses.Stops = true
@@ -149,20 +154,24 @@ func (t *sessionTable) stop(e *EndSession) Result {
 
 func (t *sessionTable) end(e *EndSession) Result {
 	ses := t.byID[e.ID]
-	if ses == nil {
+	if ses == nil || ses.Site != nil {
 		return Result{Code: CodeNotFound}
 	}
+	t.remove(ses)
+	return Result{}
+}
+
+func (t *sessionTable) remove(ses *sessionState) {
 	t.queues.slots -= ses.capacity()
 	t.defaults.release(&ses.Session)
-	delete(t.byID, e.ID)
-	t.dirtySessions[e.ID] = struct{}{}
-	t.emit(Event{Kind: EventSessionEnded, Session: e.ID})
-	return Result{}
+	delete(t.byID, ses.ID)
+	t.dirtySessions[ses.ID] = struct{}{}
+	t.emit(Event{Kind: EventSessionEnded, Session: ses.ID})
 }
 
 func (t *sessionTable) endAll(name string, worker bool) {
 	for id, ses := range t.byID { // order does not matter
-		if ses.Node == name && ses.Worker == worker && !ses.Ended {
+		if ses.Node == name && ses.Worker == worker && ses.Site == nil && !ses.Ended {
 			ses.Ended = true
 			t.dirtySessions[id] = struct{}{}
 		}

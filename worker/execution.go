@@ -176,6 +176,9 @@ func (x *Execution) First() store.RunID {
 	if step := x.run.Step; step != nil && !step.First.IsZero() {
 		return step.First
 	}
+	if src := x.run.HubSource(); src != nil && src.KeyOf == x.run.ID {
+		return src.Key
+	}
 	return x.run.ID
 }
 
@@ -194,6 +197,9 @@ func (x *Execution) Fence() uint64 { return x.fence }
 
 // Schedule returns the ID of the schedule that created the run, or "".
 func (x *Execution) Schedule() string {
+	if src := x.run.HubSource(); src != nil {
+		return src.Schedule
+	}
 	if m := x.run.More; m != nil {
 		return m.Schedule
 	}
@@ -204,6 +210,9 @@ func (x *Execution) Schedule() string {
 // this is the tick time, or the creation time if triggered manually, and is the same
 // in every attempt. For any other run, it is this attempt's due time.
 func (x *Execution) ScheduledAt() time.Time {
+	if src := x.run.HubSource(); src != nil && src.Schedule != "" {
+		return time.Unix(0, src.ScheduledAt).UTC()
+	}
 	if m := x.run.More; m != nil && m.Schedule != "" {
 		return time.Unix(0, cmp.Or(m.Nominal, x.run.Created)).UTC()
 	}

@@ -61,6 +61,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Stub          func(handler Option) Option    // see schedulertest.Stub
 	EnqueueOnly   func() Option                  // as the last option, makes a scheduler for schedulertest.Client
 
+	// Site makes the scheduler a site, and runs link in the background. opts must be
+	// WithLabel or WithConcurrency, and set the labels and capacity.
+	Site func(name string, opts []Option, link func(ctx context.Context, s Scheduler, labels []store.Pair, capacity int) error) Option
+
 	// HandlerSet validates options that register handlers. HandlerFeed makes a node or
 	// remote worker take its handlers from a feed, and a node's schedule files authoritative.
 	HandlerSet  func(handlers []Option) (*node.HandlerSet, error)

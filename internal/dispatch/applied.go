@@ -100,6 +100,9 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 	case store.EventEnqueued, store.EventRescheduled:
 		d.runPending(st, e, now)
 	case store.EventSteps:
+		if e.Run.AtSite() {
+			d.tracker.resendToSite(e.Run)
+		}
 		if e.Run.State == store.Scheduled && st.Newest(e.Run) {
 			d.timers.arm(st, e.Run, now) // it may have been released earlier in the entry
 		}

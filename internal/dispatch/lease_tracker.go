@@ -87,6 +87,9 @@ const forgetAfter = 10 * int64(time.Minute)
 // trackSession schedules the removal of a disconnected remote worker's session,
 // unless the removal is already scheduled.
 func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
+	if ses.Site != nil {
+		return
+	}
 	if _, known := r.silent[ses.ID]; ses.Worker && !ses.Ended && !known && r.workers[ses.ID] == nil {
 		r.silent[ses.ID] = elapsed + r.lostAfter(ses) + forgetAfter
 	}
@@ -101,7 +104,8 @@ func (r *leaseTracker) loadSessions(st *store.State) (changed bool) {
 	}
 	for ses := range st.Sessions() {
 		known := r.sessions[ses.ID]
-		if known == nil || known.Slots != ses.Slots || ses.Updated && (!known.Updated || !slices.Equal(known.Tasks, ses.Tasks)) {
+		replaced := known == nil || known.Slots != ses.Slots || known.Site != ses.Site
+		if replaced || ses.Updated && (!known.Updated || !slices.Equal(known.Tasks, ses.Tasks)) {
 			own := ses
 			r.sessions[ses.ID] = &own
 		}
@@ -152,13 +156,16 @@ func (r *leaseTracker) take(run *store.Run) leaseState {
 }
 
 func (r *leaseTracker) trackPreemptible(run *store.Run, elapsed int64) {
-	if run.Spec.Preemptible {
+	if run.Spec.Preemptible && !run.AtSite() {
 		r.victims[run.ID] = &preemptionVictim{since: elapsed}
 	}
 }
 
 // orphan schedules the revocation of a lease whose worker is disconnected.
 func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
+	if run.AtSite() {
+		return
+	}
 	due := elapsed
 	if ses, ok := st.Session(run.Session); ok && !ses.Ended {
 		due += r.lostAfter(&ses)
@@ -199,6 +206,10 @@ func (r *leaseTracker) attach(w *workerState) {
 func (r *leaseTracker) detach(session uint64) {
 	delete(r.workers, session)
 	ses := cmp.Or(r.sessions[session], new(store.Session))
+	if ses.Site != nil { // it keeps its session and leases
+		return
+	}
+
 	due := r.cfg.now().elapsed + r.lostAfter(ses)
 	if ses.ID != 0 {
 		r.losses.leave(ses, r.cfg.now().elapsed)
@@ -281,7 +292,17 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 			grants = append(grants, LeaseGrant{Run: run, In: now.until(run)})
 		}
 	}
+	if w.capabilities.Site != nil { // it queues them in the order of arrival
+		slices.SortFunc(grants, func(a, b LeaseGrant) int { return cmp.Compare(a.Run.Fence, b.Run.Fence) })
+	}
 	r.deliver(w, grants, false)
+}
+
+// resendToSite delivers a site's run again, so that the site sees a request to cancel it.
+func (r *leaseTracker) resendToSite(run *store.Run) {
+	if w := r.workers[run.Session]; w != nil {
+		r.deliver(w, []LeaseGrant{{Run: run}}, false)
+	}
 }
 
 // reserve counts a proposed, uncommitted lease toward run limits and its worker's load.

@@ -55,7 +55,7 @@ type absentWorker struct {
 func (t *lossTracker) lead(st *store.State, elapsed int64) {
 	clear(t.absent)
 	for ses := range st.Sessions() {
-		if t.tracker.workers[ses.ID] == nil {
+		if t.tracker.workers[ses.ID] == nil && ses.Site == nil {
 			t.leave(&ses, elapsed)
 		}
 	}
@@ -187,7 +187,7 @@ func (t *lossTracker) leasesOf(e *logEntryBuilder, session uint64) (runs []*stor
 			if r := e.st.LiveRun(id); r != nil && r.Fence == l.fence {
 				runs = append(runs, r)
 			}
-		case t.tracker.workers[l.session] != nil:
+		case t.tracker.workers[l.session] != nil && t.tracker.workers[l.session].capabilities.Site == nil:
 			survived[l.spec.Task] = max(survived[l.spec.Task], e.elapsed-l.since)
 		}
 	}

@@ -114,6 +114,9 @@ func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec
 	}
 	needs := &workerRequirements{labels: runspec.ReplaceLabel(r.Spec.Labels, runspec.BroadcastLabel), uses: r.Spec.Uses}
 	for ses := range st.Sessions() {
+		if ses.Site != nil {
+			continue
+		}
 		w := workerState{capabilities: &ses}
 		if ses.Slots > 0 && slices.Contains(ses.Tasks, r.Spec.Task) && w.satisfies(needs) && !d.shards.lost(&ses, now.elapsed) {
 			targets = append(targets, runspec.BroadcastTarget{

@@ -229,7 +229,10 @@ func sizeClass(uses []store.Use) []store.Use {
 
 // satisfies reports whether w has the required labels and resources, ignoring its load.
 func (w *workerState) satisfies(n *workerRequirements) bool {
-	return n == nil || w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
+	if n == nil {
+		return w.capabilities.Site == nil
+	}
+	return w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
 }
 
 func (w *workerState) hasFree(uses []store.Use) bool {

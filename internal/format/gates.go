@@ -42,6 +42,10 @@ const CanaryBlame Gate = 5
 // Moves stores that a run was moved off an overloaded worker. Before, no run was.
 const Moves Gate = 5
 
+// Sites adds the sessions whose leases never expire, and the copies of a hub's runs that a
+// site executes. Before, a run could not leave its cluster.
+const Sites Gate = 5
+
 // DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
 // an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3

@@ -13,7 +13,11 @@ import (
 // WorkerLabels returns c.Labels plus [runspec.BroadcastLabel]. That label marks a worker
 // as able to coordinate broadcast runs, which older and non-Go workers cannot do.
 func (c *Config) WorkerLabels() []store.Pair {
-	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
+	labels := c.Labels
+	if c.Site != "" { // for the site's own runs of a task that requires it
+		labels = runspec.ReplaceLabel(labels, store.SiteLabel, c.Site)
+	}
+	return runspec.ReplaceLabel(labels, runspec.BroadcastLabel, "1")
 }
 
 // BroadcastTargets queries the leader for the workers that match a broadcast.

@@ -30,11 +30,11 @@ const canceledHandlerWait = 2 * time.Second
 // wait for a workflow that has cleanup steps.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	// Only some runs stay unfinished until their handler returns: debounced runs, keyed
-	// runs in an ordered queue, and some workflows (see [store.Run.AwaitsHandler]).
+	// runs in an ordered queue, runs at a site, and some workflows (see [store.Run.AwaitsHandler]).
 	stopping := false
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)
-		stopping = run != nil && st.BlocksKey(run)
+		stopping = run != nil && (st.BlocksKey(run) || run.AtSite())
 	})
 	for run := range cluster.Walk(r.replica.Raft(), func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
 		if run.ID != id && run.Step.When != store.StepNow {

@@ -68,6 +68,8 @@ type Config struct {
 	BackupKeys   crypt.Keys             // for every kind of backup
 	AutoRestore  bool                   // restore the latest backup instead of creating an empty cluster
 
+	Site string // the name under which the cluster attaches to a hub, if it does
+
 	// CrashReports makes a node or remote worker that has a directory set Recorder.
 	CrashReports bool
 	Recorder     *postmortem.Recorder

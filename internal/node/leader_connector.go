@@ -32,7 +32,8 @@ type dispatcherConnector struct {
 	serving     context.Context //nolint:containedctx // canceled when shutdown begins
 	stopServing context.CancelFunc
 
-	term atomic.Uint64 // 0 unless this node is the leader
+	term        atomic.Uint64 // 0 unless this node is the leader
+	termChanged chansync.Broadcast
 
 	mu      sync.Mutex
 	termCtx context.Context    //nolint:containedctx // canceled when leadership is lost
@@ -86,6 +87,7 @@ func (c *dispatcherConnector) setLeaderTerm(term uint64) {
 	}
 	c.mu.Unlock()
 	c.term.Store(term)
+	c.termChanged.Send()
 	c.wake()
 }
 

@@ -139,7 +139,7 @@ func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 
 	var all []WorkerInfo
 	for ses := range cluster.Walk(p.replica.Raft(), (*store.State).Sessions) {
-		if !ses.Ended && len(ses.Tasks) > 0 {
+		if !ses.Ended && (len(ses.Tasks) > 0 || ses.Site != nil) {
 			at, ok := attached[ses.ID]
 			all = append(all, WorkerInfo{ses, ok, at.Runs, at.Health, at.HealthCause})
 		}

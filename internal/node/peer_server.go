@@ -39,6 +39,8 @@ type peerRequest struct {
 	History      *storageops.HistoryRequest `json:"history,omitempty"`       // finished runs, to repair a file; any node
 	HandlerWaits bool                       `json:"handler_waits,omitempty"` // for deadlock detection; any node
 	Purge        bool                       `json:"purge,omitempty"`         // progress of purges; any node
+	Connected    uint64                     `json:"connected,omitempty"`     // whether this session is attached
+	Logged       []store.RunID              `json:"logged,omitempty"`        // which of these runs have logs; any node
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -68,6 +70,8 @@ type peerResponse struct {
 	History      *storageops.HistoryPage   `json:"history,omitempty"`
 	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
 	Purge        *storageops.PurgeStatus   `json:"purge,omitempty"`
+	Connected    bool                      `json:"connected,omitempty"`
+	Logged       []store.RunID             `json:"logged,omitempty"`
 }
 
 type peerServer struct {
@@ -119,6 +123,12 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Workers {
 		res.Workers = p.dispatch.Attached()
+	}
+	if req.Connected != 0 {
+		res.Connected = p.sessions.Connected(req.Connected)
+	}
+	if req.Logged != nil {
+		res.Logged = p.logs.logged(context.Background(), req.Logged) //nolint:forbidigo // waits for one local write
 	}
 	if req.Broadcast != nil {
 		p.replica.View(func(st *store.State) { res.Broadcast = p.dispatch.BroadcastTargets(st, *req.Broadcast) })

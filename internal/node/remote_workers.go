@@ -78,7 +78,7 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 func (s *RemoteWorkerService) newestSession(name string) (newest store.Session, next uint64) {
 	next = s.replica.Meta().Session + 1
 	for ses := range cluster.Walk(s.replica.Raft(), (*store.State).Sessions) {
-		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
+		if ses.Worker && ses.Site == nil && ses.Node == name && ses.ID > newest.ID {
 			newest = ses
 		}
 	}

@@ -111,9 +111,10 @@ func (l *runLogService) purge(ctx context.Context) error {
 
 // A LogFilter selects lines of a run's log.
 type LogFilter struct {
-	Attempt int  // 0 means all
-	Last    int  // only this many newest lines; 0 means all
-	Follow  bool // stream until the run finishes
+	Attempt int      // 0 means all
+	Last    int      // only this many newest lines; 0 means all
+	Follow  bool     // stream until the run finishes
+	Nodes   []string // the nodes to read from; nil means all
 }
 
 func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
@@ -127,7 +128,7 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 
 		r := &runLogReader{
 			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.ChunkPosition),
-			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
+			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}}, nodes: f.Nodes,
 		}
 		for readAgain, confirmed := true, false; ; {
 			// Check before reading: if the run has finished, this read is complete.
@@ -170,6 +171,7 @@ type runLogReader struct {
 	replica *replica.Replica
 	logs    *runLogService
 	query   runLogRequest
+	nodes   []string // see [LogFilter]
 	merger  *runlog.PageMerger
 	cursors map[string]runlog.ChunkPosition // by node
 }
@@ -192,7 +194,10 @@ func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 		page runlog.Page
 		err  error
 	}
-	nodes := append([]string{r.replica.ID()}, r.replica.OtherNodes()...)
+	nodes := r.nodes
+	if nodes == nil {
+		nodes = append([]string{r.replica.ID()}, r.replica.OtherNodes()...)
+	}
 	results := make(chan logPageResult, len(nodes)) // one per node
 	for _, node := range nodes {
 		q := r.query

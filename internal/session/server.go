@@ -131,6 +131,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 				l.push(queuedMessage{frame: &ConnectionRejectedFrame{reason}})
 				continue // the writer closes the connection after sending it
 			}
+			resp.Contested = l.contested
 			l.push(queuedMessage{frame: resp})
 		case *WorkerCapacityUpdate:
 			s.ifCurrent(l, func() {
@@ -147,6 +148,13 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 			return fmt.Errorf("%w: unexpected frame type %d from worker", ErrProtocol, f.kind())
 		}
 	}
+}
+
+// Connected reports whether a session has a connection.
+func (s *Server) Connected(session uint64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.conns[session] != nil
 }
 
 // Progress returns the handler progress that a session last reported, if any.
@@ -207,6 +215,8 @@ func (s *Server) checkSession(l *serverConn) (reason ConnectionRejectionReason) 
 			reason = RefusedUnknown
 		} else if ses.Ended {
 			reason = RefusedEnded
+		} else if ses.Site != nil {
+			l.contested = ses.Site.Contested
 		}
 	})
 	return reason

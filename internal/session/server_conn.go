@@ -25,6 +25,8 @@ type serverConn struct {
 	term    uint64             // this node's leader term
 	held    map[Lease]struct{} // leases held at attach, which are not resent
 
+	contested bool // of a site, as of the last checkSession; owned by readLoop
+
 	wake     chan struct{} // capacity 1; signals a non-empty queue
 	progress atomic.Pointer[[]HandlerProgress]
 
@@ -60,7 +62,8 @@ func (l *serverConn) Assign(grants []dispatch.LeaseGrant) {
 	defer l.mu.Unlock()
 	for i := range grants {
 		g := &grants[i]
-		if _, ok := l.held[Lease{g.Run.ID, g.Run.Fence}]; !ok {
+		canceled := g.Run.AtSite() && g.Run.More.Site.Cancel != ""
+		if _, ok := l.held[Lease{g.Run.ID, g.Run.Fence}]; !ok || canceled {
 			l.pushLocked(queuedMessage{run: g.Run, due: after(now, g.In)})
 		}
 	}

@@ -153,6 +153,8 @@ type Pong struct {
 	Got      int64 `msg:"g"` // ping arrival, ns on the leader's monotonic clock
 	GotWall  int64 `msg:"v"` // leader's wall clock at Got, Unix ns
 	At       int64 `msg:"a"` // send time, ns on the leader's monotonic clock
+
+	Contested bool `msg:"c,omitempty"` // see [store.SiteBinding]
 }
 
 // DrainResponse confirms that the worker's last assignment has been sent.

@@ -93,7 +93,7 @@ func toWorker(f session.Frame, records bool) *pb.FromLeader {
 		return &pb.FromLeader{Frame: &pb.FromLeader_Cancel{Cancel: &pb.Cancel{Ended: endedOf(f.Ended)}}}
 	case *session.Pong:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Pong{Pong: &pb.Pong{
-			Sent: f.Sent, SentWall: f.SentWall, Got: f.Got, GotWall: f.GotWall, At: f.At,
+			Sent: f.Sent, SentWall: f.SentWall, Got: f.Got, GotWall: f.GotWall, At: f.At, Contested: f.Contested,
 		}}}
 	case *session.DrainResponse:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Retired{Retired: new(pb.Retired)}}
@@ -157,6 +157,13 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 			a.Meta[p.Key] = strings.ToValidUTF8(p.Value, "?") // invalid UTF-8 would break the stream
 		}
 	}
+	if src := r.HubSource(); src != nil {
+		a.Schedule = src.Schedule
+		a.ScheduledAt = cmp.Or(src.ScheduledAt, r.Due)
+		if src.KeyOf == r.ID {
+			a.IdempotencyKey = src.Key[:]
+		}
+	}
 	return a
 }
 
@@ -184,7 +191,7 @@ func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 		return &session.LeaseRevocationFrame{Ended: toEnded(f.Cancel.Ended)}, nil
 	case *pb.FromLeader_Pong:
 		p := f.Pong
-		return &session.Pong{Sent: p.Sent, SentWall: p.SentWall, Got: p.Got, GotWall: p.GotWall, At: p.At}, nil
+		return &session.Pong{Sent: p.Sent, SentWall: p.SentWall, Got: p.Got, GotWall: p.GotWall, At: p.At, Contested: p.Contested}, nil
 	case *pb.FromLeader_Retired:
 		return new(session.DrainResponse), nil
 	}

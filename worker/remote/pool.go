@@ -68,6 +68,7 @@ func (w *Worker) pack(f session.Frame) *pb.FromWorker {
 	m := toLeader(f)
 	if attach := m.GetAttach(); attach != nil {
 		attach.Cluster = w.cluster
+		attach.Site = w.isSite
 	}
 	return m
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/site"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -39,6 +40,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	}
 	pb.RegisterWorkersServer(to, workersServer{service: svc})
 	pb.RegisterDeclarationsServer(to, declarationsServer{service: svc})
+	pb.RegisterSitesServer(to, sitesServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
 	pb.RegisterStreamsServer(to, streamsServer{service: svc})
@@ -46,7 +48,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	pb.RegisterWorkflowUpdatesServer(to, updateServer{service: svc})
 }
 
-// A ServerOption configures access control for [Register].
+// A ServerOption configures [Register].
 type ServerOption func(*service)
 
 // An Access describes a request to authorize.
@@ -80,6 +82,7 @@ type service struct {
 	authorize             func(ctx context.Context, a Access) error      // nil allows all
 	authorizeDeclarations func(ctx context.Context, d Declaration) error // nil allows all, unless authorize is set
 	insecure              bool
+	hub                   *site.Hub // nil unless sites are accepted
 	tokens                tokenVerifier
 	tails                 chan struct{} // semaphore for followed logs
 }

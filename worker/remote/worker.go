@@ -44,6 +44,7 @@ type Worker struct {
 	tel      *telemetry.Telemetry
 	log      *slog.Logger
 	process  uint64 // random ID that makes Open idempotent
+	isSite   bool   // see [hubTransport]
 
 	declarations *pb.DeclareRequest // without a session; nil if there are none
 	pending      string             // why some declarations must be repeated, if they must
@@ -257,15 +258,10 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 	req := &pb.OpenRequest{
 		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(current.Handlers)), Slots: uint32(w.opts.Slots),
 		Queues: current.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: len(w.opts.Batched) > 0,
-		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
+		Patience: int64(w.patience), Level: store.FormatLevel,
 		DefaultRecords: defaults, PreviousExit: encodeExit(w.opts.Recorder.Previous()),
 	}
-	for _, l := range w.opts.WorkerLabels() {
-		req.Labels[l.Key] = l.Value
-	}
-	for _, r := range w.opts.Resources {
-		req.Resources[r.Name] = r.N
-	}
+	setCapabilities(req, w.opts.WorkerLabels(), w.opts.Resources)
 
 	// Warn after five seconds, so that a wrong address or certificate is noticed.
 	first, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -292,6 +288,17 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		if !overloaded(err) || !clock.Sleep(ctx, backoff) {
 			return nil, err
 		}
+	}
+}
+
+func setCapabilities(req *pb.OpenRequest, labels []store.Pair, resources []store.Use) {
+	req.Labels = make(map[string]string)
+	for _, l := range labels {
+		req.Labels[l.Key] = l.Value
+	}
+	req.Resources = make(map[string]uint32)
+	for _, r := range resources {
+		req.Resources[r.Name] = r.N
 	}
 }
 

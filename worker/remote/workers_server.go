@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -32,6 +33,28 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	if err := w.admit(ctx, q.Name, q.Tasks...); err != nil {
 		return nil, statusOf(err)
 	}
+	open, err := w.readOpen(q)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
+	open.Exit, err = w.previousExit(ctx, q)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	id, stored, err := w.node.RemoteWorkers.OpenWorker(ctx, open, q.Last)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return &pb.OpenResponse{
+		Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload()), Cluster: w.node.RemoteWorkers.ClusterID(), DefaultsStored: stored,
+	}, nil
+}
+
+// readOpen validates a worker's description of itself.
+func (s *service) readOpen(q *pb.OpenRequest) (store.OpenSession, error) {
 	err := errors.Join(runspec.CheckName("worker name", q.Name), checkPatience(time.Duration(q.Patience)))
 	for _, task := range q.Tasks {
 		err = errors.Join(err, runspec.CheckUnreservedName("task name", task))
@@ -49,31 +72,19 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 		err = errors.Join(err, fmt.Errorf("worker process identifier must be a nonzero random number: %w", scheduler.ErrInvalid))
 	}
 	if err != nil {
-		return nil, statusOf(err)
+		return store.OpenSession{}, err
 	}
-	defaults, err := w.readDefaults(q.Defaults, q.DefaultRecords, q.Tasks)
+	defaults, err := s.readDefaults(q.Defaults, q.DefaultRecords, q.Tasks)
 	if err != nil {
-		return nil, statusOf(err)
+		return store.OpenSession{}, err
 	}
 	if defaults != nil {
 		defaults.Started = q.Last == 0
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
-	defer cancel()
-	exit, err := w.previousExit(ctx, q)
-	if err != nil {
-		return nil, statusOf(err)
-	}
-	id, stored, err := w.node.RemoteWorkers.OpenWorker(ctx, store.OpenSession{
+	return store.OpenSession{
 		Node: q.Name, Process: q.Process, Tasks: q.Tasks, Slots: q.Slots, Packs: q.Packs, Uses: q.Queues, App: q.App, Gen: q.Generation,
-		Patience: q.Patience, Labels: labels, Resources: resources, Defaults: defaults, Exit: exit,
-	}, q.Last)
-	if err != nil {
-		return nil, statusOf(err)
-	}
-	return &pb.OpenResponse{
-		Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload()), Cluster: w.node.RemoteWorkers.ClusterID(), DefaultsStored: stored,
+		Patience: q.Patience, Labels: labels, Resources: resources, Defaults: defaults,
 	}, nil
 }
 
@@ -115,6 +126,9 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 
 			// Use the tasks that were authorized when the session opened.
 			ses, err := w.sessionOfCluster(ctx, hello.Session, m.GetAttach().Cluster)
+			if err == nil && m.GetAttach().Site != (ses.Site != nil) {
+				err = scheduler.ErrNotFound
+			}
 			if err == nil {
 				err = w.admit(ctx, ses.Node, ses.Tasks...)
 			}
@@ -138,7 +152,7 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 	}
 
 	go func() { // exits with the stream
-		_ = w.node.RemoteWorkers.ServeWorker(ctx, l) // the worker reconnects after any error
+		_ = w.node.RemoteWorkers.ServeWorker(ctx, site.HubConn(ctx, w.node, l)) // the worker reconnects after any error
 		end(nil)
 	}()
 	<-ctx.Done()
@@ -181,7 +195,7 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 func forLiveLeases(reports []store.Report) []store.Report {
 	reports = slices.Clone(reports)
 	for i := range reports {
-		if r := &reports[i]; r.Outcome == store.OutcomeCanceled {
+		if r := &reports[i]; r.Outcome == store.OutcomeCanceled && r.Site == nil {
 			r.Outcome = store.OutcomeFailed
 			r.Error = cmp.Or(r.Error, "worker reported a cancellation, but the run was not canceled")
 		}

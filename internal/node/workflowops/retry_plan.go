@@ -111,6 +111,9 @@ func (r *Service) planCommand(ctx context.Context, run *store.Run, forced []stor
 	if err != nil {
 		return nil, err
 	}
+	if run.HubSource() != nil {
+		return nil, fmt.Errorf("the run belongs to this site's hub; retry it there: %w", store.ErrConflict)
+	}
 	steps, err := r.planSteps(ctx, c.Row, forced)
 	return steps, cmp.Or(err, r.checkCommand(&c))
 }

@@ -81,7 +81,15 @@ func (r *Service) OpenStream(ctx context.Context, id store.RunID, name string, o
 			_, _, err = reader.state()
 		}
 	}
-	return reader, err
+	if err != nil {
+		return reader, err
+	}
+
+	run, err := r.runs.Find(id)
+	if err != nil {
+		return nil, err
+	}
+	return reader, r.checkNotAtSite(run, "reading a stream")
 }
 
 func (r *StreamReader) state() (stream store.Stream, finished bool, err error) {

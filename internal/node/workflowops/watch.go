@@ -63,6 +63,10 @@ func (r *Service) stateAfter(ctx context.Context, after WatchCursor) (change Sta
 		return change, err
 	}
 
+	if err := r.checkNotAtSite(run, "Watch"); err != nil {
+		return change, err
+	}
+
 	change.Cursor, change.Finished = cursorAt(run), run.State.Final()
 	if run.Published() == nil {
 		if run, err = r.lastPublisher(ctx, after.Run, run.ID); err != nil {

@@ -109,6 +109,9 @@ var Escapement = ImportPolicy{
 		{Path: "internal/throttle"},
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
 		{Path: "internal/runlog", May: []string{"store"}},
+		{Path: "internal/site", May: []string{
+			"store", "worker", "internal/node", "internal/node/nodeerr", "internal/node/replica", "internal/runlog", "internal/runspec", "internal/session", "internal/workflow",
+		}},
 		{Path: "internal/session", May: []string{"store", "worker", "internal/dispatch"}},
 
 		// Schedules.
@@ -144,7 +147,7 @@ var Escapement = ImportPolicy{
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/site", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},

@@ -33,6 +33,20 @@ class StreamItem(_Message):
     checkpoint: _b.int
     def __init__(self, *, run: _b.bytes = ..., step: _b.str = ..., attempt: _b.int = ..., value: _b.bytes = ..., checkpoint: _b.int = ...) -> None: ...
 
+class OpenSiteRequest(_Message):
+    worker: OpenRequest
+    cluster: _b.str
+    epoch: _b.int
+    attached: _b.bool
+    refused: _b.bool
+    def __init__(self, *, worker: OpenRequest = ..., cluster: _b.str = ..., epoch: _b.int = ..., attached: _b.bool = ..., refused: _b.bool = ...) -> None: ...
+
+class OpenSiteResponse(_Message):
+    session: _b.int
+    cluster: _b.str
+    refusal: _b.str
+    def __init__(self, *, session: _b.int = ..., cluster: _b.str = ..., refusal: _b.str = ...) -> None: ...
+
 class OpenRequest(_Message):
     name: _b.str
     tasks: _abc.MutableSequence[_b.str]
@@ -138,7 +152,8 @@ class Attach(_Message):
     fragments: _b.bool
     heartbeat_timeouts: _b.bool
     assigned_heartbeat_timeouts: _b.bool
-    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ..., assigned_heartbeat_timeouts: _b.bool = ...) -> None: ...
+    site: _b.bool
+    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ..., assigned_heartbeat_timeouts: _b.bool = ..., site: _b.bool = ...) -> None: ...
 
 class Credit(_Message):
     any: _b.int
@@ -217,7 +232,8 @@ class Pong(_Message):
     got: _b.int
     got_wall: _b.int
     at: _b.int
-    def __init__(self, *, sent: _b.int = ..., sent_wall: _b.int = ..., got: _b.int = ..., got_wall: _b.int = ..., at: _b.int = ...) -> None: ...
+    contested: _b.bool
+    def __init__(self, *, sent: _b.int = ..., sent_wall: _b.int = ..., got: _b.int = ..., got_wall: _b.int = ..., at: _b.int = ..., contested: _b.bool = ...) -> None: ...
 
 class Retired(_Message):
     def __init__(self) -> None: ...

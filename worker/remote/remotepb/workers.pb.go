@@ -115,7 +115,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23, 0}
+	return file_workers_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type Ended_Why int32
@@ -170,7 +170,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30, 0}
+	return file_workers_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Report_Outcome int32
@@ -246,7 +246,7 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31, 0}
+	return file_workers_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type AppendItemsRequest struct {
@@ -535,6 +535,142 @@ func (x *StreamItem) GetCheckpoint() uint32 {
 	return 0
 }
 
+type OpenSiteRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Worker        *OpenRequest           `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`   // process is the epoch's random token
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // the site's cluster ID
+	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Attached      bool                   `protobuf:"varint,4,opt,name=attached,proto3" json:"attached,omitempty"` // the caller holds the session's current Work stream
+	Refused       bool                   `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"`   // the caller's previous request was refused
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenSiteRequest) Reset() {
+	*x = OpenSiteRequest{}
+	mi := &file_workers_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenSiteRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenSiteRequest) ProtoMessage() {}
+
+func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenSiteRequest.ProtoReflect.Descriptor instead.
+func (*OpenSiteRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *OpenSiteRequest) GetWorker() *OpenRequest {
+	if x != nil {
+		return x.Worker
+	}
+	return nil
+}
+
+func (x *OpenSiteRequest) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *OpenSiteRequest) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *OpenSiteRequest) GetAttached() bool {
+	if x != nil {
+		return x.Attached
+	}
+	return false
+}
+
+func (x *OpenSiteRequest) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+type OpenSiteResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // the hub's cluster ID
+	Refusal       string                 `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"` // if not empty: "removed", "name_taken", "cloned" or "connected"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenSiteResponse) Reset() {
+	*x = OpenSiteResponse{}
+	mi := &file_workers_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenSiteResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenSiteResponse) ProtoMessage() {}
+
+func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenSiteResponse.ProtoReflect.Descriptor instead.
+func (*OpenSiteResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *OpenSiteResponse) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *OpenSiteResponse) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *OpenSiteResponse) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
 type OpenRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Name       string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                                                                       // worker name; a newer process replaces an older one
@@ -583,7 +719,7 @@ type OpenRequest struct {
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +731,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +744,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{5}
+	return file_workers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OpenRequest) GetName() string {
@@ -743,7 +879,7 @@ type ProcessExit struct {
 
 func (x *ProcessExit) Reset() {
 	*x = ProcessExit{}
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +891,7 @@ func (x *ProcessExit) String() string {
 func (*ProcessExit) ProtoMessage() {}
 
 func (x *ProcessExit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +904,7 @@ func (x *ProcessExit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessExit.ProtoReflect.Descriptor instead.
 func (*ProcessExit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{6}
+	return file_workers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ProcessExit) GetCluster() string {
@@ -856,7 +992,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +1004,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +1017,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{7}
+	return file_workers_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OpenResponse) GetSession() uint64 {
@@ -923,7 +1059,7 @@ type SetDefaultsRequest struct {
 
 func (x *SetDefaultsRequest) Reset() {
 	*x = SetDefaultsRequest{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +1071,7 @@ func (x *SetDefaultsRequest) String() string {
 func (*SetDefaultsRequest) ProtoMessage() {}
 
 func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +1084,7 @@ func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetDefaultsRequest) GetSession() uint64 {
@@ -980,7 +1116,7 @@ type SetDefaultsResponse struct {
 
 func (x *SetDefaultsResponse) Reset() {
 	*x = SetDefaultsResponse{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1128,7 @@ func (x *SetDefaultsResponse) String() string {
 func (*SetDefaultsResponse) ProtoMessage() {}
 
 func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1141,7 @@ func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 // DeclareRequest lists everything that an application declares.
@@ -1024,7 +1160,7 @@ type DeclareRequest struct {
 
 func (x *DeclareRequest) Reset() {
 	*x = DeclareRequest{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1036,7 +1172,7 @@ func (x *DeclareRequest) String() string {
 func (*DeclareRequest) ProtoMessage() {}
 
 func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1049,7 +1185,7 @@ func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
 func (*DeclareRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeclareRequest) GetSession() uint64 {
@@ -1113,7 +1249,7 @@ type ScheduleFile struct {
 
 func (x *ScheduleFile) Reset() {
 	*x = ScheduleFile{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1261,7 @@ func (x *ScheduleFile) String() string {
 func (*ScheduleFile) ProtoMessage() {}
 
 func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1274,7 @@ func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
 func (*ScheduleFile) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ScheduleFile) GetName() string {
@@ -1165,7 +1301,7 @@ type ScheduleRecord struct {
 
 func (x *ScheduleRecord) Reset() {
 	*x = ScheduleRecord{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1313,7 @@ func (x *ScheduleRecord) String() string {
 func (*ScheduleRecord) ProtoMessage() {}
 
 func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1326,7 @@ func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
 func (*ScheduleRecord) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ScheduleRecord) GetCommand() []byte {
@@ -1217,7 +1353,7 @@ type DeclareResponse struct {
 
 func (x *DeclareResponse) Reset() {
 	*x = DeclareResponse{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1365,7 @@ func (x *DeclareResponse) String() string {
 func (*DeclareResponse) ProtoMessage() {}
 
 func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1378,7 @@ func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
 func (*DeclareResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeclareResponse) GetWarnings() []string {
@@ -1274,7 +1410,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1422,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1435,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -1391,7 +1527,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1539,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1552,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -1547,7 +1683,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1695,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1708,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -1601,13 +1737,14 @@ type Attach struct {
 	Fragments                 bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"`                                                                    // the worker accepts Fragment messages
 	HeartbeatTimeouts         bool                   `protobuf:"varint,40,opt,name=heartbeat_timeouts,json=heartbeatTimeouts,proto3" json:"heartbeat_timeouts,omitempty"`                           // the worker enforces that run option, which it finds in records; otherwise the node logs a warning
 	AssignedHeartbeatTimeouts bool                   `protobuf:"varint,41,opt,name=assigned_heartbeat_timeouts,json=assignedHeartbeatTimeouts,proto3" json:"assigned_heartbeat_timeouts,omitempty"` // or it enforces Assignment.heartbeat_timeout, which older nodes do not send
+	Site                      bool                   `protobuf:"varint,50,opt,name=site,proto3" json:"site,omitempty"`                                                                              // the session is from OpenSite
 	unknownFields             protoimpl.UnknownFields
 	sizeCache                 protoimpl.SizeCache
 }
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1619,7 +1756,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1632,7 +1769,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -1698,6 +1835,13 @@ func (x *Attach) GetAssignedHeartbeatTimeouts() bool {
 	return false
 }
 
+func (x *Attach) GetSite() bool {
+	if x != nil {
+		return x.Site
+	}
+	return false
+}
+
 // Credit sets how many runs the worker can hold at once.
 type Credit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1710,7 +1854,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1722,7 +1866,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1735,7 +1879,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -1776,7 +1920,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +1932,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +1945,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -1879,7 +2023,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2035,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2048,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -1937,7 +2081,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1949,7 +2093,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1962,7 +2106,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 type Attached struct {
@@ -1975,7 +2119,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2131,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2144,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -2027,7 +2171,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2039,7 +2183,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2052,7 +2196,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -2073,7 +2217,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2229,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2242,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -2154,7 +2298,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2310,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2323,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -2318,7 +2462,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2330,7 +2474,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2343,7 +2487,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -2359,14 +2503,15 @@ type Pong struct {
 	SentWall      int64                  `protobuf:"varint,2,opt,name=sent_wall,json=sentWall,proto3" json:"sent_wall,omitempty"`
 	Got           int64                  `protobuf:"varint,3,opt,name=got,proto3" json:"got,omitempty"` // when the Ping arrived
 	GotWall       int64                  `protobuf:"varint,4,opt,name=got_wall,json=gotWall,proto3" json:"got_wall,omitempty"`
-	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // send time
+	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`                // send time
+	Contested     bool                   `protobuf:"varint,50,opt,name=contested,proto3" json:"contested,omitempty"` // to a site: a copy of it is trying to connect, so call OpenSite again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2523,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2536,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -2429,6 +2574,13 @@ func (x *Pong) GetAt() int64 {
 	return 0
 }
 
+func (x *Pong) GetContested() bool {
+	if x != nil {
+		return x.Contested
+	}
+	return false
+}
+
 // Retired confirms that the worker's last assignment has been sent.
 type Retired struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2438,7 +2590,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2602,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2615,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 type Lease struct {
@@ -2476,7 +2628,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2640,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2653,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -2529,7 +2681,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2693,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2706,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -2596,7 +2748,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2608,7 +2760,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2621,7 +2773,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Report) GetRun() []byte {
@@ -2705,7 +2857,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2869,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2882,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -2763,7 +2915,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2927,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2940,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -2810,7 +2962,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +2974,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +2987,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -2874,7 +3026,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3038,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3051,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 type SayRequest struct {
@@ -2912,7 +3064,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +3076,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3089,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -2968,7 +3120,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2980,7 +3132,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2993,7 +3145,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -3044,7 +3196,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3208,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3221,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -3115,7 +3267,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3279,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3292,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{41}
 }
 
 type WaitRequest struct {
@@ -3156,7 +3308,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3320,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3333,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -3228,7 +3380,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3392,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3405,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -3287,7 +3439,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3451,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3464,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -3499,7 +3651,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3511,7 +3663,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3524,7 +3676,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -3599,7 +3751,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3611,7 +3763,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3624,7 +3776,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -3642,7 +3794,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3654,7 +3806,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3667,7 +3819,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{47}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -3686,7 +3838,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3850,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3863,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{46}
+	return file_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -3758,7 +3910,7 @@ type NamedRun struct {
 
 func (x *NamedRun) Reset() {
 	*x = NamedRun{}
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +3922,7 @@ func (x *NamedRun) String() string {
 func (*NamedRun) ProtoMessage() {}
 
 func (x *NamedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +3935,7 @@ func (x *NamedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
 func (*NamedRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{47}
+	return file_workers_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NamedRun) GetId() []byte {
@@ -3845,7 +3997,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +4009,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +4022,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{48}
+	return file_workers_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
@@ -3898,7 +4050,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +4062,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +4075,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{49}
+	return file_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -3956,7 +4108,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3968,7 +4120,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3981,7 +4133,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{50}
+	return file_workers_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -4002,7 +4154,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4014,7 +4166,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4027,7 +4179,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{51}
+	return file_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FindRequest) GetTask() string {
@@ -4060,7 +4212,7 @@ type FindResponse struct {
 
 func (x *FindResponse) Reset() {
 	*x = FindResponse{}
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4072,7 +4224,7 @@ func (x *FindResponse) String() string {
 func (*FindResponse) ProtoMessage() {}
 
 func (x *FindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4085,7 +4237,7 @@ func (x *FindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
 func (*FindResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{52}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FindResponse) GetRun() []byte {
@@ -4107,7 +4259,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4119,7 +4271,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4284,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{53}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *WatchRequest) GetRun() []byte {
@@ -4167,7 +4319,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4179,7 +4331,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4192,7 +4344,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{54}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *WatchResponse) GetNext() *WatchRequest {
@@ -4225,7 +4377,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4237,7 +4389,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4250,7 +4402,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{55}
+	return file_workers_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -4270,7 +4422,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4282,7 +4434,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4295,7 +4447,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{56}
+	return file_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -4320,7 +4472,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4332,7 +4484,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4345,7 +4497,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{57}
+	return file_workers_proto_rawDescGZIP(), []int{59}
 }
 
 type SignalRequest struct {
@@ -4360,7 +4512,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4372,7 +4524,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4385,7 +4537,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{58}
+	return file_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -4429,7 +4581,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4441,7 +4593,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4454,7 +4606,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{59}
+	return file_workers_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -4495,7 +4647,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4507,7 +4659,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4520,7 +4672,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{60}
+	return file_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -4546,7 +4698,7 @@ type UpdateResponse struct {
 
 func (x *UpdateResponse) Reset() {
 	*x = UpdateResponse{}
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4558,7 +4710,7 @@ func (x *UpdateResponse) String() string {
 func (*UpdateResponse) ProtoMessage() {}
 
 func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4571,7 +4723,7 @@ func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
 func (*UpdateResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{61}
+	return file_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *UpdateResponse) GetRun() []byte {
@@ -4592,7 +4744,7 @@ type AwaitReplyRequest struct {
 
 func (x *AwaitReplyRequest) Reset() {
 	*x = AwaitReplyRequest{}
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4604,7 +4756,7 @@ func (x *AwaitReplyRequest) String() string {
 func (*AwaitReplyRequest) ProtoMessage() {}
 
 func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4617,7 +4769,7 @@ func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{62}
+	return file_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AwaitReplyRequest) GetRun() []byte {
@@ -4650,7 +4802,7 @@ type AwaitReplyResponse struct {
 
 func (x *AwaitReplyResponse) Reset() {
 	*x = AwaitReplyResponse{}
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4662,7 +4814,7 @@ func (x *AwaitReplyResponse) String() string {
 func (*AwaitReplyResponse) ProtoMessage() {}
 
 func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4675,7 +4827,7 @@ func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{63}
+	return file_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AwaitReplyResponse) GetReply() []byte {
@@ -4697,7 +4849,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4709,7 +4861,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4722,7 +4874,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{64}
+	return file_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -4763,7 +4915,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4775,7 +4927,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4788,7 +4940,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{65}
+	return file_workers_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -4812,7 +4964,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4824,7 +4976,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4837,7 +4989,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{66}
+	return file_workers_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Fault) GetName() string {
@@ -4887,7 +5039,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4899,7 +5051,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4912,7 +5064,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{67}
+	return file_workers_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -4945,7 +5097,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5109,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5122,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{68}
+	return file_workers_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -4988,7 +5140,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[69]
+	mi := &file_workers_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5000,7 +5152,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[69]
+	mi := &file_workers_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5013,7 +5165,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{69}
+	return file_workers_proto_rawDescGZIP(), []int{71}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
@@ -5041,7 +5193,17 @@ const file_workers_proto_rawDesc = "" +
 	"\x05value\x18\x04 \x01(\fR\x05value\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x05 \x01(\rR\n" +
-	"checkpoint\"\xfc\x05\n" +
+	"checkpoint\"\xab\x01\n" +
+	"\x0fOpenSiteRequest\x122\n" +
+	"\x06worker\x18\x01 \x01(\v2\x1a.escapement.v1.OpenRequestR\x06worker\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x1a\n" +
+	"\battached\x18\x04 \x01(\bR\battached\x12\x18\n" +
+	"\arefused\x18\x05 \x01(\bR\arefused\"`\n" +
+	"\x10OpenSiteResponse\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12\x18\n" +
+	"\arefusal\x18\x03 \x01(\tR\arefusal\"\xfc\x05\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05tasks\x18\x02 \x03(\tR\x05tasks\x12\x14\n" +
@@ -5136,7 +5298,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05frame\"2\n" +
 	"\bFragment\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\bR\x04last\"\xd0\x02\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\"\xe4\x02\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12-\n" +
@@ -5146,7 +5308,8 @@ const file_workers_proto_rawDesc = "" +
 	"\acluster\x18\x06 \x01(\tR\acluster\x12\x1c\n" +
 	"\tfragments\x18\x14 \x01(\bR\tfragments\x12-\n" +
 	"\x12heartbeat_timeouts\x18( \x01(\bR\x11heartbeatTimeouts\x12>\n" +
-	"\x1bassigned_heartbeat_timeouts\x18) \x01(\bR\x19assignedHeartbeatTimeouts\"L\n" +
+	"\x1bassigned_heartbeat_timeouts\x18) \x01(\bR\x19assignedHeartbeatTimeouts\x12\x12\n" +
+	"\x04site\x182 \x01(\bR\x04site\"L\n" +
 	"\x06Credit\x12\x10\n" +
 	"\x03any\x18\x01 \x01(\rR\x03any\x12\x1a\n" +
 	"\bcritical\x18\x02 \x01(\rR\bcritical\x12\x14\n" +
@@ -5215,13 +5378,14 @@ const file_workers_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"4\n" +
 	"\x06Cancel\x12*\n" +
-	"\x05ended\x18\x01 \x03(\v2\x14.escapement.v1.EndedR\x05ended\"t\n" +
+	"\x05ended\x18\x01 \x03(\v2\x14.escapement.v1.EndedR\x05ended\"\x92\x01\n" +
 	"\x04Pong\x12\x12\n" +
 	"\x04sent\x18\x01 \x01(\x03R\x04sent\x12\x1b\n" +
 	"\tsent_wall\x18\x02 \x01(\x03R\bsentWall\x12\x10\n" +
 	"\x03got\x18\x03 \x01(\x03R\x03got\x12\x19\n" +
 	"\bgot_wall\x18\x04 \x01(\x03R\agotWall\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\"\t\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x1c\n" +
+	"\tcontested\x182 \x01(\bR\tcontested\"\t\n" +
 	"\aRetired\"/\n" +
 	"\x05Lease\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -5449,7 +5613,9 @@ const file_workers_proto_rawDesc = "" +
 	"\x0fWorkflowUpdates\x12E\n" +
 	"\x06Update\x12\x1c.escapement.v1.SignalRequest\x1a\x1d.escapement.v1.UpdateResponse\x12Q\n" +
 	"\n" +
-	"AwaitReply\x12 .escapement.v1.AwaitReplyRequest\x1a!.escapement.v1.AwaitReplyResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
+	"AwaitReply\x12 .escapement.v1.AwaitReplyRequest\x1a!.escapement.v1.AwaitReplyResponse2T\n" +
+	"\x05Sites\x12K\n" +
+	"\bOpenSite\x12\x1e.escapement.v1.OpenSiteRequest\x1a\x1f.escapement.v1.OpenSiteResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
 var (
 	file_workers_proto_rawDescOnce sync.Once
@@ -5464,7 +5630,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
@@ -5474,172 +5640,177 @@ var file_workers_proto_goTypes = []any{
 	(*ReadStreamRequest)(nil),   // 5: escapement.v1.ReadStreamRequest
 	(*ReadStreamResponse)(nil),  // 6: escapement.v1.ReadStreamResponse
 	(*StreamItem)(nil),          // 7: escapement.v1.StreamItem
-	(*OpenRequest)(nil),         // 8: escapement.v1.OpenRequest
-	(*ProcessExit)(nil),         // 9: escapement.v1.ProcessExit
-	(*OpenResponse)(nil),        // 10: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),  // 11: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil), // 12: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),      // 13: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),        // 14: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),      // 15: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),     // 16: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),          // 17: escapement.v1.FromWorker
-	(*FromLeader)(nil),          // 18: escapement.v1.FromLeader
-	(*Fragment)(nil),            // 19: escapement.v1.Fragment
-	(*Attach)(nil),              // 20: escapement.v1.Attach
-	(*Credit)(nil),              // 21: escapement.v1.Credit
-	(*Ping)(nil),                // 22: escapement.v1.Ping
-	(*Said)(nil),                // 23: escapement.v1.Said
-	(*Retire)(nil),              // 24: escapement.v1.Retire
-	(*Attached)(nil),            // 25: escapement.v1.Attached
-	(*Refused)(nil),             // 26: escapement.v1.Refused
-	(*Assign)(nil),              // 27: escapement.v1.Assign
-	(*Assignment)(nil),          // 28: escapement.v1.Assignment
-	(*Cancel)(nil),              // 29: escapement.v1.Cancel
-	(*Pong)(nil),                // 30: escapement.v1.Pong
-	(*Retired)(nil),             // 31: escapement.v1.Retired
-	(*Lease)(nil),               // 32: escapement.v1.Lease
-	(*Ended)(nil),               // 33: escapement.v1.Ended
-	(*Report)(nil),              // 34: escapement.v1.Report
-	(*ReportRequest)(nil),       // 35: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),      // 36: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),   // 37: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),  // 38: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),          // 39: escapement.v1.SayRequest
-	(*Speech)(nil),              // 40: escapement.v1.Speech
-	(*Line)(nil),                // 41: escapement.v1.Line
-	(*SayResponse)(nil),         // 42: escapement.v1.SayResponse
-	(*WaitRequest)(nil),         // 43: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),        // 44: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),        // 45: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),       // 46: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),        // 47: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),       // 48: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),      // 49: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),            // 50: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),     // 51: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),          // 52: escapement.v1.RunRequest
-	(*RunResponse)(nil),         // 53: escapement.v1.RunResponse
-	(*FindRequest)(nil),         // 54: escapement.v1.FindRequest
-	(*FindResponse)(nil),        // 55: escapement.v1.FindResponse
-	(*WatchRequest)(nil),        // 56: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),       // 57: escapement.v1.WatchResponse
-	(*ListRequest)(nil),         // 58: escapement.v1.ListRequest
-	(*ListResponse)(nil),        // 59: escapement.v1.ListResponse
-	(*CancelResponse)(nil),      // 60: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),       // 61: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),      // 62: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),      // 63: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),      // 64: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),   // 65: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),  // 66: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),         // 67: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 68: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 69: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 70: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 71: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 72: escapement.v1.RescheduleResponse
-	nil,                         // 73: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 74: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 75: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 76: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 77: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 78: escapement.v1.Assignment.MetaEntry
-	nil,                         // 79: escapement.v1.Assignment.UsesEntry
+	(*OpenSiteRequest)(nil),     // 8: escapement.v1.OpenSiteRequest
+	(*OpenSiteResponse)(nil),    // 9: escapement.v1.OpenSiteResponse
+	(*OpenRequest)(nil),         // 10: escapement.v1.OpenRequest
+	(*ProcessExit)(nil),         // 11: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),        // 12: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),  // 13: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil), // 14: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),      // 15: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),        // 16: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),      // 17: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),     // 18: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),          // 19: escapement.v1.FromWorker
+	(*FromLeader)(nil),          // 20: escapement.v1.FromLeader
+	(*Fragment)(nil),            // 21: escapement.v1.Fragment
+	(*Attach)(nil),              // 22: escapement.v1.Attach
+	(*Credit)(nil),              // 23: escapement.v1.Credit
+	(*Ping)(nil),                // 24: escapement.v1.Ping
+	(*Said)(nil),                // 25: escapement.v1.Said
+	(*Retire)(nil),              // 26: escapement.v1.Retire
+	(*Attached)(nil),            // 27: escapement.v1.Attached
+	(*Refused)(nil),             // 28: escapement.v1.Refused
+	(*Assign)(nil),              // 29: escapement.v1.Assign
+	(*Assignment)(nil),          // 30: escapement.v1.Assignment
+	(*Cancel)(nil),              // 31: escapement.v1.Cancel
+	(*Pong)(nil),                // 32: escapement.v1.Pong
+	(*Retired)(nil),             // 33: escapement.v1.Retired
+	(*Lease)(nil),               // 34: escapement.v1.Lease
+	(*Ended)(nil),               // 35: escapement.v1.Ended
+	(*Report)(nil),              // 36: escapement.v1.Report
+	(*ReportRequest)(nil),       // 37: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),      // 38: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),   // 39: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),  // 40: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),          // 41: escapement.v1.SayRequest
+	(*Speech)(nil),              // 42: escapement.v1.Speech
+	(*Line)(nil),                // 43: escapement.v1.Line
+	(*SayResponse)(nil),         // 44: escapement.v1.SayResponse
+	(*WaitRequest)(nil),         // 45: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),        // 46: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),        // 47: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),       // 48: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),        // 49: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),       // 50: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),      // 51: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),            // 52: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),     // 53: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),          // 54: escapement.v1.RunRequest
+	(*RunResponse)(nil),         // 55: escapement.v1.RunResponse
+	(*FindRequest)(nil),         // 56: escapement.v1.FindRequest
+	(*FindResponse)(nil),        // 57: escapement.v1.FindResponse
+	(*WatchRequest)(nil),        // 58: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),       // 59: escapement.v1.WatchResponse
+	(*ListRequest)(nil),         // 60: escapement.v1.ListRequest
+	(*ListResponse)(nil),        // 61: escapement.v1.ListResponse
+	(*CancelResponse)(nil),      // 62: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),       // 63: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),      // 64: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),      // 65: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),      // 66: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),   // 67: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),  // 68: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),         // 69: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 70: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 71: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 72: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 73: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 74: escapement.v1.RescheduleResponse
+	nil,                         // 75: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 76: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 77: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 78: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 79: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 80: escapement.v1.Assignment.MetaEntry
+	nil,                         // 81: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
-	73, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	74, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	75, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	9,  // 4: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	76, // 5: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	14, // 6: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	15, // 7: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	77, // 8: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	20, // 9: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	21, // 10: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	22, // 11: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	24, // 12: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	25, // 13: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	26, // 14: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	27, // 15: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	29, // 16: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	30, // 17: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	31, // 18: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	19, // 19: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	21, // 20: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	32, // 21: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	23, // 22: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	33, // 23: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 24: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	28, // 25: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	78, // 26: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	79, // 27: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	33, // 28: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 29: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 30: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	34, // 31: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	40, // 32: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	41, // 33: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	50, // 34: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	70, // 35: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	56, // 36: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
-	62, // 37: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	40, // 38: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	8,  // 39: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	17, // 40: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	35, // 41: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	37, // 42: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	39, // 43: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	43, // 44: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	45, // 45: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	47, // 46: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	11, // 47: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	13, // 48: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	49, // 49: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	52, // 50: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	52, // 51: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	58, // 52: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	52, // 53: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	61, // 54: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	67, // 55: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	71, // 56: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 57: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 58: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	54, // 59: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	56, // 60: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	61, // 61: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	65, // 62: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	10, // 63: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	18, // 64: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	36, // 65: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	38, // 66: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	42, // 67: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	44, // 68: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	46, // 69: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	48, // 70: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	12, // 71: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	16, // 72: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	51, // 73: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	53, // 74: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	53, // 75: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	59, // 76: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	60, // 77: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	63, // 78: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	68, // 79: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	72, // 80: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 81: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 82: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	55, // 83: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	57, // 84: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	64, // 85: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	66, // 86: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	63, // [63:87] is the sub-list for method output_type
-	39, // [39:63] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	10, // 1: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
+	75, // 2: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	76, // 3: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	77, // 4: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	11, // 5: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
+	78, // 6: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	16, // 7: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	17, // 8: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	79, // 9: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	22, // 10: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	23, // 11: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	24, // 12: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	26, // 13: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	27, // 14: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	28, // 15: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	29, // 16: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	31, // 17: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	32, // 18: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	33, // 19: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	21, // 20: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	23, // 21: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	34, // 22: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	25, // 23: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	35, // 24: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 25: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	30, // 26: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	80, // 27: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	81, // 28: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	35, // 29: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 30: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 31: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	36, // 32: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	42, // 33: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	43, // 34: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	52, // 35: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	72, // 36: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	58, // 37: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	64, // 38: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	42, // 39: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	10, // 40: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	19, // 41: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	37, // 42: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	39, // 43: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	41, // 44: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	45, // 45: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	47, // 46: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	49, // 47: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	13, // 48: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	15, // 49: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	51, // 50: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	54, // 51: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	54, // 52: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	60, // 53: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	54, // 54: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	63, // 55: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	69, // 56: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	73, // 57: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 58: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 59: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	56, // 60: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	58, // 61: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	63, // 62: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	67, // 63: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	8,  // 64: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	12, // 65: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	20, // 66: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	38, // 67: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	40, // 68: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	44, // 69: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	46, // 70: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	48, // 71: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	50, // 72: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	14, // 73: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	18, // 74: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	53, // 75: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	55, // 76: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	55, // 77: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	61, // 78: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	62, // 79: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	65, // 80: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	70, // 81: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	74, // 82: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 83: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 84: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	57, // 85: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	59, // 86: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	66, // 87: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	68, // 88: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	9,  // 89: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	65, // [65:90] is the sub-list for method output_type
+	40, // [40:65] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -5647,13 +5818,13 @@ func file_workers_proto_init() {
 	if File_workers_proto != nil {
 		return
 	}
-	file_workers_proto_msgTypes[14].OneofWrappers = []any{
+	file_workers_proto_msgTypes[16].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_workers_proto_msgTypes[15].OneofWrappers = []any{
+	file_workers_proto_msgTypes[17].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -5662,7 +5833,7 @@ func file_workers_proto_init() {
 		(*FromLeader_Retired)(nil),
 		(*FromLeader_Fragment)(nil),
 	}
-	file_workers_proto_msgTypes[42].OneofWrappers = []any{
+	file_workers_proto_msgTypes[44].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -5679,9 +5850,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   77,
+			NumMessages:   79,
 			NumExtensions: 0,
-			NumServices:   7,
+			NumServices:   8,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

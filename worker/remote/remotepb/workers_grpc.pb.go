@@ -1517,3 +1517,117 @@ var WorkflowUpdates_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "workers.proto",
 }
+
+const (
+	Sites_OpenSite_FullMethodName = "/escapement.v1.Sites/OpenSite"
+)
+
+// SitesClient is the client API for Sites service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Sites serves clusters that act as one worker of this cluster, their hub. Go library only.
+// A site then uses Work, Report and Say. Its leases never expire, its assignments carry
+// deadlines as remaining durations, and a request to cancel is a repeated assignment.
+type SitesClient interface {
+	// OpenSite opens or updates a site's only session. It is authorized as Open, and requires
+	// format level 5.
+	OpenSite(ctx context.Context, in *OpenSiteRequest, opts ...grpc.CallOption) (*OpenSiteResponse, error)
+}
+
+type sitesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewSitesClient(cc grpc.ClientConnInterface) SitesClient {
+	return &sitesClient{cc}
+}
+
+func (c *sitesClient) OpenSite(ctx context.Context, in *OpenSiteRequest, opts ...grpc.CallOption) (*OpenSiteResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(OpenSiteResponse)
+	err := c.cc.Invoke(ctx, Sites_OpenSite_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// SitesServer is the server API for Sites service.
+// All implementations must embed UnimplementedSitesServer
+// for forward compatibility.
+//
+// Sites serves clusters that act as one worker of this cluster, their hub. Go library only.
+// A site then uses Work, Report and Say. Its leases never expire, its assignments carry
+// deadlines as remaining durations, and a request to cancel is a repeated assignment.
+type SitesServer interface {
+	// OpenSite opens or updates a site's only session. It is authorized as Open, and requires
+	// format level 5.
+	OpenSite(context.Context, *OpenSiteRequest) (*OpenSiteResponse, error)
+	mustEmbedUnimplementedSitesServer()
+}
+
+// UnimplementedSitesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedSitesServer struct{}
+
+func (UnimplementedSitesServer) OpenSite(context.Context, *OpenSiteRequest) (*OpenSiteResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method OpenSite not implemented")
+}
+func (UnimplementedSitesServer) mustEmbedUnimplementedSitesServer() {}
+func (UnimplementedSitesServer) testEmbeddedByValue()               {}
+
+// UnsafeSitesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to SitesServer will
+// result in compilation errors.
+type UnsafeSitesServer interface {
+	mustEmbedUnimplementedSitesServer()
+}
+
+func RegisterSitesServer(s grpc.ServiceRegistrar, srv SitesServer) {
+	// If the following call panics, it indicates UnimplementedSitesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Sites_ServiceDesc, srv)
+}
+
+func _Sites_OpenSite_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(OpenSiteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SitesServer).OpenSite(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Sites_OpenSite_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SitesServer).OpenSite(ctx, req.(*OpenSiteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Sites_ServiceDesc is the grpc.ServiceDesc for Sites service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Sites_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.Sites",
+	HandlerType: (*SitesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "OpenSite",
+			Handler:    _Sites_OpenSite_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}

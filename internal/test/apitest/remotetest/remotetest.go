@@ -58,7 +58,7 @@ func serve(t *testing.T, s *scheduler.Scheduler) *sim.Network {
 }
 
 // Serve exposes s to remote workers at an address of host, until stop is called.
-func Serve(t *testing.T, host *sim.Host, address string, s *scheduler.Scheduler) (stop func()) {
+func Serve(t *testing.T, host *sim.Host, address string, s *scheduler.Scheduler, opts ...remote.ServerOption) (stop func()) {
 	t.Helper()
 	listener, err := host.Listen(address)
 	if err != nil {
@@ -66,7 +66,7 @@ func Serve(t *testing.T, host *sim.Host, address string, s *scheduler.Scheduler)
 	}
 
 	server := grpc.NewServer()
-	remote.Register(server, s)
+	remote.Register(server, s, opts...)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(listener) }) // returns on Stop
 	return func() {

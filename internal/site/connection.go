@@ -1,0 +1,182 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A connection is a site's end of one stream to the hub. Any error ends it, and the next
+// connection resumes from the stored leases.
+type connection struct {
+	*Link
+	conn    session.Conn
+	session Session
+	sent    store.OpenSession // the profile that the hub has; owned by maintain
+	began   time.Time
+
+	assigned  *queue[assignment]
+	finished  *queue[outcome]
+	reported  *queue[store.HubLease]
+	watched   sync.Map      // the set of store.HubLease values that are not yet reported
+	contested chan struct{} // capacity 1
+	synced    chan struct{} // closed once offset is set
+	offset    atomic.Int64  // the hub's wall clock minus the site's, in ns
+	roundTrip atomic.Int64  // ns
+
+	tasks sync.WaitGroup
+	fail  context.CancelCauseFunc // set by serve
+}
+
+// pingInterval exceeds a worker's one second, because no lease depends on it.
+const pingInterval = 3 * time.Second
+
+func newConnection(l *Link, conn session.Conn, ses Session, profile store.OpenSession) *connection {
+	return &connection{
+		Link: l, conn: conn, session: ses, sent: profile, began: time.Now(),
+		assigned: newQueue[assignment](), finished: newQueue[outcome](), reported: newQueue[store.HubLease](),
+		contested: make(chan struct{}, 1), synced: make(chan struct{}),
+	}
+}
+
+// serve runs the connection until it fails, and reports whether the hub accepted it.
+func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
+	ctx, c.fail = context.WithCancelCause(ctx)
+	defer c.tasks.Wait()
+	defer c.fail(nil)
+	c.tasks.Go(func() {
+		<-ctx.Done()
+		_ = c.conn.Close()
+	})
+
+	held := c.leases()
+	if err := c.attach(held); err != nil {
+		return false, err
+	}
+	c.Node.Logger().Info("site connected to its hub", keySite, c.Node.Site())
+
+	for _, lease := range held {
+		c.watch(ctx, *lease)
+	}
+	for _, loop := range []func(context.Context) error{c.write, c.maintain, c.accept, c.report, c.forget} {
+		c.tasks.Go(func() { c.fail(loop(ctx)) })
+	}
+	c.fail(c.read())
+	return true, context.Cause(ctx)
+}
+
+func (c *connection) attach(held []*store.HubLease) error {
+	hello := &session.WorkerHandshakeRequest{Session: c.session.ID}
+	if !chansync.IsClosed(c.Node.Stopping()) {
+		hello.Capacity = c.Capacity
+	}
+	for _, l := range held {
+		hello.Held = append(hello.Held, session.Lease{Run: l.Run, Fence: l.Fence})
+	}
+	if err := c.conn.Send(hello); err != nil {
+		return err
+	}
+
+	f, err := c.conn.Receive()
+	if rejected, ok := f.(*session.ConnectionRejectedFrame); ok {
+		return fmt.Errorf("%w: %v", session.ErrRefused, rejected.Reason)
+	}
+	return err
+}
+
+func (c *connection) read() error {
+	for {
+		f, err := c.conn.Receive()
+		if err != nil {
+			return err
+		}
+		switch f := f.(type) {
+		case *session.RunAssignmentFrame:
+			for _, grant := range f.Grants {
+				if !grant.Run.AtSite() {
+					return fmt.Errorf("%w: run %v is not leased to a site", session.ErrProtocol, grant.Run.ID)
+				}
+				c.assigned.push(assignment{run: grant.Run, delay: grant.Due - f.At, received: time.Now()})
+			}
+		case *session.Pong:
+			c.observe(f)
+		case *session.ConnectionRejectedFrame:
+			return fmt.Errorf("%w: %v", session.ErrRefused, f.Reason)
+		}
+	}
+}
+
+// observe estimates the clock offset from the ping's way to the hub, since a pong may have
+// queued behind assignments.
+func (c *connection) observe(p *session.Pong) {
+	roundTrip := max(int64(time.Since(c.began))-p.Sent-(p.At-p.Got), 1)
+	if fastest := c.roundTrip.Load(); fastest != 0 {
+		roundTrip = min(roundTrip, fastest)
+	}
+	c.roundTrip.Store(roundTrip)
+	c.offset.Store(p.GotWall - p.SentWall - roundTrip/2)
+
+	if !chansync.IsClosed(c.synced) {
+		close(c.synced)
+	}
+	if p.Contested {
+		chansync.Notify(c.contested)
+	}
+}
+
+// write sends heartbeats, and withdraws the site's capacity when its node begins to stop.
+func (c *connection) write(ctx context.Context) error {
+	next := time.NewTimer(0)
+	defer next.Stop()
+	for stopping := c.Node.Stopping(); ; {
+		var f session.Frame
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-stopping:
+			stopping = nil
+			f = new(session.WorkerCapacityUpdate)
+		case <-next.C:
+			next.Reset(pingInterval)
+			wall, _ := c.Node.Replica.Now()
+			f = &session.Ping{Sent: int64(time.Since(c.began)), Wall: wall, Pause: int64(pingInterval - time.Second)}
+		}
+		if err := c.conn.Send(f); err != nil {
+			return err
+		}
+	}
+}
+
+// maintain opens the session again when the site's tasks change or a clone contests it.
+func (c *connection) maintain(ctx context.Context) error {
+	check := time.NewTicker(pingInterval)
+	defer check.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-c.contested:
+		case <-check.C:
+			if reflect.DeepEqual(c.profile(), c.sent) {
+				continue
+			}
+		}
+
+		c.sent = c.profile()
+		ses, err := c.open(ctx, c.sent, true)
+		if err != nil {
+			return err
+		}
+		if ses != c.session {
+			return errors.New("the hub's data was replaced")
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package site
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Refusal is a hub's reason not to open a site's session. Its values are part of the protocol.
+type Refusal string //nolint:errname // also a protocol value
+
+// The reasons for a refusal.
+const (
+	Removed   Refusal = "removed"
+	NameTaken Refusal = "name_taken"
+	Cloned    Refusal = "cloned"
+	Connected Refusal = "connected" // normal for a few seconds after a connection breaks
+)
+
+// Error implements error.
+func (r Refusal) Error() string {
+	switch r {
+	case Removed:
+		return "the site was removed from the hub; to attach it again, give it another name or an empty data directory"
+	case NameTaken:
+		return "the name belongs to a site with other data, as after a wipe or restore; remove that site from the hub, or use another name"
+	case Cloned:
+		return "another copy of the site's data directory has connected since; stop this copy, or give it an empty data directory and another name"
+	case Connected:
+		return "the site is already connected"
+	}
+	return "the hub refused the site: " + string(r)
+}
+
+var refusals = map[store.Code]Refusal{
+	store.CodeSessionGone: Removed, store.CodeConflict: NameTaken, store.CodeStale: Cloned, store.CodeOverlap: Connected,
+}
+
+// errBothRoles rejects a cluster that is configured as a site and as a hub.
+var errBothRoles = fmt.Errorf("a site cannot also be a hub: %w", store.ErrInvalid)
+
+// An OpenRequest describes a site to its hub.
+type OpenRequest struct {
+	store.OpenSession
+	Attached bool // the sender holds the session's current connection
+	Refused  bool // the sender's previous request was refused, so this is not a delayed duplicate
+}
+
+// A Hub serves sites on one node. It is safe for concurrent use.
+type Hub struct {
+	node      *node.Node
+	schedules string
+}
+
+// NewHub returns a hub that serves the schedule files in a directory, which may be "".
+func NewHub(n *node.Node, schedules string) *Hub {
+	if n.Site() != "" {
+		n.Logger().Error("cannot accept sites", keyError, errBothRoles)
+	}
+	return &Hub{node: n, schedules: schedules}
+}
+
+// Open opens or updates a site's session and returns its ID. Errors include a [Refusal].
+func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
+	if h.node.Site() != "" {
+		return 0, errBothRoles
+	}
+	if err := h.node.Replica.AwaitAllWrites(ctx); err != nil {
+		return 0, err
+	}
+
+	var current store.Session
+	h.node.Replica.View(func(st *store.State) { current, _ = st.Site(q.Node) })
+	if current.ID != 0 && !q.Attached {
+		connected, err := h.node.Peers.Connected(ctx, current.ID)
+		if err != nil {
+			return 0, err
+		}
+		q.Site.Contested = connected
+	}
+
+	q.Worker = true
+	q.Labels = runspec.ReplaceLabel(q.Labels, store.SiteLabel, q.Node)
+	h.keepDefaultLabels(q.Defaults)
+	res, err := h.node.Replica.Raft().Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: &q.OpenSession})
+	if err != nil {
+		return 0, nodeerr.CallError(err)
+	}
+	if res.Code != store.OK {
+		return 0, refusals[res.Code]
+	}
+	return res.N, nil
+}
+
+// keepDefaultLabels replaces the labels in a site's task defaults, which select among its
+// own workers, with those that the task has at the hub.
+func (h *Hub) keepDefaultLabels(set *store.SetDefaults) {
+	for i := 0; set != nil && i < len(set.Tasks); i++ {
+		d := &set.Tasks[i]
+		d.Spec = runspec.TemplateOf(d).Spec
+		d.Spec.Labels = defaultLabels(h.node, d.Task)
+	}
+}
+
+func defaultLabels(n *node.Node, task string) []store.Pair {
+	if d := n.Replica.TaskDefaults(task); d != nil && d.Spec != nil {
+		return d.Spec.Labels
+	}
+	return nil
+}

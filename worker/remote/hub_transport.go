@@ -1,0 +1,73 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site"
+	"github.com/escapement-go/scheduler/store"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+// A hubTransport implements [site.Transport] with the calls of a [Worker] that has no pool.
+type hubTransport struct{ worker *Worker }
+
+func newHubTransport(nodes *failoverConn) hubTransport {
+	return hubTransport{&Worker{
+		isSite: true, client: newClient(Config{}, nodes),
+		log:        slog.New(slog.DiscardHandler), // a discarded report is only a duplicate
+		streamLoop: nodes.stalls.Loop("receiving runs"), logLoop: nodes.stalls.Loop("uploading logs"),
+	}}
+}
+
+// Open implements [site.Transport].
+func (t hubTransport) Open(ctx context.Context, q *site.OpenRequest) (site.Session, error) {
+	defaults, err := store.EncodeCommand(store.Command{Kind: store.KindSetDefaults, Defaults: q.Defaults})
+	if err != nil {
+		return site.Session{}, err
+	}
+	req := &pb.OpenSiteRequest{
+		Worker: &pb.OpenRequest{
+			Name: q.Node, Process: q.Site.Token, Tasks: q.Tasks, Slots: q.Slots, Queues: q.Uses, Level: store.FormatLevel, DefaultRecords: defaults,
+		},
+		Cluster: q.Site.Cluster, Epoch: q.Site.Epoch, Attached: q.Attached, Refused: q.Refused,
+	}
+	setCapabilities(req.Worker, q.Labels, q.Resources)
+
+	w, res := t.worker, new(pb.OpenSiteResponse)
+	timeout := serverTimeout + transferTime(len(defaults)) // short, to notice soon that the link is back
+	_, err = w.client.nodes.invoke(ctx, timeout, pb.Sites_OpenSite_FullMethodName, req, res)
+	switch {
+	case status.Code(err) == codes.Unimplemented:
+		return site.Session{}, fmt.Errorf("the hub's release does not support sites; upgrade it first: %w", scheduler.ErrFormatLevel)
+	case err != nil:
+		return site.Session{}, err
+	case res.Refusal != "":
+		return site.Session{}, site.Refusal(res.Refusal)
+	case !q.Attached:
+		w.session.Store(res.Session)
+		w.cluster = res.Cluster
+	}
+	return site.Session{Hub: res.Cluster, ID: res.Session}, nil
+}
+
+// Dial implements [site.Transport].
+func (t hubTransport) Dial(ctx context.Context) (session.Conn, error) { return t.worker.dial(ctx) }
+
+// Report implements [site.Transport].
+func (t hubTransport) Report(ctx context.Context, reports []store.Report) error {
+	return t.worker.send(ctx, t.worker.session.Load(), reports)
+}
+
+// SendLogs implements [site.Transport].
+func (t hubTransport) SendLogs(ctx context.Context, chunks []runlog.Chunk) error {
+	t.worker.chunksSent = 0 // a failed upload is not resumed
+	return t.worker.sendLogs(ctx, chunks)
+}

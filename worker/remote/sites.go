@@ -1,0 +1,95 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/site"
+	"github.com/escapement-go/scheduler/store"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+// AcceptSites makes the cluster a hub, to which other clusters attach with [WithHub]. Set
+// it on every node that serves workers. A site is authorized as a worker of the same name.
+//
+// schedules is a directory of schedule files, or "" for none. Each site applies NAME.yaml,
+// or else default.yaml, and runs those schedules itself.
+func AcceptSites(schedules string) ServerOption {
+	return func(s *service) { s.hub = site.NewHub(s.node, schedules) }
+}
+
+// WithHub makes the scheduler a site: its leader attaches to the hub at cfg.Addresses as
+// one worker, with the label "site" set to cfg.Name. Give every node of the site the same
+// option. It requires [scheduler.WithDataDir].
+//
+// The site receives only runs that require that label, makes all their attempts, and owns
+// them until it has reported their outcomes, however long it is disconnected. Payloads
+// arrive encoded, so the site needs the hub's [scheduler.WithCodec].
+//
+// opts may be [scheduler.WithLabel], and [scheduler.WithConcurrency] for the number of
+// runs that the site holds at once (default 1,000; at most 100,000). cfg must not set
+// Patience, Dir or Codec.
+func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
+	_, err := newFailoverConn(cfg)
+	err = errors.Join(err, runspec.CheckName("site name (Config.Name)", cfg.Name))
+	if cfg.Patience != 0 {
+		err = errors.Join(err, fmt.Errorf("Config.Patience does not apply, because a site's leases never expire: %w", scheduler.ErrInvalid))
+	}
+	if cfg.Dir != "" {
+		err = errors.Join(err, fmt.Errorf("Config.Dir does not apply; a site uses WithDataDir: %w", scheduler.ErrInvalid))
+	}
+	if cfg.Codec != nil {
+		err = errors.Join(err, fmt.Errorf("Config.Codec does not apply; a site uses WithCodec: %w", scheduler.ErrInvalid))
+	}
+	if err != nil {
+		return root.InvalidOption(fmt.Errorf("remote.WithHub: %w", err))
+	}
+
+	return root.Site(cfg.Name, opts, func(ctx context.Context, s *scheduler.Scheduler, labels []store.Pair, capacity int) error {
+		nodes, err := newFailoverConn(cfg)
+		if err != nil {
+			return err
+		}
+		defer nodes.close()
+
+		link := &site.Link{Node: root.Node(s), Transport: newHubTransport(nodes), Labels: labels, Capacity: capacity}
+		link.Run(ctx)
+		return nil
+	})
+}
+
+type sitesServer struct {
+	pb.UnimplementedSitesServer
+	*service
+}
+
+var errNotHub = fmt.Errorf("the node does not accept sites; start it with --accept-sites (in Go, remote.AcceptSites): %w", scheduler.ErrInvalid)
+
+func (s sitesServer) OpenSite(ctx context.Context, q *pb.OpenSiteRequest) (*pb.OpenSiteResponse, error) {
+	if err := s.admitAs(ctx, Access{Method: "Open", Worker: q.Worker.GetName(), Tasks: q.Worker.GetTasks()}); err != nil {
+		return nil, statusOf(err)
+	}
+	if s.hub == nil {
+		return nil, statusOf(errNotHub)
+	}
+	if q.Worker == nil || runspec.CheckName("cluster ID", q.Cluster) != nil {
+		return nil, statusOf(fmt.Errorf("a site must send its name and cluster ID: %w", scheduler.ErrInvalid))
+	}
+	open, err := s.readOpen(q.Worker)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	open.Site = &store.SiteBinding{Cluster: q.Cluster, Epoch: q.Epoch, Token: q.Worker.Process}
+
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
+	id, err := s.hub.Open(ctx, &site.OpenRequest{OpenSession: open, Attached: q.Attached, Refused: q.Refused})
+	refusal, refused := errors.AsType[site.Refusal](err)
+	if err != nil && !refused {
+		return nil, statusOf(err)
+	}
+	return &pb.OpenSiteResponse{Session: id, Cluster: s.node.RemoteWorkers.ClusterID(), Refusal: string(refusal)}, nil
+}
