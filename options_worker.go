@@ -70,7 +70,7 @@ const NoWorkers = 0
 // capped at 2^20. If n is at least 4, another max(1, n/8) slots are reserved for
 // [Critical] runs. The default is max(32, 4*GOMAXPROCS), since most handlers are I/O-bound.
 func WithConcurrency(n int) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return linkOption(func(c *schedulerConfig) {
 		if n < 0 {
 			c.addError(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
 		}

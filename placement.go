@@ -127,7 +127,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 
 // WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
 func WithLabel(label, value string) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return linkOption(func(c *schedulerConfig) {
 		c.addError(cmp.Or(runspec.CheckLabel(label), runspec.CheckName("value of label "+label, value)))
 		at, exists := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
 		if exists {

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -53,17 +52,24 @@ func withSite(name string, opts []Option, link func(context.Context, *Scheduler,
 	})
 }
 
+// A linkOption is an option that remote.WithHub also accepts.
+type linkOption func(*schedulerConfig)
+
+func (o linkOption) applyScheduler(c any) { optionFunc(o).applyScheduler(c) }
+
 func siteSettings(opts []Option) (labels []store.Pair, capacity int, _ error) {
-	given, allowed := defaultConfig(), defaultConfig()
+	for _, o := range opts {
+		if _, ok := o.(linkOption); !ok {
+			return nil, 0, fmt.Errorf("only WithLabel and WithConcurrency apply to the link; pass other options to scheduler.New: %w", ErrInvalid)
+		}
+	}
+	given := defaultConfig()
 	given.Slots = defaultSiteCapacity
 	if err := given.apply(opts); err != nil {
 		return nil, 0, err
 	}
 
-	allowed.Labels, allowed.Slots = given.Labels, given.Slots
 	switch {
-	case !reflect.DeepEqual(given, allowed):
-		return nil, 0, fmt.Errorf("only WithLabel and WithConcurrency apply to the link; pass other options to scheduler.New: %w", ErrInvalid)
 	case given.Slots > maxSiteCapacity:
 		return nil, 0, fmt.Errorf("concurrency must be at most %d, got %d: %w", maxSiteCapacity, given.Slots, ErrInvalid)
 	case slices.ContainsFunc(given.Labels, func(l store.Pair) bool { return l.Key == store.SiteLabel }):

@@ -29,7 +29,7 @@ func frames() []wireFrame {
 		&ConnectionRejectedFrame{RefusedEnded},
 		&encodedRunAssignment{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []encodedLeaseGrant{{12, 0, run}}},
 		&LeaseRevocationFrame{Ended: []RevokedLease{{id, 7, CauseCanceled}}},
-		&Pong{9, 10, 11, 12, 13},
+		&Pong{9, 10, 11, 12, 13, false},
 		new(DrainResponse),
 	}
 }
