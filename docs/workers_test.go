@@ -2,7 +2,6 @@ package docs_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -70,27 +69,24 @@ func _(ctx context.Context, dial []grpc.DialOption) error {
 	return w.Run(ctx)
 }
 
-func _(ctx context.Context, global []string, dial []grpc.DialOption, region scheduler.Client) error {
-	w, err := remote.NewWorker(remote.Config{Addresses: global, Dial: dial, Name: "europe"},
-		scheduler.WithHandler(Ship, func(ctx context.Context, o Order) (string, error) {
-			id := scheduler.Current(ctx).ID() // stable across attempts, so the region gets one run
-			run, err := Ship.Enqueue(ctx, region, o, scheduler.WithID(id))
-			if errors.Is(err, scheduler.ErrConflict) { // an earlier attempt already forwarded it
-				run, err = Ship.Future(region, id), nil
-			}
-			if err != nil {
-				return "", err
-			}
-			result, err := run.Wait(ctx)
-			if _, ended := errors.AsType[*scheduler.RunError](err); ended {
-				err = scheduler.Permanent(err) // the region has exhausted its retries
-			}
-			return result, err
-		}))
+func _(ctx context.Context, server *grpc.Server, hub *scheduler.Scheduler, addresses []string, dial []grpc.DialOption, order Order) error {
+	ship := func(context.Context, Order) (string, error) { return "shipped", nil }
+	remote.Register(server, hub, remote.AcceptSites("sites"))
+
+	site, err := scheduler.New(scheduler.WithDataDir("data"), scheduler.WithHandler(Ship, ship),
+		remote.WithHub(remote.Config{Addresses: addresses, Dial: dial, Name: "berlin"}))
 	if err != nil {
 		return err
 	}
-	return w.Run(ctx)
+	if err := site.Start(ctx); err != nil {
+		return err
+	}
+
+	run, err := Ship.Enqueue(ctx, hub, order, scheduler.Requires("site", "berlin"))
+	if err == nil {
+		_, err = run.Wait(ctx)
+	}
+	return err
 }
 
 func _(appOf func(context.Context) string) remote.ServerOption {

@@ -65,7 +65,7 @@ func (r *leaseTracker) isOverdue(l *leaseState, limit, elapsed int64) bool {
 	const running store.Outcome = 0
 	took := elapsed - l.since - overdueGrace
 	r.canaries.checkAt(elapsed + min(max(limit-took+1, overdueGrace), int64(idle)))
-	if r.workers[l.session] == nil {
+	if w := r.workers[l.session]; w == nil || w.capabilities.Site != nil { // a site's lease includes queueing and retries
 		return false
 	}
 	if aliveAt := r.heartbeatsOf(l.session).at; aliveAt != 0 {

@@ -50,7 +50,7 @@ func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.
 			continue
 		}
 		run := st.LiveRun(id)
-		if run == nil || now.on(run.Clock)-run.Due < int64(age) {
+		if run == nil || run.AtSite() || now.on(run.Clock)-run.Due < int64(age) {
 			continue
 		}
 

@@ -7,3 +7,11 @@ const (
 	RouterPrefers          = "the router currently prefers worker %q"
 	RouterFailed           = "using the least-loaded worker because the router failed: %s"
 )
+
+// Runs that require a site.
+const (
+	RunAtSite           = "the run is held by site %q, which makes its attempts"
+	RunAtSilentSite     = "the run is held by site %q, which is disconnected and keeps the run until it reports or is removed"
+	RunCancelAwaitsSite = "a request to cancel the run is waiting for the site's response"
+	RunAwaitsSilentSite = "every matching site is disconnected: %s"
+)

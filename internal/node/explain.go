@@ -69,6 +69,8 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	case waitsForSteps(run):
 		e.setBlocked("needs", r.dependencyReason(run)+r.unreadSignalReason(run))
 		e.Gates[0].Until = r.waitDeadline(run)
+	case run.AtSite():
+		e.Reason = r.siteReason(ctx, run)
 	case phase == store.Running:
 		e.Handler, _ = r.Progress(ctx, run)
 		gate, waits := r.yieldReason(id)
@@ -108,8 +110,12 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 
 	e.Gates, e.Ahead = slices.Clone(all), ahead
 	for i := range e.Gates {
-		if g := &e.Gates[i]; g.Name == "due" && !g.Open {
+		switch g := &e.Gates[i]; {
+		case g.Open:
+		case g.Name == "due":
 			r.explainDue(g, run)
+		case g.Name == "handler", g.Name == "labels":
+			g.Reason = cmp.Or(r.silentSitesReason(ctx, run), g.Reason)
 		}
 	}
 	firstUnmet := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })

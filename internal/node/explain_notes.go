@@ -33,7 +33,7 @@ func (r *RunService) explainDue(g *dispatch.RunStartCheckResult, run *store.Run)
 // optionNotes returns text to append to the explanation of a run's state, if the run
 // executes at most once or holds a key that is unique within its tenant.
 func optionNotes(run *store.Run) (notes string) {
-	if run.OutcomeUnknown() && displayError(run) != message.RunOutcomeUnknown { // do not say it twice
+	if run.Spec.AtMostOnce && run.OutcomeUnknown() && displayError(run) != message.RunOutcomeUnknown { // do not say it twice
 		return "; " + message.RunOutcomeUnknown
 	}
 	if run.State.Final() {

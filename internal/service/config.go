@@ -51,6 +51,7 @@ type Config struct {
 	cluster         cluster.Config
 	statefulSet     *statefulSetMember // nil unless the node follows one
 	backup          backupConfig
+	site            siteConfig
 }
 
 // grpcConfig configures both ends of the connection between workers and nodes.
@@ -147,6 +148,7 @@ func LoadConfig(env *Env) (*Config, error) {
 		env.errorf("MODE=worker requires NODES")
 	}
 	cfg.statefulSet = loadStatefulSetMember(env, cfg)
+	cfg.site = loadSite(env, cfg)
 	checkNodeID(env, cfg)
 	if cfg.Observer() {
 		env.requiredBy("CLUSTER_JOIN", "CLUSTER_OBSERVER")

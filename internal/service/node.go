@@ -23,7 +23,11 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	web := newHTTPServer(mux)
 	defer web.Close() //nolint:errcheck // the process is exiting
 
-	opts = slices.Concat(opts, app.nodeOptions(cfg), app.Handlers, app.Declarations)
+	site, err := cfg.siteOptions()
+	if err != nil {
+		return err
+	}
+	opts = slices.Concat(opts, site, app.nodeOptions(cfg), app.Handlers, app.Declarations)
 	if cfg.statefulSet != nil {
 		opts = append(opts, cfg.statefulSet.options(ctx, cfg.cluster, app.Logger)...)
 	}
@@ -48,7 +52,7 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 
 	endpoints := []serverEndpoint{{cfg.HTTPAddr, web.Serve}}
 	if cfg.grpc.addr != "" {
-		server, err := newGRPCServer(&cfg.grpc, s)
+		server, err := newGRPCServer(&cfg.grpc, &cfg.site, s)
 		if err != nil {
 			return err
 		}
@@ -126,7 +130,7 @@ func stopAfterDrain(server *http.Server) scheduler.Option {
 	})
 }
 
-func newGRPCServer(cfg *grpcConfig, s *scheduler.Scheduler) (*grpc.Server, error) {
+func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (*grpc.Server, error) {
 	var opts []grpc.ServerOption
 	if cfg.certFile != "" {
 		creds, err := credentials.NewServerTLSFromFile(cfg.certFile, cfg.keyFile)
@@ -138,6 +142,9 @@ func newGRPCServer(cfg *grpcConfig, s *scheduler.Scheduler) (*grpc.Server, error
 	access := []remote.ServerOption{remote.RequireToken(append([]string{cfg.token}, cfg.acceptTokens...)...)}
 	if cfg.insecure {
 		access = append(access, remote.Insecure())
+	}
+	if sites.accept {
+		access = append(access, remote.AcceptSites(sites.schedules))
 	}
 
 	server := grpc.NewServer(opts...)

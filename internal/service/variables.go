@@ -40,9 +40,13 @@ var Variables = []Variable{
 	{"NODES", "`addresses` that a worker connects to"},
 	{"PATIENCE", "`time` for which a disconnected worker keeps its runs, from 10s (default) to 24h"},
 	{"WORKER_DIR", "`directory` in which a worker keeps undelivered results across a restart"},
+	{"HUB", "`addresses` of the hub that this node's cluster attaches to as a site"},
+	{"SITE", "`name` of this site at its hub"},
+	{"ACCEPT_SITES", "be a hub: let sites attach at GRPC_ADDR"},
+	{"SITE_SCHEDULES", "`directory` of schedule files for sites: NAME.yaml, or else default.yaml"},
 	{"GRPC_TLS_CERT", "PEM `file` with the node's certificate"},
 	{"GRPC_TLS_KEY", "PEM `file` with the node's key"},
-	{"GRPC_TLS_CA", "PEM `file` with the CA that a worker trusts"},
+	{"GRPC_TLS_CA", "PEM `file` with the CA that a worker or site trusts"},
 	{"GRPC_INSECURE", "accept workers from other machines without TLS"},
 	{"BACKUP_DIR", "`directory` for local backups"},
 	{"BACKUP_INTERVAL", "`time` between local backups (default 1h)"},
@@ -63,6 +67,7 @@ var Credentials = []Variable{
 	{"CLUSTER_ACCEPT_SECRETS", "other secrets to accept during a rotation"},
 	{"WORKER_TOKEN", "token that nodes and workers share"},
 	{"WORKER_ACCEPT_TOKENS", "other tokens to accept during a rotation"},
+	{"HUB_TOKEN", "the hub's WORKER_TOKEN, if this site has a different one"},
 	{"BACKUP_KEYS", "keys that encrypt backups"},
 }
 

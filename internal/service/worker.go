@@ -7,9 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -18,14 +15,11 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 	if cfg.schedules != "" {
 		app.Logger.Warn("a worker ignores its schedule file; give it to the nodes")
 	}
-	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token, Patience: cfg.patience, Dir: cfg.workerDir}
-	if cfg.grpc.caFile != "" {
-		creds, err := credentials.NewClientTLSFromFile(cfg.grpc.caFile, "")
-		if err != nil {
-			return fmt.Errorf("GRPC_TLS_CA: %w", err)
-		}
-		conn.Dial = []grpc.DialOption{grpc.WithTransportCredentials(creds)}
+	dial, err := cfg.grpc.dialOptions()
+	if err != nil {
+		return err
 	}
+	conn := remote.Config{Addresses: cfg.grpc.nodes, Dial: dial, Token: cfg.grpc.token, Patience: cfg.patience, Dir: cfg.workerDir}
 	w, err := remote.NewWorker(conn, append(opts, app.Handlers...)...)
 	if err != nil {
 		return err

@@ -224,7 +224,11 @@ func cleanupRefusal(plan []retryplan.Step) error {
 // unknownOutcomeError rejects a retry that would repeat an at-most-once workflow
 // step with an unknown outcome. remedy describes how to repeat it deliberately.
 func unknownOutcomeError(step *store.Run, remedy string) error {
-	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, nodeerr.ErrNotResumable)
+	kind := "at-most-once step"
+	if !step.Spec.AtMostOnce { // it was lost with its site
+		kind = "step"
+	}
+	return fmt.Errorf("%s %q (%v) has an unknown outcome; check its side effects, then %s: %w", kind, step.Step.Name, step.ID, remedy, nodeerr.ErrNotResumable)
 }
 
 func nameSteps(steps []*store.Run) string {

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// siteReason describes a run that is leased to a site.
+func (r *RunService) siteReason(ctx context.Context, run *store.Run) string {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+
+	reason := fmt.Sprintf(message.RunAtSite, run.Worker)
+	if connected, err := r.peers.Connected(ctx, run.Session); err == nil && !connected {
+		reason = fmt.Sprintf(message.RunAtSilentSite, run.Worker)
+	}
+	if run.More.Site.Cancel != "" {
+		reason += "; " + message.RunCancelAwaitsSite
+	}
+	return reason
+}
+
+// maxNamedSites limits the sites that an explanation lists.
+const maxNamedSites = 5
+
+// silentSitesReason names the disconnected sites that could take a pending run, or returns "".
+func (r *RunService) silentSitesReason(ctx context.Context, run *store.Run) string {
+	possible := false
+	r.replica.View(func(st *store.State) { possible = st.GoesToSite(run.Spec) })
+	if !possible {
+		return ""
+	}
+
+	var names []string
+	for _, w := range r.peers.Workers(ctx) {
+		matches := w.Site != nil && w.Labeled(run.Spec.Labels) && slices.Contains(w.Tasks, run.Spec.Task)
+		if matches && !w.Attached {
+			names = append(names, w.Node)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	if len(names) > maxNamedSites {
+		names = append(names[:maxNamedSites], "…")
+	}
+	return fmt.Sprintf(message.RunAwaitsSilentSite, strings.Join(names, ", "))
+}
