@@ -130,8 +130,20 @@ func stopAfterDrain(server *http.Server) scheduler.Option {
 	})
 }
 
+const (
+	grpcStreamWindow  = 4 << 20  // bytes; the largest request
+	grpcConnWindow    = 16 << 20 // bytes; the limit of a dynamic window
+	grpcStreamWorkers = 16       // further concurrent calls get new goroutines
+)
+
 func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (*grpc.Server, error) {
-	var opts []grpc.ServerOption
+	opts := []grpc.ServerOption{
+		// Dynamic windows add a bandwidth probe to every request.
+		grpc.StaticStreamWindowSize(grpcStreamWindow),
+		grpc.StaticConnWindowSize(grpcConnWindow),
+		// A reused goroutine does not have to grow its stack again.
+		grpc.NumStreamWorkers(grpcStreamWorkers),
+	}
 	if cfg.certFile != "" {
 		creds, err := credentials.NewServerTLSFromFile(cfg.certFile, cfg.keyFile)
 		if err != nil {

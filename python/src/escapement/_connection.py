@@ -88,6 +88,7 @@ class _Node:
             else grpc.secure_channel(address, tls, options)
             for _ in range(2)
         )
+        self.method = functools.cache(self.calls.unary_unary)
 
     def connected(self) -> bool:
         """Report whether the channel for calls has a connection."""
@@ -174,7 +175,7 @@ class Connection:
         link = self._link()
         with link.lock:
             node = self._current(link)
-            rpc: Any = node.calls.unary_unary(f"/escapement.v1.{method}")
+            rpc: Any = node.method(f"/escapement.v1.{method}")
 
         def invoke(timeout: float) -> bytes:
             with _fork.calling():
@@ -247,7 +248,7 @@ class Connection:
         link = self._link()
         with link.lock:
             node = self._current(link)
-            rpc: Any = node.calls.unary_unary(path)
+            rpc: Any = node.method(path)
             return node, _fork.track(
                 lambda: rpc.future(data, timeout=timeout, metadata=self._metadata)
             )
