@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -174,7 +175,7 @@ func resolveInput(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("decode input: %w", err)
 		}
-		return input, nil
+		return trailer.Strip(input), nil
 	}
 
 	input, err := referencedResult(ctx, x.Host().(Client), r.Input)

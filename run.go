@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -299,7 +300,7 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 		State: RunState(r.Phase(wall, elapsed)), Due: timeOnClock(r.Clock, r.Due, wall, elapsed), Created: timeFromNanos(r.Created),
 		Started: timeFromNanos(r.Started), Finished: timeFromNanos(r.Finished),
 		Attempt: int(r.Attempt), Fence: r.Fence, Failures: int(r.Failures), Crashes: int(r.Crashes),
-		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: r.Input, Key: r.Key, Worker: r.Worker,
+		Interrupts: int(r.Interrupts), Snoozes: int(r.Snoozes), Input: trailer.Strip(r.Input), Key: r.Key, Worker: r.Worker,
 	}
 
 	if r.InputLost() {
@@ -349,7 +350,7 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 	if r.Step != nil && r.Step.Kind == store.StepSleep && !r.State.Final() && m.ExpireAt != 0 {
 		v.Due = timeOnClock(store.Elapsed, m.ExpireAt, wall, elapsed)
 	}
-	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, cmp.Or(m.Error, v.Error), m.Panicked
+	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, trailer.Strip(m.Result), cmp.Or(m.Error, v.Error), m.Panicked
 	if m.Typed != nil {
 		v.ErrorTypes, v.ErrorPayloads = slices.Clone(m.Typed.Names), m.Typed.Payloads
 	}
@@ -504,7 +505,7 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if r.ErrorPayloads, err = r.plainErrorPayloads(ctx, c); err != nil {
 		return r, err
 	}
-	r.Input, r.Published = input, published
+	r.Input, r.Published = trailer.Strip(input), published
 	return r.withDecodedResult(ctx, c)
 }
 
@@ -513,6 +514,6 @@ func (r Run) withDecodedResult(ctx context.Context, c Client) (Run, error) {
 	if err != nil {
 		return r, fmt.Errorf("scheduler: decode result of run %v: %w", r.ID, err)
 	}
-	r.Result = result
+	r.Result = trailer.Strip(result)
 	return r, nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -66,6 +67,7 @@ func withRawInput(c Call, input []byte) Call {
 		c.err = cmp.Or(c.err, fmt.Errorf("input is not JSON: %w: %w", ErrInvalid, err))
 		return c
 	}
+	compact.Write(trailer.Of(input))
 	c.input, c.err = compact.Bytes(), cmp.Or(c.err, runspec.CheckInputDepth(compact.Bytes()))
 	return c
 }

@@ -15,6 +15,7 @@ from escapement._executor import Executor
 from escapement._invoker import Invoker
 from escapement._logs import LogSender
 from escapement._reporter import Reporter
+from escapement._schedules import Schedules
 from escapement._spool import Spool
 
 HANG = 120
@@ -27,7 +28,13 @@ class Harness:
     def __init__(self, handler, loop, **options):
         self.time = 0.0
         self.reports = queue.SimpleQueue()
-        executor = Executor(Invoker({"task": handler}, loop), Children("", {}, None), self, None)
+        executor = Executor(
+            Invoker({"task": handler}, loop),
+            Children("", {}, None),
+            self,
+            None,
+            Schedules(self, "", False),
+        )
         executor.max_payload = 100
         self.pool = _pool.Pool(
             executor,
@@ -278,7 +285,7 @@ def test_rejected_report_spares_its_batch():
 
     class Connection:
         def call(self, _method, request, response, _check):
-            results = [report.result for report in request.reports]
+            results = [report.result.rstrip() for report in request.reports]
             if b"never" in results:
                 raise Error("message too large", "resource_exhausted")
             if b"bad" in results:

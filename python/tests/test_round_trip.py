@@ -1,4 +1,4 @@
-"""Values of generated types arrive unchanged, or their type or they are reported."""
+"""Values of generated types arrive unchanged or raise an error, as inputs and as results."""
 
 import collections.abc
 import dataclasses
@@ -8,7 +8,6 @@ import os
 import typing
 from datetime import date, datetime, timedelta, timezone
 from typing import Annotated, Any, Generic, Literal, NamedTuple, TypeVar
-from unittest import mock
 from uuid import UUID
 
 import hypothesis
@@ -17,10 +16,13 @@ import pytest
 from hypothesis import strategies as st
 from typing_extensions import TypeAliasType, TypedDict
 
-from escapement import _ambiguity, _annotations, _payload, _pydantic, _types
+import escapement
+from escapement import _invoker, _payload, _pydantic, _types
+from escapement.testing import run_task
 
 T = TypeVar("T")
 NAMES = (f"Type{n}" for n in itertools.count())
+SERIAL = itertools.count()  # a default that differs from the value that was sent
 KEYS = st.sampled_from("abc")  # few, so that members of unions resemble each other
 
 
@@ -72,7 +74,7 @@ def wrappers(case):
     return st.sampled_from(
         [
             Case(list[item], lists),
-            Case(collections.abc.Sequence[item], lists),
+            Case(collections.abc.Sequence[item], lists | lists.map(tuple)),
             Case(tuple[item, ...], lists.map(tuple)),
             Case(tuple[item, int], st.tuples(values, st.integers(0, 3))),
             Case(dict[str, item], st.dictionaries(KEYS, values)),
@@ -105,10 +107,12 @@ def records(draw, inner):
     hypothesis.note(f"{name}: {kind} of {hints}")
     if kind == "dict":
         return Case(TypedDict(name, hints, total=draw(st.booleans())), values)
+    extend = draw(st.booleans())
     if kind == "dataclass":
         specs = [(key, hints[key], dataclasses.field(**options[key])) for key in fields]
         cls = dataclasses.make_dataclass(name, specs, kw_only=True)
-        subclass = dataclasses.make_dataclass(next(NAMES), [("z", int, 1)], bases=(cls,))
+        added = [("z", int, dataclasses.field(default_factory=SERIAL.__next__))] if extend else []
+        subclass = dataclasses.make_dataclass(next(NAMES), added, bases=(cls,))
         classes = st.sampled_from([cls, cls, subclass])
         return Case(cls, st.builds(lambda sent, arguments: sent(**arguments), classes, values))
 
@@ -116,7 +120,10 @@ def records(draw, inner):
     hypothesis.note(f"{name} has the {alias}")
     specs = {k: (hints[k], pydantic.Field(**options[k], **{alias: k.upper()})) for k in fields}
     model = pydantic.create_model(name, **specs)
-    return Case(model, values.map(lambda arguments: model.model_construct(**arguments)))
+    added = {"z": (int, pydantic.Field(default_factory=SERIAL.__next__))} if extend else {}
+    subclass = pydantic.create_model(next(NAMES), __base__=model, **added)
+    classes = st.sampled_from([model, model, subclass])
+    return Case(model, st.builds(lambda sent, args: sent.model_construct(**args), classes, values))
 
 
 def unions(members):
@@ -132,15 +139,6 @@ def cases(depth):
     )
 
 
-def is_ambiguous(annotation):
-    builder = _annotations.ShapeBuilder(_types._shape)
-    builder.build(annotation)
-    try:
-        return any(_ambiguity.check(builder))
-    except TypeError:
-        return True
-
-
 @pytest.mark.filterwarnings("ignore:Pydantic serializer warnings")
 @hypothesis.seed(int(os.environ.get("ESCAPEMENT_SEED", "1")))
 @hypothesis.settings(
@@ -153,11 +151,47 @@ def is_ambiguous(annotation):
 )
 @hypothesis.given(st.integers(1, 3).flatmap(cases), st.data())
 def test_round_trip(case, data):
-    hypothesis.assume(not is_ambiguous(case.annotation))
+    worker, received = escapement.Worker("127.0.0.1:1"), []
+
+    @worker.task("task", typed=True)
+    def handler(value: case.annotation):
+        received.append(value)
+
+    shape = _types.shape_of(case.annotation)
     for value in data.draw(st.lists(case.values, min_size=3, max_size=3)):
+        result = _invoker.encode_result(value)
+        if is_refused(value):
+            assert "z=" in repr(value)  # pydantic omits this field of a subclass
+            with pytest.raises(ValueError, match="subclass"):
+                _types.read(shape, result, "result")
+            continue
+        if has_invalid_model(value):
+            with pytest.raises((TypeError, ValueError)):
+                run_task(worker, "task", value)
+            with pytest.raises((TypeError, ValueError)):
+                _types.read(shape, result, "result")
+            continue
+        run_task(worker, "task", value)
+        assert received.pop() == value
+        assert _types.read(shape, result, "result") == value
+
+
+def has_invalid_model(value):
+    """Report whether pydantic rejects its own JSON, as it does for Color.PAIR."""
+    if isinstance(value, pydantic.BaseModel):
         try:
-            with mock.patch.object(_pydantic, "_warn_once", side_effect=ValueError):
-                encoded = _payload.dumps_input(value)
-        except ValueError:
-            hypothesis.reject()
-        assert _types.reader(case.annotation)(_payload.loads(encoded), "input") == value
+            _pydantic.validate(type(value), _pydantic.dump(value))
+        except (TypeError, ValueError):  # a Flag of Python 3.10 raises TypeError
+            return True
+    if isinstance(value, pydantic.BaseModel) or dataclasses.is_dataclass(value):
+        value = vars(value)
+    items = list(value.values()) if isinstance(value, dict) else value
+    return isinstance(items, list | tuple) and any(map(has_invalid_model, items))
+
+
+def is_refused(value):
+    try:
+        _payload.dumps_input(value)
+    except ValueError:
+        return True
+    return False

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import enum
 import functools
 import json
@@ -9,19 +10,23 @@ import pickle
 import sys
 import textwrap
 import types
-from dataclasses import dataclass, field
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, timezone
-from typing import Any, Literal, TypedDict
+from decimal import Decimal
+from typing import Any, Generic, Literal, TypedDict, TypeVar
 from uuid import UUID, uuid4
 
+import grpc
 import pydantic
 import pytest
 
 import escapement
-from escapement import _payload, _pydantic, _types
+from escapement import _payload, _pydantic, _trailer, _types
 from escapement import _pb as pb
 from escapement.testing import run_task
 
+T = TypeVar("T")
 ID = UUID(int=7)
 NOON = datetime(2030, 1, 2, 12, 0, 0, 500000, timezone.utc)
 
@@ -58,13 +63,13 @@ class Invoice(pydantic.BaseModel, strict=True):
     ],
 )
 def test_round_trip(annotation, value):
-    assert _types.reader(annotation)(json.loads(_payload.dumps(value)), "input") == value
+    assert send(annotation, value) == send_untagged(annotation, value) == value
 
 
 def test_reads_what_go_writes():
-    read = _types.reader(Order)
     for at in ("2030-01-02T12:00:00.5Z", "2030-01-02T13:00:00.500000001+01:00"):
-        assert read({"id": str(ID), "at": at, "parts": None, "new": 1}, "") == Order(ID, NOON)
+        value = {"id": str(ID), "at": at, "parts": None, "new": 1}
+        assert send_untagged(Order, value) == Order(ID, NOON)
 
 
 @pytest.mark.parametrize(
@@ -85,7 +90,7 @@ def test_reads_what_go_writes():
 )
 def test_mismatch_names_the_field_but_not_the_value(annotation, value, message):
     with pytest.raises(ValueError, match=message) as error:
-        _types.reader(annotation)(value, "input")
+        send(annotation, value)
     assert "secret" not in str(error.value)
 
 
@@ -117,7 +122,7 @@ def test_annotation_alone_converts_nothing(node, serve, caplog):
 
     serve(handler)
     node.next("Work").assign(1, input=b'{"id":5}')
-    assert node.report().result == b"5"
+    assert json.loads(node.report().result) == 5
     assert "typed=True" in caplog.text
 
 
@@ -160,14 +165,19 @@ class TimedPauseModel(PauseModel):
 
 
 def send(annotation, value):
-    return _types.reader(annotation)(json.loads(_payload.dumps_input(value)), "input")
+    return _types.read(_types.shape_of(annotation), _payload.dumps_input(value), "input")
+
+
+def send_untagged(annotation, value):
+    """Send as Go, the command line and earlier releases do."""
+    return _types.read(_types.shape_of(annotation), _payload.dumps(value), "input")
 
 
 @pytest.mark.parametrize(("short", "long"), [(Pause, TimedPause), (PauseModel, TimedPauseModel)])
 def test_union_keeps_every_known_field(short, long):
     for union in (short | long, long | short):
         for value in (short(job=1), long(job=1, seconds=5)):
-            assert send(union, value) == value
+            assert send(union, value) == send_untagged(union, value) == value
         assert send(union, {"job": 1, "seconds": 5, "new": 0}) == long(job=1, seconds=5)
         assert send(union, {"job": 1, "seconds": None, "new": 0}) == short(job=1)
         for seconds in ("soon", -1):
@@ -221,26 +231,112 @@ def test_arrives_unchanged_without_a_warning(annotation, value, caplog):
 
 
 @pytest.mark.parametrize(
-    "annotation",
-    [Pause | Resume, list[Pause] | list[PauseModel], Size | enum.Enum("Side", {"SOUTH": "s"})],
+    ("annotation", "value", "want", "warnings"),
+    [
+        (datetime | str, "2030-01-02T12:00:00.5Z", NOON, 0),
+        (UUID | str | None, ID.hex, ID.hex, 0),
+        (Pause | dict[str, int], {"job": 1}, Pause(1), 0),
+        (Pause | Resume, {"job": 1}, Pause(1), 1),
+    ],
 )
-def test_indistinguishable_classes_are_rejected(annotation):
-    with pytest.raises(TypeError, match="same JSON"):
-        _types.reader(annotation)
+def test_untagged_value_is_the_first_member_that_fits(annotation, value, want, warnings, caplog):
+    _types._cached_shape.cache_clear()
+    for _ in range(2):
+        assert send_untagged(annotation, value) == want
+    assert len(caplog.records) == warnings
+
+
+def define(module, name, *fields, bases=()):
+    cls = make_dataclass(name, fields, bases=bases)
+    cls.__module__ = module
+    return cls
+
+
+class Price(pydantic.BaseModel, frozen=True):
+    amount: Decimal | str = ""
+    action: Pause | Resume | None = None
+    ids: set[UUID | str] = set()
+
+
+class Page(pydantic.BaseModel, Generic[T]):
+    item: T
+
+
+Reference = pydantic.RootModel[UUID | str]
+Side = enum.Enum("Side", {"SOUTH": "s"})
+Event1, Event2 = define("v1", "Event"), define("v2", "Event")
+Urgent = define("jobs", "Urgent", bases=(Pause,))
+
+
+@pytest.mark.parametrize(
+    ("annotation", "values"),
+    [
+        (UUID | str, [ID, str(ID)]),
+        (str | UUID, [ID, str(ID)]),
+        (Pause | Resume | dict, [Pause(1), Resume(1), {"job": 1}]),
+        (list[int] | tuple[int, ...], [[1], (1,)]),
+        (Size | Side | str, [Size.SMALL, Side.SOUTH, "s"]),
+        (Pause, [Pause(1), Urgent(1)]),
+        (Event1 | Event2, [Event1(), Event2()]),
+        (Price, [Price(amount="1"), Price(amount=Decimal(1), action=Resume(1))]),
+        (Page[str] | Page[UUID], [Page(item=ID), Page[str](item=str(ID))]),
+        (Reference, [Reference(ID), Reference(str(ID))]),
+    ],
+)
+def test_tag_selects_among_values_with_the_same_json(annotation, values, caplog):
+    for value in values:
+        assert send(annotation, value) == value
+        assert json.loads(_payload.dumps_input(value)) == json.loads(_payload.dumps(value))
+    assert not caplog.records
 
 
 @pytest.mark.parametrize(
     ("annotation", "value", "want"),
     [
-        (datetime | str, "2030-01-02T12:00:00.5Z", NOON),
-        (UUID | str | None, ID.hex, ID.hex),
-        (Pause | dict[str, int], {"job": 1}, Pause(1)),
+        (Order, {"id": str(ID)}, Order(ID)),
+        (Pause, Resume(1), Pause(1)),
+        (Pause | Resume, define("client", "Resume", "job", "new")(1, 2), Resume(1)),
+        (TimedPause | Pause, define("old", "TimedPause", "job")(1), Pause(1)),
+        (Page[Order], Page(item=define("old", "Order", "id")(ID)), Page(item=Order(ID))),
+        (list[str], (ID,), [str(ID)]),
+        (dict[str, Any], {"a": (Pause(1),)}, {"a": [{"job": 1}]}),
     ],
 )
-def test_other_ambiguity_is_a_warning(annotation, value, want, caplog):
-    _types._cached_shape.cache_clear()
+def test_type_outside_the_annotation_is_converted(annotation, value, want):
     assert send(annotation, value) == want
-    assert len(caplog.records) == 1
+
+
+@pytest.mark.parametrize("annotation", [Pause, Pause | dict, Resume | Pause | None])
+@pytest.mark.parametrize("name", ["Unknown", "Pause"])
+def test_subclass_must_be_imported(annotation, name):
+    base = define(__name__, "Pause", "job")  # as another process defines it
+    with pytest.raises(ValueError, match=f"subclass client.{name}; import it"):
+        send(annotation, define("client", name, bases=(base,))(1))
+
+
+def test_dict_in_a_model_keeps_its_keys():
+    value = Page[Renamed | dict[str, Any]](item={"Cents": "many", "parts": None})
+    assert send(type(value), value) == value
+
+
+def test_alias_of_another_member_does_not_reset_a_field():
+    total = define("app", "Total", ("due", date), ("Cents", int, 0), ("parts", None, None))
+    model = pydantic.create_model("Bill", total=(total | Renamed, ...))
+    value = model(total=total(NOON.date(), 5))
+    assert send(model, value) == value
+
+
+def test_typed_dict_does_not_hide_an_invalid_model():
+    class Entry(TypedDict):
+        debit: Debit
+
+    with pytest.raises(ValueError, match="cents"):
+        send(Entry, {"debit": Debit.model_construct(cents=5)})
+
+
+def test_union_that_only_pydantic_reads_is_checked():
+    with pytest.raises(ValueError, match="ids is ambiguous"):
+        send(Price, Price(ids={ID, str(UUID(int=8))}))
 
 
 @dataclass
@@ -270,8 +366,7 @@ def test_subclass_keeps_its_fields():
     class Claimed(Parcel):
         policy: UUID
 
-    with pytest.raises(ValueError, match="Insured or Claimed"):
-        send(Parcel, Claimed(None, ID))
+    assert send(Parcel, Claimed(None, ID)) == Claimed(None, ID)
 
 
 @pytest.mark.parametrize("annotation", [Pause, PauseModel])
@@ -281,7 +376,7 @@ def test_unknown_keys_are_reported_once(annotation, caplog):
     handler.__annotations__["_"] = annotation
     bound = _types.bind("task", handler, True)
     for extra, warnings in [({}, 0), ({"new": 1}, 1), ({"new": 2}, 1)]:
-        assert _types.argument(bound, {"job": 1, **extra}) == annotation(job=1)
+        assert _types.argument(bound, _payload.dumps({"job": 1, **extra})) == annotation(job=1)
         assert len(caplog.records) == warnings
 
 
@@ -293,12 +388,12 @@ class Debit(pydantic.BaseModel):
     cents: pydantic.NonPositiveInt
 
 
-def test_validators_must_tell_classes_apart():
+def test_validators_tell_untagged_classes_apart():
     for value in (Credit(cents=5), Debit(cents=-5)):
-        assert send(Credit | Debit, value) == value
-    assert send(list[Credit] | list[Debit], []) == []
-    with pytest.raises(ValueError, match="fits several members"):
-        send(Credit | Debit, Debit(cents=0))
+        assert send_untagged(Credit | Debit, value) == value
+    assert send(Credit | Debit, Debit(cents=0)) == Debit(cents=0)
+    with pytest.raises(ValueError, match="cents"):
+        send(Credit | Debit, Debit.model_construct(cents=5))
 
 
 @dataclass
@@ -307,11 +402,10 @@ class OtherOperation:
     kind: str
 
 
-def test_tagged_union_may_end_in_a_fallback():
+def test_union_may_have_a_fallback():
     for value in (Add(1), OtherOperation(1, "square")):
-        assert send(Add | OtherOperation, value) == value
-    with pytest.raises(TypeError, match="same JSON"):
-        _types.reader(OtherOperation | Add)
+        assert send_untagged(Add | OtherOperation, value) == value
+        assert send(OtherOperation | Add, value) == value
 
 
 class Request(pydantic.BaseModel):
@@ -349,24 +443,76 @@ def test_model_may_omit_data_on_purpose(caplog):
     assert [message.split()[0] for message in caplog.messages] == ["Export.token", "Export.at"]
 
 
-@pytest.mark.parametrize(
-    ("annotation", "equal", "changed"),
-    [
-        (UUID | str, ID, str(ID)),
-        (Pause | dict, {"other": 1}, {"job": 1}),
-        (list[int] | tuple[int, ...], [1], (1,)),
-        (dict[str, Any], {"a": 1}, {"a": {1: 2}}),
-        (Pause, Pause(1), TimedPause(1, 5)),
-        (Renamed, Renamed(), PauseModel(job=1)),
-        (Export, Export(at=0), Export(at=0, token="hunter2")),
-    ],
-)
-def test_input_type_rejects_only_values_that_change(node, annotation, equal, changed):
+def test_result_that_loses_data_fails_only_a_typed_reader():
+    result = _payload.dumps_result(Request(password="hunter2"))
+    assert "password" in _types.read(_types.shape_of(Any), result, "result")
+    with pytest.raises(ValueError, match=r"Request\.password"):
+        _types.read(_types.shape_of(Request), result, "result")
+
+
+class Reverse:
+    def encode(self, data):
+        return data[::-1]
+
+    decode = encode
+
+
+def echo(value: Pause | Resume):
+    return value
+
+
+@pytest.mark.parametrize("codec", [None, Reverse()])
+def test_tags_reach_the_handler_and_the_caller(node, serve, codec):
+    serve(_types.bind("task", echo, True), codec=codec)
+    with escapement.Client(node.address, codec=codec) as client:
+        client.enqueue("task", Resume(1))
+        node.next("Work").assign(1, input=node.next("Enqueue").runs[0].input)
+        result = node.report().result
+        assert bool(_trailer.of(result)) == (codec is None)
+
+        run = b'{"id":"1","task":"task","state":"succeeded","result":%b}' % _trailer.strip(result)
+        node.runs[ID.bytes] = run + _trailer.of(result)
+        assert client.wait(str(ID), result_type=Pause | Resume) == Resume(1)
+        assert client.wait(str(ID)) == client.get(str(ID)).result == {"job": 1}
+
+
+def test_tags_do_not_lower_the_size_limit(node, serve):
+    node.faults["Enqueue"].append((grpc.StatusCode.INVALID_ARGUMENT, "payload_too_large"))
     with escapement.Client(node.address) as client:
-        with pytest.raises(ValueError, match="would change"):
-            client.enqueue_many("task", [equal, changed], input_type=annotation)
-        assert node.requests["Enqueue"].empty()
-        client.enqueue("task", equal, input_type=annotation)
+        client.enqueue("task", "x" * 998)
+    first, second = (node.next("Enqueue").runs[0] for _ in range(2))
+    assert (second.id, len(second.input)) == (first.id, 1000)
+
+    serve(lambda value: value)
+    node.next("Work").assign(1, input=second.input)
+    assert node.report().result == second.input
+
+
+def test_worker_restores_the_tag_of_its_schedule(node):
+    worker = escapement.Worker(node.address, app="shop")
+    worker.task("task", typed=True)(echo)
+    worker.schedule("resume", "task", Resume(1), every=60)
+    with ThreadPoolExecutor() as threads, contextlib.ExitStack() as cleanup:
+        threads.submit(worker.run)
+        cleanup.callback(worker.stop)
+        stream = node.next("Work")
+        for want in (Resume(1), Pause(2)):  # the second is an operator's edit
+            stream.assign(want.job, schedule="resume", input=_payload.dumps(want))
+            assert node.report().result == _payload.dumps_result(want)
+
+
+def test_stored_tags_stay_readable():
+    stored = bytes.fromhex(
+        "789c8b562a292dc84955d289564a2c28d00b4a2d2ecd4d558a057243433d5dc00c90784051663250"
+        "51b552626e7e695e899255b4524a6a72666e628e9e0b84568aad8d8d0500eb3419f6"
+    )
+    digits = bytes(b" \t\n\r"[byte >> shift & 3] for byte in stored for shift in (6, 4, 2, 0))
+    data = _payload.dumps([{"job": 1}, str(ID), {"amount": "1"}])
+    shape = _types.shape_of(list | tuple[Pause | Resume, str | UUID, Price])
+    want = (Resume(1), ID, Price(amount=Decimal(1)))
+    assert _types.read(shape, data + digits + b"\r\t\r\t", "input") == want
+    for other in (b"\n", digits, digits[1:] + b"\r\t\r\t"):
+        assert _types.read(shape, data + other, "input") == json.loads(data)
 
 
 def load(source, monkeypatch):

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -145,7 +146,11 @@ func (r runsServer) Get(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse,
 	}
 	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
 	defer cancel()
-	return runResponse(r.s.Get(ctx, scheduler.RunID(runID(q.Run))))
+	run, err := r.s.Get(ctx, scheduler.RunID(runID(q.Run)))
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return r.runResponse(&run)
 }
 
 func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
@@ -158,16 +163,29 @@ func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunRespons
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.RunResponse), nil // the client polls again
 	}
-	return runResponse(run, err)
-}
-
-func runResponse(run scheduler.Run, err error) (*pb.RunResponse, error) {
-	var data []byte
-	if err == nil {
-		data, err = json.Marshal(run)
-	}
 	if err != nil {
 		return nil, statusOf(err)
+	}
+	return r.runResponse(&run)
+}
+
+// runResponse returns run as JSON, followed by the trailer of its stored result.
+func (r runsServer) runResponse(run *scheduler.Run) (*pb.RunResponse, error) {
+	data, err := json.Marshal(run)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	if len(run.Result) == 0 {
+		return &pb.RunResponse{Run: data}, nil
+	}
+
+	stored, err := r.node.Runs.Find(store.RunID(run.ID))
+	switch {
+	case errors.Is(err, store.ErrNotFound): // it expired after the first read
+	case err != nil:
+		return nil, statusOf(err)
+	case stored.More != nil:
+		data = append(data, trailer.Of(stored.More.Result)...)
 	}
 	return &pb.RunResponse{Run: data}, nil
 }

@@ -39,7 +39,7 @@ var Escapement = ImportPolicy{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/backup/crypt", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid", "internal/typederr", "internal/workerbridge",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/trailer", "internal/runspec", "internal/chainid", "internal/typederr", "internal/workerbridge",
 		}},
 
 		// The node wires the components together.
@@ -134,6 +134,7 @@ var Escapement = ImportPolicy{
 		// Shared utilities.
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
+		{Path: "internal/trailer"},
 		{Path: "internal/chansync"},
 		{Path: "internal/load", May: []string{"internal/memlimit"}},
 		{Path: "internal/clock"},
@@ -148,7 +149,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
 			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/site", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
-			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/workerbridge",
+			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},

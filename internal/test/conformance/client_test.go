@@ -53,6 +53,11 @@ func TestClient_PythonApplication(t *testing.T) {
 
 		runs := apitest.Collect(f.T, f.s.Runs(f.Context(), scheduler.RunFilter{Tasks: []string{"stamp"}}))
 		apitest.WantEqual(f.T, "enqueued runs", len(runs), 4)
+		for _, r := range apitest.Collect(f.T, f.s.Runs(f.Context(), scheduler.RunFilter{Tasks: []string{"copy"}})) {
+			if strings.Contains(string(r.Input)+string(r.Result), "\t") {
+				f.Errorf("input %.40q and result %.40q: want no trailer", r.Input, r.Result)
+			}
+		}
 	})
 }
 

@@ -21,6 +21,7 @@ class Renamer:
             if node["type"] in _RECORDS
             for written, (name, field) in _written_fields(node).items()
         )
+        self.renames_in_union = self._needed and any("choices" in node for node in nodes)
 
     def rename(self, value: Any) -> Any:
         return self._rename(self._schema, value, {}) if self._needed else value

@@ -48,12 +48,12 @@ def resolve(annotation: Any, owner: Any) -> Any:
 
 
 class ShapeBuilder:
-    """Builds the shape of an annotation, and collects the unions and classes in it."""
+    """Builds the shape of an annotation."""
 
     def __init__(self, shape_of: Callable[[Any], Shape]) -> None:
         self._shape_of = shape_of  # for subclasses, which may be defined later
-        self.unions: list[_shapes.Union] = []
-        self.named: list[tuple[Any, Shape]] = []
+        self._in_model = False
+        self._named: list[tuple[Any, Shape]] = []
         """The shapes of classes and aliases, which may recur. Annotations may be unhashable."""
 
     def build(self, annotation: Any) -> Shape:
@@ -72,7 +72,7 @@ class ShapeBuilder:
         if kind is typing.Literal:
             return _shapes.Choice(args)
         if kind in _LISTS:
-            return _shapes.Array(list, [self.build(args[0] if args else Any)])
+            return _shapes.Array(kind, [self.build(args[0] if args else Any)])
         if kind is tuple and (not args or args[-1] is ...):
             return _shapes.Array(tuple, [self.build(args[0] if args else Any)])
         if kind is tuple:
@@ -86,7 +86,7 @@ class ShapeBuilder:
         return self._build_named(annotation, kind)
 
     def _build_named(self, annotation: Any, kind: Any) -> Shape:
-        for known, shape in self.named:
+        for known, shape in self._named:
             if known == annotation:
                 return shape
         if type(kind).__name__ == "TypeAliasType":  # of typing or typing_extensions
@@ -97,33 +97,34 @@ class ShapeBuilder:
             return self._dataclass(annotation, kind)
         if hasattr(kind, "__required_keys__"):
             return self._typed_dict(annotation, kind)
+        if self._in_model:
+            return _shapes.Delegated(annotation)
         raise TypeError(f"cannot convert JSON to {annotation!r}")
 
     def _try_build(self, annotation: Any, owner: Any, bindings: _Bindings) -> Shape | None:
         """Return the shape of a field whose type need not be supported."""
-        unions, named = len(self.unions), len(self.named)
+        named = len(self._named)
         try:
             return self.build(_substitute(resolve(annotation, owner), bindings))
         except (AttributeError, NameError, TypeError):
-            del self.unions[unions:], self.named[named:]  # they may be incomplete
+            del self._named[named:]  # they may be incomplete
             return None
 
     def _union(self, annotation: Any, members: tuple[Any, ...]) -> Shape:
         shape = _shapes.Union(repr(annotation))
         shape.members = [self.build(member) for member in members]
-        self.unions.append(shape)
         return shape
 
     def _alias(self, annotation: Any, alias: Any) -> Shape:
         shape = _shapes.Union(repr(annotation))
-        self.named.append((annotation, shape))
+        self._named.append((annotation, shape))
         value = _substitute(resolve(alias.__value__, alias), _bindings(annotation)[alias])
         shape.members = [self.build(value)]
         return shape.members[0]
 
     def _dataclass(self, annotation: Any, cls: Any) -> Shape:
         shape = _shapes.Dataclass(cls, self._shape_of)
-        self.named.append((annotation, shape))
+        self._named.append((annotation, shape))
         try:
             signature(cls).bind(**{f.name: None for f in dataclasses.fields(cls) if f.init})
         except TypeError as error:  # such as an InitVar, which is not stored
@@ -142,7 +143,7 @@ class ShapeBuilder:
 
     def _typed_dict(self, annotation: Any, cls: Any) -> Shape:
         shape = _shapes.TypedDictionary(cls)
-        self.named.append((annotation, shape))
+        self._named.append((annotation, shape))
         bindings = collections.ChainMap(*_bindings(annotation).values())
         fields = dict.fromkeys(cls.__required_keys__ | cls.__optional_keys__, ANY)
         shape.always_written = set(cls.__required_keys__)
@@ -158,22 +159,15 @@ class ShapeBuilder:
     def _model(self, annotation: Any, cls: Any) -> Shape:
         _pydantic.adapter(annotation)  # raises if pydantic cannot read it
         shape = _shapes.Model(annotation, self._shape_of)
-        self.named.append((annotation, shape))
-        shape.validates = _pydantic.is_customized(cls)
+        self._named.append((annotation, shape))
 
-        fields, bindings, outer = {}, _bindings(annotation)[cls], len(self.unions)
+        bindings, outer = _bindings(annotation)[cls], self._in_model
+        self._in_model = True
         for name, key in _pydantic.written_keys(cls).items():
             built = self._try_build(_pydantic.fields(cls)[name].annotation, cls, bindings)
-            shape.validates |= built is None
-            fields[key] = built or ANY
-        shape.set_fields(fields)
-        shape.always_written = set(fields)
-        for union in self.unions[outer:]:
-            union.in_model = True
-        if getattr(cls, "__pydantic_root_model__", False):
-            shape.root = fields["root"]
-        if cls.__pydantic_decorators__.model_serializers:
-            shape.root = ANY
+            shape.fields[key] = built or ANY
+        self._in_model = outer
+        shape.always_written = set(shape.fields)
         return shape
 
 

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 import grpc
 
-from . import _child, _options, _payload, _run, _types
+from . import _child, _options, _payload, _run, _trailer, _types
 from . import _pb as pb
 from ._blocking import Check, cancelable, now, until
-from ._connection import Call, Connection, M
+from ._connection import Call, Connection, M, logger
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
 from ._execution import CURRENT, check_handler, waiting
 from ._options import Duration, RunOptions
@@ -77,7 +77,6 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: str | None = None,
-        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> str:
         """Durably enqueue a run with value as its JSON input, and return its ID.
@@ -89,17 +88,16 @@ class Client:
             delay: Time until the run is due.
             at: When the run is due, with a time zone.
             unique: Allows only one unfinished run of the task with this key.
-            input_type: The annotation of the task's typed handler, to check value against.
             options: Override the task's defaults.
 
         Raises:
-            ValueError: The value would not arrive unchanged.
+            ValueError: The JSON of a pydantic model would lack a secret or a subclass's fields.
             DuplicateError: Another run holds the unique key.
             OutcomeUnknownError: No node confirmed the call in time. If its code is
                 "unavailable", none could be reached, and this call enqueued nothing.
             Error: The scheduler rejected the run.
         """
-        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], input_type, options)
+        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
         return self._enqueue(run, check_handler)
 
     async def enqueue_async(
@@ -112,11 +110,10 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: str | None = None,
-        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> str:
         """Like enqueue. If it is canceled, the run may or may not have been enqueued."""
-        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], input_type, options)
+        (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
         return await cancelable(lambda check: self._enqueue(run, check))
 
     def enqueue_many(
@@ -129,7 +126,6 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: Sequence[str | None] | None = None,
-        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> list[str]:
         """Atomically enqueue one run per value, and return their IDs in order.
@@ -139,7 +135,7 @@ class Client:
         key is held is skipped: its ID in the result is that of the run with the key.
         The code "unavailable" comes with a plain Error.
         """
-        runs = self._named_runs(task, values, run_ids, delay, at, unique, input_type, options)
+        runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
         return self._submit(runs, check_handler)
 
     async def enqueue_many_async(
@@ -152,11 +148,10 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: Sequence[str | None] | None = None,
-        input_type: Any = Any,
         **options: Unpack[RunOptions],
     ) -> list[str]:
         """Like enqueue_many. If it is canceled, the runs may or may not have been enqueued."""
-        runs = self._named_runs(task, values, run_ids, delay, at, unique, input_type, options)
+        runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
         return await cancelable(lambda check: self._submit(runs, check))
 
     def get(self, run_id: str) -> Run:
@@ -233,7 +228,6 @@ class Client:
         delay: Duration,
         at: datetime | None,
         unique: Sequence[str | None] | None,
-        input_type: Any,
         options: RunOptions,
     ) -> list[pb.NamedRun]:
         _child.refuse_repetition(f"enqueue {task!r}")
@@ -245,7 +239,7 @@ class Client:
         delay_ns = _options.nanoseconds("delay", delay)
         at_ns = 0 if at is None else _options.unix_nanoseconds("at", at)
 
-        inputs = [_payload.seal(self._codec, _types.encode_input(v, input_type)) for v in values]
+        inputs = [_payload.dumps_input(value) for value in values]
         ids = _one_each("run_ids", run_ids, len(inputs))
         keys = _one_each("unique", unique, len(inputs))
         if "" in keys:
@@ -279,8 +273,24 @@ class Client:
         return holder
 
     def _submit(self, runs: list[pb.NamedRun], check: Check) -> list[str]:
+        """Enqueue runs whose inputs the codec has not encoded yet."""
+        inputs = [run.input for run in runs]
+        try:
+            return self._send_runs(runs, inputs, check)
+        except Error as error:
+            if error.code != "payload_too_large":
+                raise
+
+        # Type tags must not lower the limit on a value's size.
+        ids = self._send_runs(runs, list(map(_trailer.strip, inputs)), check)
+        logger.warning("inputs of %r were too large to include their type tags", runs[0].task)
+        return ids
+
+    def _send_runs(self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check) -> list[str]:
         if not runs:
             return []
+        for run, plain in zip(runs, inputs, strict=True):
+            run.input = _payload.seal(self._codec, plain)
         request = pb.EnqueueRequest(runs=runs)
         if len(runs) > 1 and (size := request.ByteSize()) > _MAX_BATCH:
             message = f"{len(runs)} runs take {size} bytes, but a call is limited to {_MAX_BATCH}"
@@ -344,7 +354,7 @@ class Client:
             raise Error(f"{what}: {timeout}{cause}", "unavailable") from None
 
     def _wait(self, run_id: str, timeout: Duration | None, result_type: Any, check: Check) -> Any:
-        read, run = _types.reader(result_type), parse_run_id(run_id)
+        shape, run = _types.shape_of(result_type), parse_run_id(run_id)
         limit = None if timeout is None else _options.seconds("timeout", timeout)
         in_time = until(limit, check)
 
@@ -358,7 +368,7 @@ class Client:
                     raise
         if result is None:
             result = await_result(self._connection, run, waiting(in_time))
-        return read(_payload.loads(_payload.unseal(self._codec, result)), "result")
+        return _types.read(shape, _payload.unseal(self._codec, result), "result")
 
 
 def await_result(connection: Connection, run: bytes, check: Check) -> bytes:
@@ -381,7 +391,7 @@ def _follow(connection: Connection, method: str, run_id: bytes, check: Check) ->
         if run.continued_as:
             run_id = parse_run_id(run.continued_as)
         elif run.state == "succeeded":
-            return _payload.raw_fields(data).get("result", b"")
+            return _payload.raw_fields(data).get("result", b"") + _trailer.of(data)
         else:
             message = f"run {run.id} {run.state}" + (f": {run.error}" if run.error else "")
             raise RunError(message, run.state, run.id, run.outcome_unknown)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import time
 
-from . import _payload
+from . import _payload, _trailer
 from . import _pb as pb
 from ._attempt import Attempt, Failure, Outcome, Unreadable, Unstarted
 from ._blocking import Check
@@ -16,6 +16,7 @@ from ._connection import Connection, logger
 from ._errors import PermanentError, Stopped
 from ._invoker import Invoker
 from ._logs import Log
+from ._schedules import Schedules
 
 
 class Executor:
@@ -27,9 +28,11 @@ class Executor:
         children: Children,
         connection: Connection,
         codec: _payload.Codec | None,
+        schedules: Schedules,
     ) -> None:
         self._invoker, self._children = invoker, children
         self._connection, self._codec = connection, codec
+        self._schedules = schedules
         self.max_payload = 0
         self.clock_offset = 0
         """The leader's wall clock minus ours, in nanoseconds."""
@@ -64,7 +67,7 @@ class Executor:
             data = a.input
             if a.input_from:
                 data = await_result(self._connection, a.input_from, attempt.check)
-            plain = _payload.unseal(self._codec, data)
+            plain = self._schedules.with_tag(a.schedule, _payload.unseal(self._codec, data))
             checkpoints = StoredCheckpoints(
                 attempt, self._connection, self._codec, self.max_payload
             )
@@ -80,6 +83,9 @@ class Executor:
             data = _payload.seal(self._codec, plain)
         except Exception as error:
             return Failure.of(error)
+        if len(data) > self.max_payload and _trailer.of(plain):
+            logger.warning("a result is too large with its type tag; trying without it")
+            return self._seal(_trailer.strip(plain))
         if len(data) > self.max_payload:
             message = f"result is {len(data)} bytes, but the limit is {self.max_payload}"
             return Failure.of(PermanentError(message))

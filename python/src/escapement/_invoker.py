@@ -33,7 +33,7 @@ class Invoker:
         """Call the handler with a JSON input. begin is called just before, and may refuse."""
         task = attempt.assignment.task
         try:
-            value = _types.argument(self._handlers[task], _payload.loads(plain))
+            value = _types.argument(self._handlers[task], plain)
         except Exception as error:
             return Unreadable(f"read input or checkpoint: {error}")
 
@@ -71,6 +71,6 @@ class Invoker:
 
 def encode_result(value: object) -> bytes:
     try:
-        return b"" if value is None else _payload.dumps(value)
+        return b"" if value is None else _payload.dumps_result(value)
     except Exception as error:  # a retry would repeat the work and fail again
         raise PermanentError(f"encode result: {error}") from None

@@ -5,37 +5,33 @@ import dataclasses
 import enum
 import json
 import uuid
-from collections.abc import Callable
 from datetime import date
 from typing import Any, Protocol
 
-from . import _pydantic
+from . import _pydantic, _tags, _trailer
 from ._errors import Error
 
 # Marks codec output. JSON encoders never escape "$", so user data cannot match.
 _SEALED = rb'"\u0024codec:'
 
 
-class _Encoder(json.JSONEncoder):
-    def __init__(self, dump_model: Callable[[Any], Any]) -> None:
-        super().__init__(separators=(",", ":"), allow_nan=False, ensure_ascii=False)
-        self._dump_model = dump_model
-
-    def default(self, value: Any) -> Any:
-        if _pydantic.is_model(type(value)):
-            return self._dump_model(value)
-        if dataclasses.is_dataclass(type(value)):
-            return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
-        if isinstance(value, date):
-            return value.isoformat()
-        if isinstance(value, uuid.UUID):
-            return str(value)
-        if isinstance(value, enum.Enum):
-            return value.value
-        return super().default(value)
+def _to_json(value: Any) -> Any:
+    if _pydantic.is_model(type(value)):
+        return _pydantic.dump(value)
+    if dataclasses.is_dataclass(type(value)):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    if isinstance(value, date):
+        return value.isoformat()
+    if isinstance(value, uuid.UUID):
+        return str(value)
+    if isinstance(value, enum.Enum):
+        return value.value
+    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
 
 
-_ENCODER, _INPUT_ENCODER = _Encoder(_pydantic.dump), _Encoder(_pydantic.dump_whole)
+_ENCODER = json.JSONEncoder(
+    separators=(",", ":"), allow_nan=False, ensure_ascii=False, default=_to_json
+)
 
 
 class Codec(Protocol):
@@ -55,8 +51,26 @@ def dumps(value: object) -> bytes:
 
 
 def dumps_input(value: object) -> bytes:
-    """Like dumps, but raise ValueError if a model loses data. For a result, it is too late."""
-    return _INPUT_ENCODER.encode(value).encode()
+    """Return value as JSON with its type tag. Raise ValueError if a model loses data."""
+    return _dumps_tagged(value, _tags.INPUT)
+
+
+def dumps_result(value: object) -> bytes:
+    """Like dumps_input. The work is already done, so a loss is an error only for typed readers."""
+    return _dumps_tagged(value, _tags.RESULT)
+
+
+def _dumps_tagged(value: object, tagger: _tags.Tagger) -> bytes:
+    data = dumps(value)
+    try:
+        return data if value is None else data + _trailer.encode(tagger.tag(value))
+    except RecursionError:  # too deep for a typed reader as well
+        return data
+
+
+def tag_of(plain: bytes) -> _tags.Tag | None:
+    """Return a payload's type tag, or None if another producer wrote it."""
+    return [] if plain in (b"", b"null") else _trailer.decode(plain)
 
 
 def loads(plain: bytes) -> Any:

@@ -9,7 +9,7 @@ import importlib
 import json
 import logging
 import typing
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ._aliases import Renamer
@@ -23,14 +23,6 @@ def origin(cls: Any) -> Any:
     """Return a class without its type arguments."""
     generic = getattr(cls, "__pydantic_generic_metadata__", {})
     return generic.get("origin") or typing.get_origin(cls) or cls
-
-
-def is_customized(cls: Any) -> bool:
-    """Report whether a model has constraints, validators or serializers."""
-    hooks = cls.__pydantic_decorators__
-    if any(getattr(hooks, kind.name) for kind in dataclasses.fields(hooks)):
-        return True
-    return any(field.metadata for field in fields(cls).values())
 
 
 def fields(cls: Any) -> Mapping[str, Any]:
@@ -60,35 +52,74 @@ def dump(model: Any) -> Any:
 
 def validate(cls: Any, value: Any) -> Any:
     # Strict models parse only JSON text.
-    return adapter(cls).validate_json(json.dumps(_renamer(cls).rename(value)))
+    return adapter(cls).validate_json(json.dumps(renamer(cls).rename(value)))
 
 
-def dump_whole(model: Any) -> Any:
-    """Like dump, but raise ValueError if the JSON lacks a secret or a field's class.
+def read_back(model: Any, *, warn: bool) -> tuple[Any, str]:
+    """Read a model from its own JSON.
 
+    Return the copy if it differs, and the path of a secret or subclass that the JSON lacks.
     Other changes are warnings. The model asks for them, as with an excluded field or a
     serializer, and its reader may be a handler in Go.
     """
     cls: Any = type(model)
-    written = dump(model)
     try:
+        written = dump(model)
         copy = validate(cls, written)
     except Exception:  # it may suit a handler in Go, and a typed one reports the error
-        _warn_once(f"pydantic cannot read a {cls.__name__} back from its JSON")
-        return written
+        if warn:
+            _warn_once(f"pydantic cannot read a {cls.__name__} back from its JSON")
+        return None, ""
+    if equal(model, copy):
+        return None, ""
+
+    truncated = next(_truncated(model, written, cls.__name__), "")
+    if truncated:
+        return copy, truncated
     for path, unintended in _changes(model, copy, cls.__name__):
         if unintended and writes(copy, written):
-            raise ValueError(
-                f"{path} would not arrive unchanged, as happens to a secret or a subclass; "
-                'if that is intended, pass model_dump(mode="json", by_alias=True)'
-            )
-        _warn_once(f"{path} changes when pydantic reads it back from its JSON")
-    return written
+            return copy, path
+        if warn:
+            _warn_once(f"{path} changes when pydantic reads it back from its JSON")
+    return copy, ""
+
+
+def equal(a: Any, b: Any) -> bool:
+    with contextlib.suppress(Exception):  # arrays, for one, cannot be compared
+        return bool(a == b)
+    return False
 
 
 def writes(model: Any, value: Any) -> bool:
     """Report whether value is the JSON of a model, in any order."""
     return _canonical(dump(model)) == _canonical(value)
+
+
+def _truncated(value: Any, form: Any, where: str) -> Iterator[str]:
+    """Yield the paths of the instances that were written with only a base class's fields."""
+    if getattr(value, "__pydantic_root_model__", False):
+        yield from _truncated(value.root, form, where)
+    elif isinstance(value, Mapping) and isinstance(form, dict):
+        yield from _truncated(list(value.values()), list(form.values()), where)
+    elif isinstance(value, Collection) and isinstance(form, list):
+        for item, written in zip(value, form, strict=False):
+            yield from _truncated(item, written, f"{where}[...]")
+    elif isinstance(form, dict) and _is_record(type(value)):
+        keys, *inherited = map(_record_keys, filter(_is_record, type(value).__mro__))
+        if len(form) < len(keys) and len(form) in map(len, inherited):
+            on_purpose = is_model(type(value)) and len(dump(value)) == len(form)
+            if not on_purpose:
+                yield where
+        for name, key in keys.items():
+            yield from _truncated(getattr(value, name, None), form.get(key), f"{where}.{name}")
+
+
+def _is_record(cls: Any) -> bool:
+    return is_model(cls) or dataclasses.is_dataclass(cls)
+
+
+def _record_keys(cls: Any) -> dict[str, str]:
+    return written_keys(cls) if is_model(cls) else {name: name for name in _field_names(cls)}
 
 
 def ignored_keys(model: Any, value: Any, where: str) -> Iterator[str]:
@@ -119,19 +150,18 @@ def _canonical(value: Any) -> str:
 
 
 @functools.lru_cache(maxsize=1024)
-def _renamer(cls: Any) -> Renamer:
+def renamer(cls: Any) -> Renamer:
     return Renamer(dict(adapter(cls).core_schema))  # dict completes a deferred schema
 
 
 def _changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
-    """Yield the paths at which a value differs from its copy, with True for a secret or class."""
-    with contextlib.suppress(Exception):  # arrays, for one, cannot be compared
-        if sent == read:
-            return
+    """Yield the paths at which a value differs from its copy, with True for a secret."""
+    if equal(sent, read):
+        return
 
-    if is_model(type(read)) or dataclasses.is_dataclass(read):
-        if origin(type(sent)) is not origin(type(read)) and not isinstance(sent, dict):
-            yield where, True
+    if _is_record(type(read)):
+        if not isinstance(sent, origin(type(read))):  # another member of a union; see _tags
+            return
         yield from _field_changes(sent, read, where)
     elif isinstance(sent, Mapping) and isinstance(read, Mapping):
         yield from _changes(list(sent.values()), list(read.values()), where)
@@ -148,16 +178,19 @@ def _changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
 
 def _field_changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
     declared = fields(type(sent))
-    names = (
-        [f.name for f in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else declared
-    )
-    for name in names:
+    for name in _field_names(sent):
         excluded = name in declared and declared[name].exclude
         if excluded and name not in getattr(sent, "model_fields_set", ()):
             continue
-        original, copy = getattr(sent, name), getattr(read, name, None)
+        original, copy = getattr(sent, name, None), getattr(read, name, None)
         for path, unintended in _changes(original, copy, f"{where}.{name}"):
             yield path, unintended and not excluded
+
+
+def _field_names(record: Any) -> list[str]:
+    if dataclasses.is_dataclass(record):
+        return [field.name for field in dataclasses.fields(record)]
+    return list(fields(type(record)))
 
 
 def _same_json(sent: Any, read: Any) -> bool:

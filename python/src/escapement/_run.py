@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Any
 
 from . import _payload, _types
+from ._shapes import Reading
 
 _FINAL = frozenset({"succeeded", "failed", "canceled", "expired", "skipped"})
 
@@ -59,5 +60,5 @@ def decode(data: bytes, codec: _payload.Codec | None = None, *, payloads: bool =
         raw = _payload.raw_fields(data)
         for name in ("input", "result"):
             fields[name] = _payload.loads(_payload.unseal(codec, raw.get(name, b"")))
-    run: Run = _types.reader(Run)(fields, "run")
+    run: Run = _types.shape_of(Run).read(fields, "run", Reading())
     return run

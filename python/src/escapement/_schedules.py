@@ -28,6 +28,7 @@ class Schedules:
             raise ValueError("prune requires app, the name of the schedules' owner")
         self._connection, self._app, self._prune = connection, app, prune
         self._entries: dict[str, pb.ScheduleFile] = {}
+        self._inputs: dict[str, bytes] = {}
         self._stored_in: str | None = None  # the ID of the cluster that has them all
         self._superseded = threading.Event()
         self._warnings: list[str] = []  # of the last response
@@ -45,11 +46,17 @@ class Schedules:
         if sum(trigger in fields for trigger in _TRIGGERS) != 1:
             raise TypeError(f"schedule {name!r} requires exactly one of {', '.join(_TRIGGERS)}")
 
+        self._inputs[name] = _payload.dumps_input(value)
         # Each has its own file, because the node's errors name only the file.
-        data = _payload.dumps_input(
-            {"schedules": [{"id": name, "task": task, "input": value, **fields}]}
-        )
+        data = _payload.dumps({"schedules": [{"id": name, "task": task, "input": value, **fields}]})
         self._entries[name] = pb.ScheduleFile(name=f"schedule {name!r}", data=data)
+
+    def with_tag(self, name: str, plain: bytes) -> bytes:
+        """Restore the type tag of a scheduled run's input, which a schedule does not store."""
+        declared = self._inputs.get(name)
+        if declared and _payload.loads(declared) == _payload.loads(plain):
+            return declared
+        return plain
 
     def declare(self, opened: pb.OpenResponse, check: Check, running: Check) -> bool:
         """Declare the schedules in a new session, unless its cluster already has them.

@@ -5,18 +5,20 @@ Errors never quote a value, because a codec does not encrypt them.
 
 from __future__ import annotations
 
+import abc
 import contextlib
 import dataclasses
 import enum
-import itertools
+import logging
 import re
+import types
 import typing
 import uuid
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import date, datetime
 from typing import Any
 
-from . import _payload, _pydantic
+from . import _payload, _pydantic, _tags
 
 _JSON_NAMES = {
     type(None): "null",
@@ -37,23 +39,71 @@ class Mismatch(ValueError):
         self.paths = paths
 
 
-@dataclasses.dataclass
+class Unrestorable(ValueError):
+    """The annotation allows the type that was sent, but the value cannot be read as it."""
+
+
+_CONVERSION = 1 << 32  # exceeds any sum of the distances between names
+
+
+@dataclasses.dataclass(slots=True)
 class Reading:
     """One pass over a JSON value."""
 
+    tag: _tags.Tag | None = None
+    """The value's type tag, if it has one."""
     exact: bool = False
     """Accept only the form in which this package writes a type."""
-    subclasses: bool = True
-    """A subclass may stand for the annotated class."""
+    tagged_only: bool = False
+    """Accept only the types in the tag."""
     in_union: bool = False
     """Members are being compared, so a model's extra keys count as ignored."""
     ignored: list[str] = dataclasses.field(default_factory=list)
     """The paths of the unknown keys that had a value."""
+    distances: list[int] = dataclasses.field(default_factory=list)
+    """How much the types that were read differ from the tag. A union minimizes the sum."""
 
     def tolerate(self, where: str) -> None:
-        """Accept a form that only another producer writes, unless the pass is exact."""
+        """Accept a form that only another producer writes, if the pass allows it."""
         if self.exact:
             raise Mismatch(f"{where} has another form", where)
+        self.convert(where)
+
+    def convert(self, where: str) -> None:
+        """Accept a type other than the one that was sent, if the pass allows it."""
+        if self.tagged_only:
+            raise Mismatch(f"{where} was sent as another type", where)
+        self.distances.append(_CONVERSION)
+
+    def locate(self, cls: Any) -> tuple[int, int] | None:
+        """Find a class in the tag; see _tags.locate."""
+        return None if self.tag is None else _tags.locate(cls, self.tag[0] if self.tag else "")
+
+    def produce(self, cls: Any, where: str) -> None:
+        """Account for reading the value as cls."""
+        if self.tag is None:
+            return
+        found = self.locate(cls)
+        if found is None:
+            self.convert(where)
+        elif found[0]:
+            self.distances.append(found[0])
+
+    def with_tag(self, tag: _tags.Tag | None) -> Reading:
+        return Reading(
+            tag, self.exact, self.tagged_only, self.in_union, self.ignored, self.distances
+        )
+
+    def items(self, keys: Collection[Any]) -> dict[Any, Reading]:
+        """Return the Reading of each item of an array or object."""
+        if not self.tag:
+            return dict.fromkeys(keys, self)
+        tags = self.tag[1:]
+        if not tags:
+            return dict.fromkeys(keys, self.with_tag([]))
+        if len(tags) != len(keys) or not isinstance(tags[0], list):  # pydantic wrote it
+            return dict.fromkeys(keys, self.with_tag(None))
+        return dict(zip(keys, map(self.with_tag, tags), strict=True))
 
 
 class Shape:
@@ -61,6 +111,8 @@ class Shape:
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
         """Convert a JSON value, or raise ValueError. where locates it in errors."""
+        if reading.tag:
+            reading.convert(where)
         return value
 
 
@@ -72,6 +124,8 @@ class Scalar(Shape):
     cls: type
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
+        if reading.tag:
+            reading.convert(where)
         if self.cls is float and type(value) is int:  # Go writes 2.0 as 2
             return value
         return _expect(self.cls, value, where)
@@ -84,11 +138,13 @@ NULL = Scalar(type(None))
 class Text(Shape):
     """A type that is written as a string that matches pattern."""
 
+    cls: type
     parse: Callable[[str], Any]
     pattern: str
     description: str
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
+        reading.produce(self.cls, where)
         try:
             parsed = self.parse(_expect(str, value, where))
         except ValueError:
@@ -110,9 +166,9 @@ SIMPLE: dict[Any, Shape] = {
     None: NULL,
     type(None): NULL,
     **{cls: Scalar(cls) for cls in (bool, int, float, str)},
-    datetime: Text(_parse_datetime, r"\d{4}-\d\d-\d\d[T ].+", "an ISO 8601 time"),
-    date: Text(date.fromisoformat, r"\d{4}-\d\d-\d\d", "an ISO 8601 date"),
-    uuid.UUID: Text(uuid.UUID, r"\w{8}(-\w{4}){3}-\w{12}", "a UUID"),
+    datetime: Text(datetime, _parse_datetime, r"\d{4}-\d\d-\d\d[T ].+", "an ISO 8601 time"),
+    date: Text(date, date.fromisoformat, r"\d{4}-\d\d-\d\d", "an ISO 8601 date"),
+    uuid.UUID: Text(uuid.UUID, uuid.UUID, r"\w{8}(-\w{4}){3}-\w{12}", "a UUID"),
 }
 
 
@@ -128,9 +184,15 @@ class Choice(Shape):
                 self.values.append(value)
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
-        for choice, form in zip(self.values, self.forms, strict=True):
-            if form == value and isinstance(form, bool) == isinstance(value, bool):
-                return choice
+        fits = [
+            choice
+            for choice, form in zip(self.values, self.forms, strict=True)
+            if form == value and isinstance(form, bool) == isinstance(value, bool)
+        ]
+        if fits:
+            choice = min(fits, key=lambda fit: reading.locate(type(fit)) or (_CONVERSION, 0))
+            reading.produce(type(choice), where)
+            return choice
         if value not in self.forms:
             raise Mismatch(f"{where} must be one of {self.forms}", where)
         reading.tolerate(where)
@@ -147,29 +209,33 @@ class Flags(Choice):
     def read(self, value: Any, where: str, reading: Reading) -> Any:
         with contextlib.suppress(ValueError):
             if type(value) is int and self.cls(value).value == value:
+                reading.produce(self.cls, where)
                 return self.cls(value)
         return super().read(value, where, reading)
 
 
 @dataclasses.dataclass(eq=False)
 class Array(Shape):
-    """A list or tuple. Unless its length is fixed, its one item repeats."""
+    """A list, tuple or abstract sequence. Unless its length is fixed, its one item repeats."""
 
     cls: type
     items: list[Shape]
     fixed: bool = False
 
-    def items_for(self, length: int) -> list[Shape]:
-        return self.items if self.fixed else self.items * length
-
     def read(self, value: Any, where: str, reading: Reading) -> Any:
+        cls = self.cls
+        if cls not in (list, tuple):
+            cls = tuple if reading.locate(tuple) else list
+        reading.produce(cls, where)
         if value is None and not self.fixed:  # Go's nil slice
             reading.tolerate(where)
-            return self.cls()
-        items = self.items_for(len(_expect(list, value, where)))
+            return cls()
+
+        parts = reading.items(range(len(_expect(list, value, where))))
+        items = self.items if self.fixed else self.items * len(value)
         if len(value) != len(items):
             raise Mismatch(f"{where} must have {len(items)} items, got {len(value)}", where)
-        return self.cls(s.read(value[i], f"{where}[{i}]", reading) for i, s in enumerate(items))
+        return cls(s.read(value[i], f"{where}[{i}]", parts[i]) for i, s in enumerate(items))
 
 
 @dataclasses.dataclass(eq=False)
@@ -180,8 +246,9 @@ class Dictionary(Shape):
         if value is None:  # Go's nil map
             reading.tolerate(where)
             return {}
-        items = _expect(dict, value, where).items()
-        return {key: self.item.read(v, f"{where}[...]", reading) for key, v in items}
+        reading.produce(dict, where)
+        parts = reading.items(_expect(dict, value, where))
+        return {key: self.item.read(v, f"{where}[...]", parts[key]) for key, v in value.items()}
 
 
 class Record(Shape):
@@ -191,58 +258,71 @@ class Record(Shape):
         self.cls = cls
         self.fields: dict[str, Shape] = {}
         self.always_written: set[str] = set()
-        self.validates = False
-        """The class may reject values that fit the types of its fields."""
 
     def set_fields(self, fields: Mapping[str, Shape]) -> None:
-        """Put tags first, so that a union rejects a member before reading its other fields."""
+        """Put constants first, so that a union rejects a member before reading other fields."""
         self.fields = dict(sorted(fields.items(), key=lambda f: not isinstance(f[1], Choice)))
 
 
-class Extensible(Record):
+class Extensible(Record, abc.ABC):
     """A class for which a subclass may be sent. shape_of builds the subclass's shape."""
 
     def __init__(self, cls: Any, shape_of: Callable[[Any], Shape]) -> None:
         super().__init__(cls)
         self._shape_of = shape_of
 
-    def has_more_keys(self, value: Any) -> bool:
-        return isinstance(value, dict) and value.keys() > self.always_written
+    def read(self, value: Any, where: str, reading: Reading) -> Any:
+        found = reading.locate(self.cls)
+        if found and found[1]:
+            return self._read_subclass(value, where, reading)
+        reading.produce(self.cls, where)
+        if not found:
+            return self.construct(value, where, reading)
 
-    def subclass_for(self, value: Any, where: str, reading: Reading) -> Shape | None:
-        """Return the subclass whose added fields are exactly the unknown keys of value."""
-        if not reading.subclasses or not self.has_more_keys(value):
-            return None
-        subclasses = _subclasses(typing.get_origin(self.cls) or self.cls, set(value))
-        if not subclasses:
-            return None
+        # The class is the one that was sent, whatever its fields hold.
+        try:
+            return self.construct(value, where, dataclasses.replace(reading, tagged_only=False))
+        except ValueError as error:
+            if isinstance(value, dict) and value.keys() != self.always_written:
+                raise  # another member may be the sender's version of the class
+            if reading.tagged_only or isinstance(error, Mismatch):
+                raise Unrestorable(str(error)) from None
+            raise
 
-        shapes = []
-        with contextlib.suppress(NameError, TypeError):  # it is not supported
-            shapes = [self._shape_of(cls) for cls in subclasses if not _is_generic(cls)]
-        if len(shapes) > 1:
-            shapes = [shape for shape in shapes if _read_exactly(shape, value, where)]
-        if len(shapes) != 1:
-            names = " or ".join(cls.__name__ for cls in subclasses)
-            raise Mismatch(f"{where} has the fields of {names}; name it in the annotation", where)
-        return shapes[0]
+    @abc.abstractmethod
+    def construct(self, value: Any, where: str, reading: Reading) -> Any:
+        """Read a value as exactly this class."""
+
+    def _read_subclass(self, value: Any, where: str, reading: Reading) -> Any:
+        assert reading.tag
+        problem = f"{where} was sent as the subclass {reading.tag[0].split()[0]}"
+        distances = {}
+        for cls in _subclasses(_pydantic.origin(self.cls)).values():
+            found = reading.locate(cls)
+            if found and not found[1]:
+                distances[cls] = found[0]
+        nearest = [cls for cls in distances if distances[cls] == min(distances.values())]
+        if len(nearest) != 1:
+            raise Unrestorable(f"{problem}; import it in this process")
+
+        try:
+            shape = self._shape_of(nearest[0])
+        except (NameError, TypeError) as error:
+            raise Unrestorable(f"{problem}: {error}") from None
+        before = len(reading.distances)
+        instance = shape.read(value, where, reading)
+        generic = _tags.is_generic(self.cls) or _tags.is_generic(nearest[0])
+        if generic and _CONVERSION in reading.distances[before:]:
+            raise Unrestorable(f"{problem}; add it to the annotation, with its type arguments")
+        return instance
 
 
-def _subclasses(base: Any, keys: set[str]) -> list[Any]:
-    """Return the nearest subclasses that write these keys."""
+def _subclasses(base: Any) -> dict[str, Any]:
     found = {}  # by name, because dataclass(slots=True) leaves the original class behind
     for child in base.__subclasses__():
-        if _pydantic.is_model(child):
-            written = set(_pydantic.written_keys(child).values())
-        else:
-            written = {field.name for field in dataclasses.fields(child)}
-        for cls in [child] if written == keys else _subclasses(child, keys):
-            found[cls.__module__, cls.__qualname__] = cls
-    return list(found.values())
-
-
-def _is_generic(cls: Any) -> bool:
-    return bool(getattr(cls, "__parameters__", ()))
+        found[_tags.name_of(child)] = _pydantic.origin(child)
+        found |= _subclasses(child)
+    return found
 
 
 class Dataclass(Extensible):
@@ -250,18 +330,13 @@ class Dataclass(Extensible):
         super().__init__(cls, shape_of)
         self._declared = {field.name: field for field in dataclasses.fields(cls)}
         self.always_written = set(self._declared)
-        self.validates = hasattr(cls, "__post_init__")
         self._required = [
             field.name
             for field in self._declared.values()
             if field.init and field.default is field.default_factory is dataclasses.MISSING
         ]
 
-    def read(self, value: Any, where: str, reading: Reading) -> Any:
-        subclass = self.subclass_for(value, where, reading)
-        if subclass:
-            return subclass.read(value, where, reading)
-
+    def construct(self, value: Any, where: str, reading: Reading) -> Any:
         if _expect(dict, value, where).keys() != self.always_written:
             reading.tolerate(where)  # so that a producer can add a field first
             unknown = value.keys() - self.always_written
@@ -271,14 +346,17 @@ class Dataclass(Extensible):
                 raise Mismatch(f"{where}.{name} is missing", f"{where}.{name}")
 
         arguments, attributes = {}, {}
+        parts = reading.items(value)
         for name, shape in self.fields.items():
             if name not in value:
                 continue
             if self._declared[name].init:
-                arguments[name] = shape.read(value[name], f"{where}.{name}", reading)
+                arguments[name] = shape.read(value[name], f"{where}.{name}", parts[name])
                 continue
             try:
-                attributes[name] = shape.read(value[name], f"{where}.{name}", reading)
+                attributes[name] = shape.read(value[name], f"{where}.{name}", parts[name])
+            except Unrestorable:
+                raise
             except ValueError:  # the class computes it
                 reading.tolerate(where)
 
@@ -299,42 +377,94 @@ class TypedDictionary(Record):
         if not self.always_written <= value.keys() <= self.fields.keys():
             reading.tolerate(where)
 
-        converted = dict(value)
+        reading.produce(dict, where)
+        converted, parts = dict(value), reading.items(value)
         for name, shape in self.fields.items():
             if name not in value:
                 continue
-            mode = Reading(exact=True) if value[name] is None else reading  # null is not empty
+            part = parts[name]
+            if value[name] is None:  # null is not empty
+                part = dataclasses.replace(part, exact=True)
             try:
-                converted[name] = shape.read(value[name], f"{where}.{name}", mode)
+                converted[name] = shape.read(value[name], f"{where}.{name}", part)
+            except Unrestorable:
+                raise
             except ValueError:
                 reading.tolerate(where)
         return converted
 
 
 class Model(Extensible):
-    """A model or dataclass of pydantic, which reads it. Only _ambiguity uses its fields."""
+    """A model or dataclass of pydantic, which reads it. The tag then corrects its choices."""
 
-    root: Shape | None = None
-    """Replaces the fields if the model is not written as an object of them."""
-
-    def read(self, value: Any, where: str, reading: Reading) -> Any:
-        try:
-            instance = _pydantic.validate(self.cls, value)
-        except _pydantic.validation_error() as error:
-            problems = [(".".join(map(str, (where, *e["loc"]))), e["msg"]) for e in error.errors()]
-            message = "; ".join(f"{path}: {text}" for path, text in problems)
-            raise Mismatch(message, *(path for path, _ in problems)) from None
+    def construct(self, value: Any, where: str, reading: Reading) -> Any:
+        instance = _validate(self.cls, value, where)
+        match reading.tag if reading.locate(self.cls) else None:
+            case [_, str(path)]:
+                raise Unrestorable(f"{where} lacks the secret or subclass in {path}")
+            case [_, dict(tags)] if tags:
+                self._restore(instance, tags, value, where, reading)
 
         extra = getattr(instance, "model_extra", None)
-        subclass = None if extra else self.subclass_for(value, where, reading)
-        if subclass:
-            return subclass.read(value, where, reading)
-
         if reading.exact and (extra or not _pydantic.writes(instance, value)):
             reading.tolerate(where)
-        if reading.in_union or (self.has_more_keys(value) and not extra):
+        has_more_keys = isinstance(value, dict) and value.keys() > self.always_written
+        if reading.in_union or (has_more_keys and not extra):
             reading.ignored += _pydantic.ignored_keys(instance, value, where)
         return instance
+
+    def _restore(
+        self, instance: Any, tags: dict[str, _tags.Tag], value: Any, where: str, reading: Reading
+    ) -> None:
+        """Read again the fields for which pydantic chose another type than was sent."""
+        forms = {"root": value} if getattr(self.cls, "__pydantic_root_model__", False) else value
+        same_json = _pydantic.writes(instance, value)
+        for name, key in _pydantic.written_keys(self.cls).items():
+            chosen = getattr(instance, name, None)
+            if name not in tags or (same_json and _tags.MODEL_FIELD.tag(chosen) == tags[name]):
+                continue
+            trial = Reading(tags[name], tagged_only=True)
+            try:
+                field = self.fields[key].read(forms[key], f"{where}.{key}", trial)
+            except Unrestorable:
+                raise
+            except Exception:  # the annotation does not name that type, as with Any
+                reading.convert(where)
+                continue
+
+            if _tags.is_misread(self.cls, field, chosen):
+                object.__setattr__(instance, name, field)
+            reading.distances += trial.distances
+
+
+@dataclasses.dataclass(eq=False)
+class Delegated(Shape):
+    """A type in a model that only pydantic supports, such as Decimal or set."""
+
+    annotation: Any
+
+    def read(self, value: Any, where: str, reading: Reading) -> Any:
+        result = _validate(self.annotation, value, where)
+        if _tags.MODEL_FIELD.tag(result) != reading.tag:
+            if reading.tag is not None and _has_alternatives(self.annotation):
+                raise Unrestorable(f"{where} is ambiguous as {self.annotation!r}; use a list")
+            reading.convert(where)
+        return result
+
+
+def _has_alternatives(annotation: Any) -> bool:
+    args = [arg for arg in typing.get_args(annotation) if arg is not type(None)]
+    is_union = typing.get_origin(annotation) in (typing.Union, types.UnionType)
+    return (is_union and len(args) > 1) or any(map(_has_alternatives, args))
+
+
+def _validate(annotation: Any, value: Any, where: str) -> Any:
+    try:
+        return _pydantic.validate(annotation, value)
+    except _pydantic.validation_error() as error:
+        problems = [(".".join(map(str, (where, *e["loc"]))), e["msg"]) for e in error.errors()]
+        message = "; ".join(f"{path}: {text}" for path, text in problems)
+        raise Mismatch(message, *(path for path, _ in problems)) from None
 
 
 class Union(Shape):
@@ -343,39 +473,74 @@ class Union(Shape):
     def __init__(self, name: str) -> None:
         self.name = name
         self.members: list[Shape] = []
-        self.in_model = False
-        """Pydantic reads it, and may have a discriminator."""
-        self.undecided: list[tuple[Shape, Shape]] = []
-        """Pairs of members that only their validators can tell apart."""
+        self._warned = False
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
-        if value is None and NULL in self.members:
+        is_null = value is None and NULL in self.members
+        if is_null and not reading.tag:
             return None
-        members = [member for member in self.members if member is not NULL] or [NULL]
+        members = [m for m in self.members if m is not NULL or is_null] or [NULL]
         if len(members) == 1:
             return members[0].read(value, where, reading)
 
-        passes = (False, True) if reading.subclasses else (False,)  # named classes go first
-        for subclasses, member in itertools.product(passes, members):
-            exact = _read_exactly(member, value, where, subclasses)
-            if not exact:
-                continue
-            rivals = [second for first, second in self.undecided if first is member]
-            others = (_read_exactly(rival, value, where, subclasses) for rival in rivals)
-            if any(other and other != exact for other in others):
-                message = f"{where} fits several members of {self.name}; give each a Literal field"
-                raise Mismatch(message, where)
-            return exact[0]
+        if reading.tag is not None:
+            tagged = _read_tagged(members, value, where, reading)
+            if tagged:
+                return tagged[0]
+            reading.convert(where)
+
+        for member in [NULL] if is_null else members:
+            exact = _read_exactly(member, value, where, reading)
+            if exact:
+                self._warn_if_ambiguous(member, value, where)
+                return exact[0]
         reading.tolerate(where)
         return _read_closest(members, value, where, reading)
 
+    def _warn_if_ambiguous(self, chosen: Shape, value: Any, where: str) -> None:
+        if self._warned or not isinstance(chosen, Extensible):
+            return
+        later = self.members[self.members.index(chosen) + 1 :]
+        rivals = (member for member in later if isinstance(member, Extensible))
+        if any(_read_exactly(rival, value, where, Reading()) for rival in rivals):
+            self._warned = True
+            logging.getLogger("escapement").warning(
+                "%s fits several classes of %s and is read as the first; give each a Literal field",
+                where,
+                self.name,
+            )
 
-def _read_exactly(member: Shape, value: Any, where: str, subclasses: bool = True) -> list[Any]:
+
+def _read_tagged(members: list[Shape], value: Any, where: str, reading: Reading) -> list[Any]:
+    """Return value as the member that was sent, or an empty list if no member was."""
+    fits, failure = [], None
+    for member in members:
+        trial = Reading(reading.tag, tagged_only=True, in_union=True)
+        try:
+            fits.append((member.read(value, where, trial), trial))
+        except Unrestorable as error:
+            failure = error
+            continue
+        except ValueError:
+            continue
+        if not trial.distances and not trial.ignored:
+            break
+
+    fits.sort(key=lambda fit: (sum(fit[1].distances), len(fit[1].ignored)))
+    if failure and (not fits or _CONVERSION in fits[0][1].distances):
+        raise failure
+    if not fits:
+        return []
+    result, trial = fits[0]
+    reading.ignored += trial.ignored
+    reading.distances += trial.distances
+    return [result]
+
+
+def _read_exactly(member: Shape, value: Any, where: str, reading: Reading) -> list[Any]:
     """Return the one instance of a member that is written as value, or an empty list."""
     try:
-        return [
-            member.read(value, where, Reading(exact=True, subclasses=subclasses, in_union=True))
-        ]
+        return [member.read(value, where, Reading(reading.tag, exact=True, in_union=True))]
     except Exception:  # __post_init__ may raise anything
         return []
 
@@ -384,7 +549,7 @@ def _read_closest(members: list[Shape], value: Any, where: str, reading: Reading
     """Read a value as the first of the members that ignores the fewest keys."""
     fits, failures = [], []
     for member in members:
-        trial = Reading(in_union=True)
+        trial = Reading(reading.tag, in_union=True)
         try:
             fits.append((member.read(value, where, trial), trial.ignored))
         except Exception as error:

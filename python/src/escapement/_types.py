@@ -13,11 +13,8 @@ from collections.abc import Callable
 from datetime import date, datetime
 from typing import Any
 
-from . import _ambiguity, _annotations, _payload, _pydantic
+from . import _annotations, _payload, _pydantic
 from ._shapes import Reading, Shape
-
-Reader = Callable[[Any, str], Any]
-"""Converts a JSON value, or raises ValueError. The string locates the value in errors."""
 
 
 class _TypedHandler(functools.partial[Any]):
@@ -33,7 +30,7 @@ def bind(task: str, handler: Callable[[Any], Any], typed: bool | None) -> Callab
         bound = _TypedHandler(handler)
         try:
             bound.annotation = _input_annotation(handler)
-            reader(bound.annotation)
+            shape_of(bound.annotation)
         except (NameError, TypeError, ValueError) as error:
             raise TypeError(f"task {task!r} cannot have typed=True: {error}") from None
         return bound
@@ -46,18 +43,18 @@ def bind(task: str, handler: Callable[[Any], Any], typed: bool | None) -> Callab
     return handler
 
 
-def argument(handler: Callable[[Any], Any], value: Any) -> Any:
-    """Return what a registered handler is called with for a JSON value."""
+def argument(handler: Callable[[Any], Any], plain: bytes) -> Any:
+    """Return what a registered handler is called with for a payload."""
+    value = _payload.loads(plain)
     if not isinstance(handler, _TypedHandler):
         return value
 
-    reading = Reading()
-    converted = _shape(handler.annotation).read(value, "input", reading)
+    reading = Reading(_payload.tag_of(plain))
+    converted = shape_of(handler.annotation).read(value, "input", reading)
     if reading.ignored and not handler.warned:
         handler.warned = True
         logging.getLogger("escapement").warning(
-            "an input has keys that are not fields of %r; if a subclass was sent, import it here",
-            handler.annotation,
+            "an input has keys that are not fields of %r", handler.annotation
         )
     return converted
 
@@ -89,32 +86,20 @@ def _expects_conversion(handler: Callable[[Any], Any]) -> bool:
     )
 
 
-def reader(annotation: Any) -> Reader:
-    """Return the Reader of a type, or raise TypeError if the type is not supported."""
-    shape = _shape(annotation)
-    return lambda value, where: shape.read(value, where, Reading())
+def read(shape: Shape, plain: bytes, where: str) -> Any:
+    """Convert a payload, or raise ValueError. where names it in errors."""
+    return shape.read(_payload.loads(plain), where, Reading(_payload.tag_of(plain)))
 
 
-def encode_input(value: object, annotation: Any) -> bytes:
-    """Return an input's JSON, or raise ValueError unless annotation reads it as an equal value."""
-    data = _payload.dumps_input(value)
-    if annotation is not Any and reader(annotation)(_payload.loads(data), "input") != value:
-        raise ValueError(f"this {type(value).__name__} would change when read as {annotation!r}")
-    return data
-
-
-def _shape(annotation: Any) -> Shape:
+def shape_of(annotation: Any) -> Shape:
+    """Return the shape of a type, or raise TypeError if the type is not supported."""
     # Unions that differ only in their order are equal, but read differently.
     return _cached_shape(annotation, repr(annotation))
 
 
 @functools.lru_cache(maxsize=1024)
 def _cached_shape(annotation: Any, _text: str) -> Shape:
-    builder = _annotations.ShapeBuilder(_shape)
     try:
-        shape = builder.build(annotation)
+        return _annotations.ShapeBuilder(shape_of).build(annotation)
     except RecursionError:
         raise TypeError(f"{annotation!r} expands without end") from None
-    for warning in dict.fromkeys(_ambiguity.check(builder)):
-        logging.getLogger("escapement").warning("%s", warning)
-    return shape

@@ -251,7 +251,9 @@ class Worker:
         connection, supervisor = self._connection, Supervisor()
         logs, reporter = LogSender(connection), Reporter(connection, self._spool)
         children = Children(self._name, self._isolated, self.stop)
-        executor = Executor(Invoker(self._handlers, loop), children, connection, self._codec)
+        executor = Executor(
+            Invoker(self._handlers, loop), children, connection, self._codec, self._schedules
+        )
         pool = Pool(
             executor,
             logs,

@@ -143,7 +143,7 @@ async def run_task_async(
 def _call(worker: Worker, task: str, value: object) -> Any:
     if (handler := worker._handlers.get(task)) is None:
         raise ValueError(f"the worker has no task {task!r}; it has {sorted(worker._handlers)}")
-    return handler(_types.argument(handler, _payload.loads(_payload.dumps_input(value))))
+    return handler(_types.argument(handler, _payload.dumps_input(value)))
 
 
 async def _finish(result: Any) -> Any:

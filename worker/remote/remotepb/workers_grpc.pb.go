@@ -4,6 +4,9 @@
 // Run IDs are 16 bytes. Times and durations are in nanoseconds. Inputs, results and
 // checkpoints are JSON. Readers must ignore unknown fields.
 //
+// Whitespace after an input or result that ends in CR TAB CR TAB is a trailer, in which
+// Python records types. Nodes keep it, and append a result's to RunResponse.run.
+//
 // Any node serves any call. All calls except Signal are safe to retry. After UNAVAILABLE or
 // a timeout, retry on the next node. Other errors carry a Fault. A token is sent as the
 // metadata "authorization: Bearer <token>".

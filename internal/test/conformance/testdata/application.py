@@ -27,6 +27,19 @@ def stamp(page: Page) -> Page:
     return Page(page.html, datetime(2030, 1, 2, tzinfo=timezone.utc))
 
 
+@dataclass
+class Draft(Page):
+    pass
+
+
+Content = Page | dict | list | tuple | datetime | str
+
+
+@worker.task("copy", typed=True, isolation="process")
+def copy(content: Content) -> Content:
+    return content
+
+
 worker.task("tick")(lambda _: ticked.set())
 worker.schedule("often", "tick", every=1, jitter=0.1, overlap="queue(2)", heartbeat_timeout=3600)
 worker.schedule("paused", "stamp", Page(""), after=1, paused=True, timeout=None)
@@ -46,6 +59,13 @@ worker.schedule(
 
 
 def check(client):
+    plain = {"html": "", "stamped": None}
+    fills_limit = "x" * ((256 << 10) - 2)
+    for value in (Page(""), Draft(""), plain, [1], (1,), NOW, NOW.isoformat(), fills_limit):
+        run_id = client.enqueue("copy", value)
+        assert client.wait(run_id, result_type=Content) == value
+        assert client.wait(run_id, timeout=0, result_type=Content) == value
+
     large = "<>" * 100_000
     ids = client.enqueue_many("stamp", [Page("a"), Page(large)])
     pages = [client.wait(run_id, result_type=Page) for run_id in ids]
