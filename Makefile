@@ -248,8 +248,8 @@ sim-mutants: ## verify that the simulator detects injected bugs
 SOAK ?= 1h
 
 .PHONY: soak
-soak: ## run three nodes and remote workers under a random mix for SOAK, and check for leaks
-	ESCAPEMENT_SOAK=$(SOAK) ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 0 -v -run '^TestLongSoak_' ./internal/test/soak
+soak: ## run four nodes and remote workers under a random mix for SOAK, and check for leaks
+	ESCAPEMENT_SOAK=$(SOAK) ESCAPEMENT_SOAK_PROFILES="$(CURDIR)/.cache/soak" ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 0 -v -run '^TestLongSoak_' ./internal/test/soak
 
 # Compatibility and releases (docs/compatibility.md, docs/releasing.md)
 

@@ -36,6 +36,9 @@ func shortLog() []scheduler.Option {
 // fillBoundedTables fills the tables that grow up to a fixed size: the recent run IDs
 // and the two parts of the audit log. Under the light load of the soak they would take
 // hours to fill, and look like a leak.
+//
+// The recent run IDs still grow until the load has replaced them all: they take 16 more
+// bytes per log entry, and the load puts far fewer runs in an entry than this function.
 func fillBoundedTables(ctx context.Context, s *scheduler.Scheduler) error {
 	const recentRuns, auditRecords, callers = 1 << 18, 20_000, 100
 

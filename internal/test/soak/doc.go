@@ -1,10 +1,17 @@
-// Package soak tests a cluster of real processes for a long time, without faults.
+// Package soak tests a cluster of real processes for a long time.
 //
-// Three nodes and two remote workers, one of which is redeployed again and again, run
-// a random mix of options, workflows, batches, schedules and operator actions. The
+// Four nodes and several remote workers run a random mix of options, workflows, batches,
+// schedules and operator actions. The leader is killed once. Throughout the test, one
+// worker is redeployed, bad jobs crash another, and a third and one node are killed. The
 // test fails if a process exits or logs an unexpected error, if a run does not finish,
 // or if the heap, the goroutines or the open files of a process keep growing.
 //
 // Run it with "make soak". ESCAPEMENT_SOAK is its duration and ESCAPEMENT_SEED selects
 // the options. The compiled test needs no file from the repository.
+//
+// Each process that stays up writes heap and goroutine profiles at every tenth sample,
+// or five minutes of a one-hour soak. They are kept under ESCAPEMENT_SOAK_PROFILES, if
+// it is set. To list what grew on node a in the second half:
+//
+//	go tool pprof -top -base a-060.heap a-110.heap
 package soak

@@ -42,6 +42,7 @@ type command string
 
 const (
 	awaitReady      command = "await ready"
+	findLeader      command = "find leader"
 	fillTables      command = "fill tables"
 	startLoad       command = "start load"
 	takeSample      command = "take sample"
@@ -56,6 +57,7 @@ const (
 type report struct {
 	Problem string
 	Sample  sample
+	Leader  string
 	Active  bool // an episode of bad jobs is in progress
 }
 
@@ -181,6 +183,14 @@ func (p *process) execute(ctx context.Context, c command) (r report) {
 	switch c {
 	case awaitReady:
 		err = eventually(ctx, p.health)
+	case findLeader:
+		err = eventually(ctx, func() error {
+			r.Leader = p.node.Health(ctx).Leader
+			if r.Leader == "" {
+				return scheduler.ErrNoLeader
+			}
+			return nil
+		})
 	case fillTables:
 		err = fillBoundedTables(ctx, p.node)
 	case startLoad:
@@ -205,7 +215,8 @@ func (p *process) execute(ctx context.Context, c command) (r report) {
 
 func (p *process) sample(ctx context.Context) (sample, error) {
 	s, err := measure()
-	if p.samples++; p.samples%10 == 0 {
+	p.samples++
+	if p.samples%samplesPerProfile == 0 {
 		err = errors.Join(err, writeProfiles(filepath.Join(p.Profiles, fmt.Sprintf("%s-%03d", p.ID, p.samples))))
 	}
 	s.CPU -= p.loadedCPU

@@ -29,14 +29,16 @@ const (
 	// A shorter soak has too few samples to show a trend, or the effect of retention.
 	minTrendDuration = 3 * time.Minute
 
-	// An episode of bad jobs takes several restarts.
-	minBadJobsDuration = 30 * time.Second
+	// An episode of bad jobs takes several restarts, and a lost machine is noticed late.
+	minFaultsDuration = 30 * time.Second
 
-	samplesPerSoak = 120
+	samplesPerSoak    = 120
+	samplesPerProfile = 10
 )
 
 var (
-	nodeIDs   = []string{"a", "b", "c"}
+	nodeIDs   = []string{"a", "b", "c", lostNode}
+	workerIDs = []string{deployedWorker, lostWorker, steadyWorker}
 	steadyIDs = []string{"a", "b", "c", steadyWorker}
 
 	// diskTempDir is read before testmain can move temporary files into memory.
@@ -58,15 +60,20 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	if long {
 		d.do(fillTables, nodeIDs[0])
 	}
-	d.do(startLoad, steadyIDs...)
+	if duration >= minFaultsDuration {
+		d.startLoadAndLoseLeader()
+	} else {
+		d.do(startLoad, steadyIDs...)
+	}
 	history := d.observe(duration)
-	if duration >= minBadJobsDuration {
+	if duration >= minFaultsDuration {
+		d.restoreMachines()
 		d.finishBadJobs()
 	}
 
 	d.do(stopLoad, steadyIDs...)
 	d.do(awaitIdle, nodeIDs[0])
-	totals := make(map[string]int)
+	totals := d.totals
 	for _, r := range d.do(takeSample, steadyIDs...) {
 		for name, n := range r.Sample.Counts {
 			totals[name] += n
@@ -75,7 +82,7 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(totals)) {
 		t.Logf("%8d  %s", totals[name], name)
 	}
-	for _, id := range []string{deployedWorker, steadyWorker, "a", "b", "c"} {
+	for _, id := range slices.Concat(workerIDs, nodeIDs) {
 		d.stop(id)
 	}
 
@@ -118,6 +125,8 @@ type deployment struct {
 	args      processArgs // common to all processes
 	rnd       *rand.Rand
 	processes map[string]*child
+	losses    []*lossCycle
+	totals    map[string]int // printed at the end
 }
 
 type child struct {
@@ -134,15 +143,16 @@ func deploy(t *testing.T, seed uint64) *deployment {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("the data directories and profiles are in %s", dir)
+			t.Logf("the data directories are in %s", dir)
 			return
 		}
 		_ = os.RemoveAll(dir)
 	})
 
 	d := &deployment{
-		t: t, args: processArgs{Dir: dir, Profiles: dir, Raft: make(map[string]string), GRPC: make(map[string]string)},
+		t: t, args: processArgs{Dir: dir, Profiles: profileDir(t, dir), Raft: make(map[string]string), GRPC: make(map[string]string)},
 		rnd: rand.New(rand.NewPCG(seed, 0)), processes: make(map[string]*child),
+		losses: []*lossCycle{{id: lostNode}, {id: lostWorker}}, totals: make(map[string]int),
 	}
 	for _, id := range nodeIDs {
 		d.args.Raft[id], d.args.GRPC[id] = harness.FreeAddress(), harness.FreeAddress()
@@ -157,8 +167,24 @@ func deploy(t *testing.T, seed uint64) *deployment {
 		}
 	})
 	d.start(nodeIDs...)
-	d.start(steadyWorker, deployedWorker)
+	d.start(workerIDs...)
 	return d
+}
+
+// profileDir returns the directory for profiles: a new one in ESCAPEMENT_SOAK_PROFILES,
+// which outlives the test, or else dataDir.
+func profileDir(t *testing.T, dataDir string) string {
+	t.Helper()
+	parent := os.Getenv("ESCAPEMENT_SOAK_PROFILES")
+	if parent == "" {
+		return dataDir
+	}
+	dir := filepath.Join(parent, time.Now().Format("20060102-150405"))
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("the profiles are in %s", dir)
+	return dir
 }
 
 // start starts processes and waits until they are ready.
@@ -228,7 +254,7 @@ func (d *deployment) stop(id string) {
 	}
 }
 
-// observe samples the processes and redeploys a worker until the duration has passed.
+// observe samples the processes, redeploys a worker and injects faults for the duration.
 // It prints each row of samples, and returns them by process.
 func (d *deployment) observe(duration time.Duration) map[string][]sample {
 	d.t.Helper()
@@ -242,7 +268,8 @@ func (d *deployment) observe(duration time.Duration) map[string][]sample {
 	d.t.Logf("%8s %9s %5s %5s | %-16s | %-16s | %-16s | %s", "elapsed", "finished", "live", "cpu%", "a", "b", "c", steadyWorker)
 	for time.Since(start) < duration {
 		for next := time.Now().Add(interval); time.Now().Before(next); time.Sleep(time.Second) {
-			if duration >= minBadJobsDuration {
+			if duration >= minFaultsDuration {
+				d.loseMachines()
 				d.superviseBadJobs(continueBadJobs)
 			}
 		}
