@@ -167,7 +167,7 @@ func (l *auditLog) mergeEarlier(class auditRetentionClass, n, earlier *Change, i
 }
 
 func (l *auditLog) append(class auditRetentionClass, n *Change) {
-	data := mustEncode(n.MarshalMsg(nil))
+	data := slices.Clone(mustEncode(n.MarshalMsg(nil))) // MarshalMsg reserves about twice the size
 	key := binary.BigEndian.AppendUint64(nil, l.nextKey())
 	row := &Record{Space: auditSpaces[class], Key: string(key), Version: l.meta.Index, Changed: l.meta.Wall, Data: data}
 	l.dirty.Records[row.ID()] = row

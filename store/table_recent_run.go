@@ -32,7 +32,7 @@ type recentRunIDPage struct {
 
 const (
 	pageRuns = 128  // runs per page
-	maxPages = 2048 // 262,144 runs in 5 MiB, plus about 4 MiB if every page has MergedInto
+	maxPages = 2048 // 262,144 runs in 5 MiB, plus up to about 4 MiB each for Entries and MergedInto
 )
 
 func (r *recentRunIDs) add(id RunID) {
