@@ -270,6 +270,11 @@ func (s *scheduledRunCreator) cancelRevertedRuns(sc *Schedule, state RunState) (
 
 func (h *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {
 	h.dirty.Versions[VersionKey{v.Number, v.Version}] = v
+	if h.runs.eviction != nil {
+		// A definition takes several times the memory that the limit on unflushed
+		// rows assumes. It is written twice: as the version and as the schedule.
+		h.dirty.payloadBytes += 2 * v.Msgsize()
+	}
 	if v.Version > MaxVersions {
 		h.dirty.Versions[VersionKey{v.Number, v.Version - MaxVersions}] = nil
 	}

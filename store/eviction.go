@@ -122,8 +122,8 @@ func (e *Eviction) spill(r *Run) error {
 	return e.Spill(loaded[0])
 }
 
-// DirtyBytes returns the approximate size of the payloads that the next flush will
-// write, including evicted ones. It is 0 unless the state evicts runs.
+// DirtyBytes returns the approximate size of the payloads, including evicted ones, and
+// schedule definitions that the next flush will write. It is 0 unless the state evicts runs.
 func (t *runTable) DirtyBytes() int { return t.dirty.payloadBytes }
 
 // Evict frees the memory of the pending runs in f, which must already be on disk. It

@@ -65,6 +65,25 @@ func TestPacking_PreservesSchedule(t *testing.T) {
 	}
 }
 
+// Schedules are packed only after a flush, so their size must trigger one.
+func TestDirtyBytes_CountsScheduleDefinitions(t *testing.T) {
+	m := &machine{tb: t, s: store.NewEvictingState(&store.Eviction{CacheBytes: store.DefaultCacheBytes}), wall: epoch, elapsed: epoch}
+	m.mustApply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"mail.send"}}})
+	for _, size := range []int{0, 10_000} {
+		c := put(0, m.wall+minute)
+		c.Schedule.Schedule.Input = make([]byte, size)
+		m.mustApply(c)
+		if got := m.s.DirtyBytes(); got <= 2*size {
+			t.Errorf("with an input of %d bytes: got %d, want more than %d", size, got, 2*size)
+		}
+
+		m.flush(func() {})
+		if got := m.s.DirtyBytes(); got != 0 {
+			t.Errorf("after a flush: got %d, want 0", got)
+		}
+	}
+}
+
 // Startup checks this flag on every schedule, so it must not need decoding.
 func TestPacking_PreservesDeclaredFlag(t *testing.T) {
 	m, kept := newMachine(t), memstore.New(memstore.Options{})

@@ -321,8 +321,8 @@ func pass(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingProvide
 
 func printMemory(when string) {
 	m := conditions.ReadMemory()
-	fmt.Printf("    %-10s RSS %d MB (anonymous %d, mapped files %d), live heap %d MB\n",
-		when, m.RSS>>20, m.Anon>>20, m.File>>20, m.Heap>>20)
+	fmt.Printf("    %-10s RSS %d MB (anonymous %d, mapped files %d, peak %d), live heap %d MB\n",
+		when, m.RSS>>20, m.Anon>>20, m.File>>20, m.Peak>>20, m.Heap>>20)
 }
 
 // printDisk prints the durations of database flushes since the previous call, and

@@ -10,6 +10,7 @@ import (
 type MemoryUsage struct {
 	Heap uint64 // live objects, as of the last collection
 	RSS  uint64 // resident: Anon + File, and a little shared
+	Peak uint64 // highest RSS so far
 	Anon uint64 // resident anonymous pages
 	File uint64 // resident file-backed pages, which are reclaimable
 }
@@ -28,6 +29,8 @@ func ReadMemory() MemoryUsage {
 		switch key {
 		case "VmRSS":
 			m.RSS = kib << 10
+		case "VmHWM":
+			m.Peak = kib << 10
 		case "RssAnon":
 			m.Anon = kib << 10
 		case "RssFile":
