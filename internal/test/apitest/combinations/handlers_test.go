@@ -284,6 +284,7 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 		w.logPosition(ctx, x)
 		name := fmt.Sprint("step ", i)
 		var await func() error
+		var future scheduler.Future[result] // of a task step; await is then nil
 		switch s.kind {
 		case "inline":
 			_, err := scheduler.Step(ctx, name, func(ctx context.Context) (bool, error) { return pass(ctx, 200*time.Millisecond), ctx.Err() })
@@ -313,18 +314,22 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 				continue
 			}
 			previous = []interface{ ID() scheduler.RunID }{f}
-			await = func() error { return w.awaitStep(ctx, x, s, f) }
+			future = f
 		}
 
+		finish := func() error { return w.wait(x, await) }
+		if await == nil {
+			finish = func() error { return w.awaitStep(ctx, x, s, future) }
+		}
 		if s.async {
-			later = append(later, await)
-		} else if err := w.wait(x, await); err != nil {
+			later = append(later, finish)
+		} else if err := finish(); err != nil {
 			return err
 		}
 	}
-	for _, await := range later {
+	for _, finish := range later {
 		w.logPosition(ctx, x)
-		if err := w.wait(x, await); err != nil {
+		if err := finish(); err != nil {
 			return err
 		}
 	}
@@ -344,7 +349,13 @@ func declare(ctx context.Context, x *execution, name string, s step, previous []
 }
 
 func (w *world) awaitStep(ctx context.Context, x *execution, s step, f scheduler.Future[result]) error {
-	got, err := f.Wait(ctx)
+	var got result
+	err := w.wait(x, func() (err error) {
+		got, err = f.Wait(ctx)
+		return err
+	})
+
+	// This lookup is not part of the wait: it holds a slot, and the heartbeat timeout applies.
 	w.checkTypedError(ctx, x, s, f, err)
 	if err == nil && !s.call.opts.has("broadcast") && string(got) != string(s.call.result()) {
 		w.violate("workflows", "%v got the result %s from step #%d", x, got, s.call.n)
