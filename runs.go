@@ -165,7 +165,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 		return err
 	}
 
-	n, err := changeMany(ctx, s, f, "retry", (*node.RunService).RetryBatches, retry, func(r *Run) bool {
+	n, err := changeMany(ctx, s, f, nil, "retry", (*node.RunService).RetryBatches, retry, func(r *Run) bool {
 		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running && r.PausedUntil.IsZero() || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
 	})
 	if err == nil && unresumable > 0 {
@@ -184,7 +184,8 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 // Errors: [ErrInvalid] if f has no condition besides Limit, and those of
 // [Scheduler.Runs] and [Scheduler.Cancel].
 func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
-	return changeMany(ctx, s, f, "cancel", (*node.RunService).CancelBatches, s.Cancel, func(r *Run) bool {
+	unfinished := []RunState{Scheduled, Ready, Assigned, Running, Blocked}
+	return changeMany(ctx, s, f, unfinished, "cancel", (*node.RunService).CancelBatches, s.Cancel, func(r *Run) bool {
 		return r.State.Final() || r.Undo || r.Finally ||
 			componentsOf(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
 				return f.query(componentsOf(s).node.Replica.Now()).Matches(run)
@@ -194,8 +195,10 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 
 // changeMany calls change for each run that matches f, and returns the number changed.
 // Runs for which skip returns true are left alone and do not count toward f.Limit.
+// If f selects no states, only runs in defaultStates are read; nil means all.
 func changeMany(
-	ctx context.Context, s *Scheduler, f RunFilter, verb string, order node.BulkOrder, change func(context.Context, RunID) error, skip func(*Run) bool,
+	ctx context.Context, s *Scheduler, f RunFilter, defaultStates []RunState,
+	verb string, order node.BulkOrder, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
 	if !f.hasCondition() {
 		return 0, fmt.Errorf("scheduler: %s runs: filter must have at least one condition: %w", verb, ErrInvalid)
@@ -212,6 +215,9 @@ func changeMany(
 
 	limit := f.Limit
 	f.Limit = 0
+	if len(f.States) == 0 && !f.Retrying { // a run matches either field, so more states would widen Retrying
+		f.States = defaultStates
+	}
 	selected := func(yield func(node.BulkRun, error) bool) {
 		for run, err := range s.Runs(ctx, f) {
 			if err == nil && skip(&run) {

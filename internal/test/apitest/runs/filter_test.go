@@ -174,3 +174,29 @@ func TestCancelMany(t *testing.T) {
 		apitest.Shutdown(t, s)
 	})
 }
+
+func TestCancelMany_DoesNotReadFinishedRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const runs = 500
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, runs), scheduler.In(time.Hour))
+		apitest.NoError(t, err)
+		cancel := func(f scheduler.RunFilter, want int) {
+			if n, err := s.CancelMany(t.Context(), f); n != want || err != nil {
+				t.Errorf("%+v: canceled %d, %v, want %d", f, n, err, want)
+			}
+		}
+
+		// The restriction to unfinished runs must not widen a filter.
+		cancel(scheduler.RunFilter{Retrying: true}, 0)
+		cancel(scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}, 0)
+
+		all := scheduler.RunFilter{Tasks: []string{apitest.Echo.Name()}}
+		cancel(all, runs)
+		synctest.Wait()
+		if got := testing.AllocsPerRun(3, func() { cancel(all, 0) }); got >= runs {
+			t.Errorf("got %v allocations, want fewer than one for each of the %d finished runs", got, runs)
+		}
+		apitest.Shutdown(t, s)
+	})
+}
