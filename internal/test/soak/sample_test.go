@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"runtime"
 	"runtime/pprof"
@@ -37,12 +38,21 @@ func (s sample) String() string {
 
 // measure returns the resources that this process uses.
 func measure() (sample, error) {
-	runtime.GC()
-	runtime.GC() // the second collection empties the sync.Pools
-	var mem runtime.MemStats
-	runtime.ReadMemStats(&mem)
 	files, err := os.ReadDir("/dev/fd")
-	return sample{Heap: mem.HeapAlloc, Goroutines: runtime.NumGoroutine(), Files: len(files), CPU: cpuTime()}, err
+	return sample{Heap: liveHeap(), Goroutines: runtime.NumGoroutine(), Files: len(files), CPU: cpuTime()}, err
+}
+
+// liveHeap returns the smallest heap after several collections. Whatever is allocated
+// during a collection survives it, and the sync.Pools take two to empty.
+func liveHeap() uint64 {
+	smallest := uint64(math.MaxUint64)
+	for range 4 {
+		runtime.GC()
+		var mem runtime.MemStats
+		runtime.ReadMemStats(&mem)
+		smallest = min(smallest, mem.HeapAlloc)
+	}
+	return smallest
 }
 
 // writeProfiles saves the profiles that explain a leak, for "go tool pprof -base".
