@@ -44,7 +44,8 @@ metadata:
   name: node
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: node}
 subjects:
-  - {kind: ServiceAccount, name: default} # the nodes' account
+  # The nodes' account. A new one would lack any pull secrets and cloud identity of this one.
+  - {kind: ServiceAccount, name: default}
 ---
 apiVersion: apps/v1
 kind: StatefulSet

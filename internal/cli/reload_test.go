@@ -3,18 +3,23 @@ package cli_test
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
+	"net/http"
 	"os"
 	"runtime"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli"
 	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
 func writeText(t *testing.T, path, text string) {
@@ -290,6 +295,69 @@ func TestServe_RejectsMissingCommandsFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if code, out := runCLI(apitest.Context(t), nil, "", "serve", "--http-addr", "127.0.0.1:0", "--commands", "typo"); code == 0 || !strings.Contains(out, "typo") {
 		t.Errorf("got exit code %d and %q, want an error that names the file", code, out)
+	}
+}
+
+func TestServe_ExitsWithoutApplicableFallback(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeText(t, "typo.conf", "comands: []\n")
+	for _, flags := range []string{
+		"--commands typo.conf",
+		"--commands typo.conf --commands-fallback typo.conf",
+		"--commands typo.conf --commands-fallback .",
+		"--commands - --commands-fallback saved.conf",
+	} {
+		code, _ := runCLI(apitest.Context(t), nil, "comands: []", strings.Fields("serve --http-addr 127.0.0.1:0 "+flags)...)
+		apitest.WantEqual(t, "exit code with "+flags, code, 2)
+	}
+}
+
+func TestLongServe_WaitsForValidCommands(t *testing.T) {
+	t.Chdir(t.TempDir())
+	ctx, nodeAddr := apitest.Context(t), harness.FreeAddress()
+	var processes sync.WaitGroup
+	defer processes.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+
+	start := func(file, flags string) (addr string) {
+		addr = harness.FreeAddress()
+		vars := map[string]string{"HTTP_ADDR": addr, "WORKER_TOKEN": "token", "COMMANDS": file, "ESCAPEMENT_COMMANDS_FALLBACK": file + ".saved"}
+		env := cli.Env{
+			Stdout: io.Discard, Stderr: t.Output(),
+			Getenv: func(name string) string { return vars[name] }, IsTerminal: func(any) bool { return false },
+		}
+		processes.Go(func() { cli.Run(ctx, strings.Fields("serve "+flags), env) })
+		return addr
+	}
+	awaitStatus := func(url string, want int) {
+		t.Helper()
+		for got := 0; got != want; time.Sleep(10 * time.Millisecond) {
+			if ctx.Err() != nil {
+				t.Fatalf("%s: got status %d, want %d", url, got, want)
+			}
+			if res, err := http.Get("http://" + url); err == nil {
+				got = res.StatusCode
+				res.Body.Close()
+			}
+		}
+	}
+
+	writeText(t, "node", "comands: []\n")
+	writeText(t, "typo", "comands: []\n")
+	writeText(t, "empty", "commands: []\n")
+	addrs := map[string]string{"node": start("node", "--grpc-addr "+nodeAddr)}
+	for _, file := range []string{"typo", "empty", "missing"} {
+		addrs[file] = start(file, "--mode worker --nodes "+nodeAddr)
+	}
+
+	for file, addr := range addrs {
+		awaitStatus(addr+"/livez", http.StatusOK)
+		awaitStatus(addr+"/readyz", http.StatusServiceUnavailable)
+		writeText(t, file, requestsFile("a"))
+	}
+	for _, addr := range addrs {
+		awaitStatus(addr+"/readyz", http.StatusOK)
 	}
 }
 

@@ -25,7 +25,7 @@ import (
 // serveVariables are the settings that [service.LoadConfig] does not read.
 var serveVariables = []service.Variable{
 	{Name: "COMMANDS", Usage: "`file` that declares shell, container and HTTP tasks; reloaded when it changes"},
-	{Name: "COMMANDS_FALLBACK", Usage: "`file` in which to save the last valid commands, for a start with invalid ones"},
+	{Name: "COMMANDS_FALLBACK", Usage: "`file` in which to save the last valid commands, for a start with invalid ones; without a copy, such a start waits"},
 }
 
 // serveCommand returns the command that runs svc. invocation is how a user starts it.
@@ -102,9 +102,6 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	if err != nil {
 		return err
 	}
-	if cfg.Worker && len(commands.File().Commands)+len(svc.Handlers) == 0 {
-		return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
-	}
 
 	catalog := new(taskinfo.Catalog)
 	commands.OnChange(func(file *commandfile.File) { catalog.Set(file.Describe(a.Getenv)) })
@@ -155,13 +152,32 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	return err
 }
 
+// loadCommands reads the commands file. With a fallback, it waits for a usable version
+// instead of failing.
 func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger) (*reload.Commands, error) {
-	path, fallback := env.Get("COMMANDS"), env.Get("COMMANDS_FALLBACK")
+	path := env.Get("COMMANDS")
 	read := func() ([]byte, error) { return readText(path, a.Stdin) }
-	commands, err := reload.Load(ctx, reload.Config{
-		Path: path, Fallback: fallback, StateFile: cfg.StatePath("commands.incomplete"),
+	source := reload.Config{
+		Path: path, Fallback: env.Get("COMMANDS_FALLBACK"), StateFile: cfg.StatePath("commands.incomplete"),
 		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log, Supplemental: !svc.isServe(),
-	})
+	}
+
+	var commands *reload.Commands
+	load := func(ctx context.Context) (err error) {
+		commands, err = reload.Load(ctx, source)
+		if err != nil {
+			return err
+		}
+		if cfg.Worker && len(commands.File().Commands)+len(svc.Handlers) == 0 {
+			return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
+		}
+		return nil
+	}
+
+	err := load(ctx)
+	if err != nil && source.HasFallback() {
+		err = service.AwaitCommands(ctx, cfg, log, load)
+	}
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
 		err = &exitError{err, exitUsage}
 	}

@@ -57,6 +57,15 @@ type Config struct {
 	StateFile string // see [settle.Tracker]
 }
 
+// watchable reports whether the file can be read repeatedly. It need not exist yet.
+func (cfg Config) watchable() bool {
+	if cfg.Path == "" || cfg.Path == "-" {
+		return false
+	}
+	info, err := os.Stat(cfg.Path)
+	return err != nil || info.Mode().IsRegular()
+}
+
 // Commands holds the last valid version of a commands file.
 type Commands struct {
 	cfg     Config
@@ -81,10 +90,8 @@ func Load(ctx context.Context, cfg Config) (*Commands, error) {
 		return nil, &InvalidError{cfg.Fallback, err}
 	}
 
-	c := &Commands{cfg: cfg, writes: settle.Tracker{StateFile: cfg.StateFile}}
+	c := &Commands{cfg: cfg, watched: cfg.watchable(), writes: settle.Tracker{StateFile: cfg.StateFile}}
 	if cfg.Path != "" {
-		info, err := os.Stat(cfg.Path)
-		c.watched = cfg.Path != "-" && (err != nil || info.Mode().IsRegular())
 		c.initial.text, c.initial.err = c.readInitial(ctx)
 	}
 
@@ -93,8 +100,7 @@ func Load(ctx context.Context, cfg Config) (*Commands, error) {
 	if err == nil {
 		set, err = c.accept(c.initial.text)
 	}
-	hasFallback := c.watched && cfg.Fallback != ""
-	if err != nil && hasFallback && ctx.Err() == nil {
+	if err != nil && cfg.HasFallback() && ctx.Err() == nil {
 		set, err = c.acceptFallback(err)
 	}
 	if err != nil {

@@ -12,6 +12,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/settle"
 )
 
+// HasFallback reports whether Fallback is valid and applies to the file. If so, editing
+// the file can correct an error of [Load].
+func (cfg Config) HasFallback() bool {
+	return cfg.Fallback != "" && cfg.watchable() && cfg.checkFallback() == nil
+}
+
 // checkFallback rejects a path that saving a copy must not replace.
 func (cfg Config) checkFallback() error {
 	if info, err := os.Stat(cfg.Fallback); err == nil && !info.Mode().IsRegular() {
@@ -34,7 +40,7 @@ func (c *Commands) compareWithFallback(text []byte) error {
 }
 
 // acceptFallback makes the saved copy the current version, in place of a file that was
-// rejected at startup. Without a usable copy, it returns rejected.
+// rejected at startup. Without a usable copy, its error wraps rejected.
 func (c *Commands) acceptFallback(rejected error) (*node.HandlerSet, error) {
 	text, err := os.ReadFile(c.cfg.Fallback)
 	var set *node.HandlerSet
@@ -42,8 +48,7 @@ func (c *Commands) acceptFallback(rejected error) (*node.HandlerSet, error) {
 		set, err = c.accept(text)
 	}
 	if err != nil {
-		c.cfg.Logger.Warn("no usable copy of the commands file", keyPath, c.cfg.Fallback, keyError, err)
-		return nil, rejected
+		return nil, fmt.Errorf("%w (no usable copy in %s: %v)", rejected, c.cfg.Fallback, err)
 	}
 
 	c.cfg.Logger.Error("commands file rejected; starting with its last valid version", keyPath, c.cfg.Path, keyError, rejected)

@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -27,7 +26,7 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 
 	mux.Handle("GET /readyz", w.ReadinessHandler())
 	// A worker reconnects automatically, so it is live as long as it responds.
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /livez", serveLiveness)
 	if err := app.Setup(ctx, &Process{Client: w.Client(), Mux: mux, Console: &cfg.Console}); err != nil {
 		return err
 	}
