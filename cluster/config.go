@@ -58,7 +58,8 @@ type Config struct {
 	Secret string
 
 	// Observer makes the node a permanent non-voter: it replicates the state but
-	// never leads.
+	// never leads. A voter that restarts with it is demoted once the other voters
+	// have a quorum.
 	Observer bool
 
 	// RemoveDead is how long a node may be unreachable before the leader removes

@@ -93,9 +93,6 @@ func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	if cfg.cluster.Bind != "" {
 		opts = append(opts, scheduler.WithCluster(cfg.cluster))
 	}
-	if cfg.Observer() {
-		opts = append(opts, scheduler.WithBackground(app.reportVotingObserver))
-	}
 	if cfg.backup.dir != "" {
 		opts = append(opts, scheduler.WithBackups(cfg.backup.dir, cfg.backup.interval, cfg.backup.keep))
 	}
@@ -162,16 +159,4 @@ func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (
 	server := grpc.NewServer(opts...)
 	remote.Register(server, s, access...)
 	return server, nil
-}
-
-// reportVotingObserver logs an error if this observer became a voter in an earlier start.
-// A restart never takes a vote away, so the quorum still depends on the node.
-func (app *App) reportVotingObserver(ctx context.Context, s *scheduler.Scheduler) error {
-	self := s.Health(ctx).Node
-	nodes, _ := s.Nodes(ctx) // not worth stopping a voter
-	if slices.ContainsFunc(nodes, func(n scheduler.Node) bool { return n.ID == self && n.Voter }) {
-		app.Logger.Error("this node still votes, because it once ran without --cluster-observer; " +
-			"while it is running, remove it with `escapement nodes remove`, then start it with an empty data directory")
-	}
-	return nil
 }

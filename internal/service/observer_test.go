@@ -1,8 +1,8 @@
 package service
 
 import (
-	"log/slog"
-	"strings"
+	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,26 +13,84 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-func TestLongObserver_ReportsThatItVotes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(func() { time.Sleep(time.Hour) }) // lets the network stop
-		network := sim.NewNetwork(1, sim.LinkConfig{Latency: apitest.LinkLatency})
-		start := func(id, dir string, c cluster.Config, log *strings.Builder) *scheduler.Scheduler {
-			c.Bind = id + ":1"
-			c.Secret = apitest.Secret
-			c.Network = network.Host(id)
-			app := &App{Logger: slog.New(slog.NewTextHandler(log, nil))}
-			return apitest.Start(t, app.nodeOptions(&Config{nodeID: id, dataDir: dir, cluster: c})...)
-		}
-		start("a", t.TempDir(), cluster.Config{}, new(strings.Builder))
+// An observerCluster restarts nodes as voters or observers. Node "a" creates it.
+type observerCluster struct {
+	t       *testing.T
+	dir     string
+	network *sim.Network
+	nodes   map[string]*scheduler.Scheduler
+}
 
-		dir := t.TempDir()
-		for _, step := range []struct{ observer, reported bool }{{true, false}, {false, false}, {true, true}} {
-			var log strings.Builder
-			s := start("b", dir, cluster.Config{Join: []string{"a:1"}, Observer: step.observer}, &log)
-			time.Sleep(time.Second)
-			apitest.NoError(t, s.Shutdown(t.Context()))
-			apitest.WantEqual(t, "error logged", strings.Contains(log.String(), "level=ERROR"), step.reported)
+func runObserverCluster(t *testing.T, voters []string, test func(*observerCluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &observerCluster{t: t, dir: t.TempDir(), nodes: make(map[string]*scheduler.Scheduler)}
+		c.network = sim.NewNetwork(1, sim.LinkConfig{Latency: apitest.LinkLatency})
+		t.Cleanup(func() { time.Sleep(time.Hour) }) // lets the network stop
+		for _, id := range voters {
+			c.restart(id, false)
 		}
+		test(c)
+	})
+}
+
+func (c *observerCluster) restart(id string, observer bool) {
+	if s := c.nodes[id]; s != nil {
+		apitest.NoError(c.t, s.Shutdown(c.t.Context()))
+	}
+
+	cfg := cluster.Config{Bind: id + ":1", Secret: apitest.Secret, Network: c.network.Host(id), Observer: observer}
+	if len(c.nodes) > 0 {
+		cfg.Join = []string{"a:1", "b:1"}
+	}
+	c.nodes[id] = apitest.Start(c.t, new(App).nodeOptions(&Config{nodeID: id, dataDir: filepath.Join(c.dir, id), cluster: cfg})...)
+}
+
+// wantVoters checks that the cluster settles on the given voters, and has a quorum.
+func (c *observerCluster) wantVoters(want ...string) {
+	c.t.Helper()
+	time.Sleep(10 * time.Second)
+	nodes, err := c.nodes["a"].Nodes(scheduler.Linearizable(apitest.Context(c.t)))
+	apitest.NoError(c.t, err)
+
+	var got []string
+	for _, node := range nodes {
+		if node.Voter {
+			got = append(got, node.ID)
+		}
+	}
+	slices.Sort(got)
+	apitest.WantLines(c.t, "voters", got, want...)
+}
+
+func TestLongObserver_IsDemotedAfterStartAsVoter(t *testing.T) {
+	runObserverCluster(t, []string{"a"}, func(c *observerCluster) {
+		c.restart("b", true)
+		c.wantVoters("a")
+		c.restart("b", false)
+		c.wantVoters("a", "b")
+		c.restart("b", true)
+		c.wantVoters("a")
+
+		apitest.NoError(c.t, c.nodes["b"].Shutdown(c.t.Context()))
+		c.wantVoters("a")
+	})
+}
+
+func TestLongObserver_VotesWhileQuorumNeedsIt(t *testing.T) {
+	runObserverCluster(t, []string{"a", "b", "c"}, func(c *observerCluster) {
+		apitest.NoError(c.t, c.nodes["c"].Shutdown(c.t.Context()))
+		c.restart("b", true)
+		c.wantVoters("a", "b", "c")
+		c.restart("c", false)
+		c.wantVoters("a", "c")
+	})
+}
+
+func TestLongObserver_LeadsUntilAnotherNodeVotes(t *testing.T) {
+	runObserverCluster(t, []string{"a"}, func(c *observerCluster) {
+		c.restart("a", true)
+		c.wantVoters("a")
+		c.restart("b", false)
+		c.wantVoters("b")
 	})
 }
