@@ -4,7 +4,7 @@ package message
 const (
 	PeerLostData         = "node %q has lost its data"
 	QuorumUnrecoverable  = "too few nodes have their data to elect a leader: stop this node and run `escapement recover` on its data directory"
-	QuorumRemedy         = "if those nodes are permanently lost, stop this node and run `escapement recover` on its data directory"
+	QuorumRemedy         = "start the missing nodes (after a scale-down, restore the replica count), or if those nodes are permanently lost, stop this node and run `escapement recover` on its data directory"
 	VerifyBackups        = "run `escapement verify` on the backup directory"
 	RestoringBackup      = "restoring the latest backup"
 	AwaitingQuietBackups = "waiting for another instance to stop writing to the backup location"

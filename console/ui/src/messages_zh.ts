@@ -379,7 +379,7 @@ export const messagesZh: Record<MessageID, string> = {
   ArchiveUnverified: '归档的每日校验失败，{a} 到 {b} 的恢复点可能有误：{c}',
   PeerLostData: '节点 {a} 的数据已丢失',
   QuorumUnrecoverable: '保有数据的节点太少，无法选出领导者：请停止本节点，并对其数据目录运行 `escapement recover`',
-  QuorumRemedy: '如果这些节点已永久丢失，请停止本节点，并对其数据目录运行 `escapement recover`',
+  QuorumRemedy: '请启动缺失的节点（如已缩容，请恢复副本数）；如果这些节点已永久丢失，请停止本节点，并对其数据目录运行 `escapement recover`',
   VerifyBackups: '请对备份目录运行 `escapement verify`',
   RestoringBackup: '正在恢复最新备份',
   AwaitingQuietBackups: '等待其他实例停止写入备份',
