@@ -110,8 +110,10 @@ func (m *statefulSetMember) run(ctx context.Context, s *scheduler.Scheduler) err
 	watching.Wait()
 
 	switch {
-	case m.left.Load() || errors.Is(err, cluster.ErrNotMember):
-		return errors.Join(err, m.moveDataAside())
+	case m.left.Load():
+		return errors.Join(err, m.retireData())
+	case errors.Is(err, cluster.ErrNotMember):
+		return errors.Join(err, m.preserveData())
 	case errors.Is(context.Cause(ctx), errReplicasChanged):
 		return errReplicasChanged
 	}
@@ -186,15 +188,30 @@ func (m *statefulSetMember) remove(ctx context.Context, s *scheduler.Scheduler, 
 	return true
 }
 
-// moveDataAside renames the data directory. It replaces the copy from any earlier
-// removal, which would otherwise fill the volume.
-func (m *statefulSetMember) moveDataAside() error {
+// retireData moves aside the data of a node that left a working cluster, which has all
+// of its writes. It replaces the previous such copy, so that scaling cannot fill the volume.
+func (m *statefulSetMember) retireData() error {
 	aside := filepath.Clean(m.dataDir) + ".removed"
-	err := os.RemoveAll(aside)
-	if err == nil {
-		err = os.Rename(m.dataDir, aside)
+	if err := os.RemoveAll(aside); err != nil {
+		return fmt.Errorf("delete the data from an earlier scale-down: %w", err)
 	}
-	if err != nil {
+	return m.moveData(aside)
+}
+
+// preserveData moves aside the data of a node that did not leave by itself. After a
+// recovery it may be the only copy of some writes, so only an operator deletes it.
+func (m *statefulSetMember) preserveData() error {
+	aside := filepath.Clean(m.dataDir) + ".kept-" + time.Now().UTC().Format("20060102T150405Z")
+	if err := m.moveData(aside); err != nil {
+		return err
+	}
+	m.log.Warn("old data directory may have writes that the cluster lacks; delete it when no longer needed", keyPath, aside)
+	return nil
+}
+
+// moveData renames the data directory. It fails if aside exists.
+func (m *statefulSetMember) moveData(aside string) error {
+	if err := os.Rename(m.dataDir, aside); err != nil {
 		return fmt.Errorf("move the data of a removed node aside: %w", err)
 	}
 	m.log.Info("data directory moved aside; the next start joins as a new node", keyPath, aside)

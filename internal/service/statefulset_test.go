@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/recovery"
 )
 
 // A fakeStatefulSet runs nodes in virtual time, in place of a kubelet and an API server.
@@ -124,6 +125,8 @@ func TestLongStatefulSet_FollowsReplicas(t *testing.T) {
 			set.start(1, 2, 3, 4) // on their old volumes
 		}
 		set.wantVoters(5)
+		copies, _ := filepath.Glob(filepath.Join(set.dir, "node-4.*"))
+		apitest.WantEqual(t, "copies after two scale-downs", len(copies), 1)
 	})
 }
 
@@ -155,7 +158,7 @@ func TestLongStatefulSet_RestartRemovesNobody(t *testing.T) {
 				_ = set.stop(0, 1) // the last one has no quorum
 				set.start(0, 1, 2)
 				set.wantVoters(3)
-				moved, _ := filepath.Glob(filepath.Join(set.dir, "*.removed"))
+				moved, _ := filepath.Glob(filepath.Join(set.dir, "node-*.*"))
 				apitest.WantLines(t, "moved directories", moved)
 			})
 		})
@@ -175,6 +178,49 @@ func TestLongStatefulSet_LeaderRemovesDepartedNode(t *testing.T) {
 		apitest.WantErr(t, "first start", set.stop(3), cluster.ErrNotMember)
 		set.start(3)
 		set.wantVoters(4)
+	})
+}
+
+func TestLongStatefulSet_KeepsDataOfFencedNode(t *testing.T) {
+	runStatefulSet(t, 2, func(t *testing.T, set *fakeStatefulSet) {
+		set.start(0, 1)
+		for range 2 {
+			_ = set.stop(0, 1) // the last one has no quorum
+			apitest.NoError(t, os.WriteFile(filepath.Join(set.dir, "node-1", "marker"), nil, 0o600))
+			dir, old := filepath.Join(set.dir, "node-0"), filepath.Join(t.TempDir(), "old")
+			apitest.NoError(t, os.Rename(dir, old))
+			apitest.NoError(t, apitest.ErrOf(recovery.Recover(t.Context(), dir, old, recovery.Options{})))
+
+			set.start(0, 1)
+			apitest.WantErr(t, "fenced node", set.stop(1), cluster.ErrNotMember)
+			set.start(1)
+			set.wantVoters(2)
+		}
+
+		set.desired.Store(1)
+		apitest.NoError(t, set.stop(1))
+		copies, _ := filepath.Glob(filepath.Join(set.dir, "node-1.*", "marker"))
+		apitest.WantEqual(t, "copies from before the recoveries", len(copies), 2)
+	})
+}
+
+func TestLongStatefulSet_SuggestsRestoringReplicas(t *testing.T) {
+	runStatefulSet(t, 3, func(t *testing.T, set *fakeStatefulSet) {
+		set.start(0, 1, 2)
+		set.desired.Store(0)
+		_ = set.stop(0, 1, 2) // the last one has no quorum
+		set.desired.Store(1)
+		set.start(0)
+
+		reasons := strings.Join(set.pods[0].Health(t.Context()).Reasons, "\n")
+		firstAdvice, _, _ := strings.Cut(reasons, "escapement recover")
+		if !strings.Contains(firstAdvice, "restore the replica count") {
+			t.Errorf("got %q, want the replica count before any recovery", reasons)
+		}
+
+		set.desired.Store(3)
+		set.start(1, 2)
+		set.wantVoters(3)
 	})
 }
 
