@@ -71,7 +71,8 @@ class Installation:
         self.token = ""
         shutil.copytree(ROOT / "deploy", directory / "deploy")
 
-        self.base = "deploy/kubernetes"
+        self.manifests = "deploy"
+        self.base = "kubernetes"  # a directory of the manifests
         self.image = image
         self.replicas = 3
         self.revision = 0  # a change restarts all pods
@@ -124,7 +125,7 @@ class Installation:
         archive = subprocess.check_output(["git", "archive", revision, "deploy"], cwd=ROOT)
         subprocess.run(["tar", "-x"], input=archive, cwd=release, check=True)
         (release / "deploy/kubernetes/autoscaling.yaml").write_text("")
-        self.base = "release/deploy/kubernetes"
+        self.manifests = "release/deploy"
         self.image = image
 
     def apply(self) -> None:
@@ -139,7 +140,8 @@ class Installation:
             patch({"kind": "StatefulSet"}, {"/spec/replicas": self.replicas}),
             *policy_patches(),
         ]
-        overlay = {"namespace": self.namespace, "resources": [self.base], "patches": patches}
+        base = f"{self.manifests}/{self.base}"
+        overlay = {"namespace": self.namespace, "resources": [base], "patches": patches}
         (self.directory / "kustomization.yaml").write_text(json.dumps(overlay))
         self.kubectl("apply", "--kustomize", str(self.directory))
 

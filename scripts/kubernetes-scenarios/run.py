@@ -9,10 +9,11 @@ import argparse
 import os
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from installation import NODE_PORT, Installation
-from scenarios import SCENARIOS, Scenario
+from scenarios import SCENARIOS, Scenario, apply_commands
 from workload import TICK_SCHEDULE, Workload
 
 
@@ -34,6 +35,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         "--upgrade-from", nargs=2, metavar=("REVISION", "IMAGE"), help="install this release first"
     )
+    parser.add_argument("--serve", action="store_true", help="start with deploy/serve")
     parser.add_argument("--keep", action="store_true", help="keep the namespace")
     parser.add_argument("names", nargs="*", help=f"default: {' '.join(SCENARIOS)}")
 
@@ -66,16 +68,17 @@ def measure(site: Installation, name: str, scenario: Scenario) -> None:
 def run(site: Installation, args: argparse.Namespace) -> None:
     if args.upgrade_from:
         site.use_release(*args.upgrade_from)
+    apply: Callable[[Installation], None] = apply_commands if args.serve else Installation.apply
     start = time.monotonic()
-    site.apply()
+    apply(site)
     site.settle()
     report("install", f"{time.monotonic() - start:.0f} s, in {site.namespace}")
     site.api("schedules", TICK_SCHEDULE)
 
     if args.upgrade_from:
-        site.base = "deploy/kubernetes"
+        site.manifests = "deploy"
         site.image = args.image
-        measure(site, "upgrade", Scenario(Installation.apply))
+        measure(site, "upgrade", Scenario(apply))
     for name in args.names or SCENARIOS:
         measure(site, name, SCENARIOS[name])
 

@@ -20,9 +20,18 @@ def restarts(pod: Any) -> int:
     return sum(c["restartCount"] for c in pod["status"].get("containerStatuses", []))
 
 
-def identities(site: Installation) -> list[tuple[str, int]]:
-    """Returns a value for each node that changes when the node restarts."""
-    return [(pod["metadata"]["uid"], restarts(pod)) for pod in site.pods()]
+def identities(site: Installation, role: str = "node") -> list[tuple[str, int]]:
+    """Returns a value for each pod that changes when the pod restarts."""
+    return [(pod["metadata"]["uid"], restarts(pod)) for pod in site.pods(role)]
+
+
+def send_signal(site: Installation, pod: str, signal: str) -> None:
+    site.kubectl("exec", pod, "--", "sh", "-c", f"(sleep 3; kill -{signal} 1) >&- 2>&- &")
+
+
+def has_logged(site: Installation, pod: str, text: str) -> bool:
+    running = site.get("pods", f"--field-selector=metadata.name={pod},status.phase=Running")
+    return bool(running["items"]) and text in site.kubectl("logs", pod)
 
 
 def leader(site: Installation) -> str:
@@ -55,7 +64,7 @@ def delete_leader(site: Installation) -> None:
 def crash_leader(site: Installation) -> None:
     # Process 1 ignores a SIGKILL from its own container. SIGQUIT also skips the shutdown.
     before = identities(site)
-    site.kubectl("exec", leader(site), "--", "sh", "-c", "(sleep 3; kill -QUIT 1) >&- 2>&- &")
+    send_signal(site, leader(site), "QUIT")
     wait_for("the restart", lambda: identities(site) != before)
 
 
@@ -112,6 +121,8 @@ def scale_to_one(site: Installation) -> None:
 def scale_to_zero(site: Installation) -> None:
     site.kubectl("scale", "statefulset/node", "--replicas=0")
     wait_for("the nodes to stop", lambda: not site.pods())
+    site.kubectl("scale", "statefulset/node", "--replicas=1")
+    wait_for("the advice", lambda: has_logged(site, "node-0", "restore the replica count"))
     site.apply()
 
 
@@ -125,42 +136,59 @@ def apply_commands(site: Installation, *extra: str) -> None:
     """Switches to "escapement serve", with the workload's task and the given ones."""
     commands = ["{task: echo, shell: ':'}", "{task: hello, shell: ':'}", *extra]
     text = "commands:\n" + "".join(f"  - {command}\n" for command in commands)
-    (site.directory / "deploy/serve/jobs/commands.conf").write_text(text)
-    manifest = site.directory / "deploy/serve/kustomization.yaml"
-    protected = manifest.read_text().replace("jobs}}] # or worker-jobs", "worker-jobs}}]")
-    manifest.write_text(protected)
-    site.base = "deploy/serve"
+    (site.directory / site.manifests / "serve/jobs/commands.conf").write_text(text)
+    site.base = "serve"
     site.apply()
 
 
-def edit_commands(site: Installation) -> None:
+def switch_to_serve(site: Installation) -> None:
     apply_commands(site)
     site.settle()
-    before = identities(site)
+    wait_for("the old worker to stop", lambda: len(site.pods("worker")) == 1)
+
+
+def edit_commands(site: Installation) -> None:
+    switch_to_serve(site)
+    before = identities(site) + identities(site, "worker")
     apply_commands(site, "{task: added, shell: ':'}")
-    site.settle()
-    run = site.api("runs", {"task": "added"})["id"]
-    wait_for("the new command", lambda: site.api(f"runs/{run}")["state"] == "succeeded")
-    assert identities(site) == before, "an edit restarted a node"
+    wait_for("the reload", lambda: site.api("runs", {"task": "added"}))
+    wait_for("the new command", lambda: site.api("runs?task=added&state=succeeded")["runs"])
+    assert identities(site) + identities(site, "worker") == before, "an edit restarted a pod"
 
 
 def mistype_commands(site: Installation) -> None:
     def reports_typo() -> bool:
         return "timeuot" in json.dumps(site.api("nodes")["nodes"][1])
 
+    def workers() -> dict[str, bool]:
+        return {pod["metadata"]["name"]: is_ready(pod) for pod in site.pods("worker")}
+
+    switch_to_serve(site)
+    (old,) = workers()
+    apply_commands(site, "{task: added, shell: ':', timeuot: 1m}")
+
+    # With a saved copy, a node and a worker restart.
+    site.kubectl("delete", "pod/node-1")
+    wait_for("node-1", site.nodes_are_current)
+    wait_for("the health problem", reports_typo)
+    wait_for("the typo to reach the worker", lambda: has_logged(site, old, "timeuot"))
+    send_signal(site, old, "TERM")
+    wait_for("the restart", lambda: restarts(site.get("pod", old)) == 1 and workers()[old])
+
+    # Without one, they wait.
+    site.kubectl("rollout", "restart", "deployment/worker")
+    site.kubectl("delete", "pvc/data-node-2", "pod/node-2")
+    wait_for("a new worker", lambda: len(workers()) == 2)
+    (new,) = workers().keys() - {old}
+    wait_for("the errors", lambda: all(has_logged(site, pod, "timeuot") for pod in (new, "node-2")))
+    time.sleep(100)  # longer than the liveness probe tolerates failures
+    assert workers() == {old: True, new: False}, "the rollout continued"
+
     apply_commands(site)
     site.settle()
-    workers = [pod["metadata"]["name"] for pod in site.pods("worker") if is_ready(pod)]
-    apply_commands(site, "{task: added, shell: ':', timeuot: 1m}")
-    site.kubectl("delete", "pod", "node-1", *workers)
-
-    wait_for("node-1", site.nodes_are_current)
-    assert restarts(site.pods()[1]) == 0, "node-1 crashed"
-    wait_for("the health problem", reports_typo)
-    wait_for("a worker", lambda: any(map(is_ready, site.pods("worker"))))
-
-    apply_commands(site)
     wait_for("the reload", lambda: not reports_typo())
+    for pod in (new, "node-1", "node-2"):
+        assert restarts(site.get("pod", pod)) == 0, f"{pod} crashed"
 
 
 SCENARIOS = {
