@@ -14,7 +14,7 @@ import (
 
 const loadRetryInterval = time.Second
 
-// AwaitCommands retries load until it succeeds or ctx is done. Meanwhile, the process
+// AwaitCommands retries load until it succeeds or ctx is done. Until then, the process
 // passes liveness probes and fails readiness probes. The HTTP address is free again when
 // AwaitCommands returns.
 func AwaitCommands(ctx context.Context, cfg *Config, log *slog.Logger, load func(context.Context) error) error {
