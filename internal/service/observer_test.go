@@ -25,11 +25,15 @@ func runObserverCluster(t *testing.T, voters []string, test func(*observerCluste
 	synctest.Test(t, func(t *testing.T) {
 		c := &observerCluster{t: t, dir: t.TempDir(), nodes: make(map[string]*scheduler.Scheduler)}
 		c.network = sim.NewNetwork(1, sim.LinkConfig{Latency: apitest.LinkLatency})
-		t.Cleanup(func() { time.Sleep(time.Hour) }) // lets the network stop
 		for _, id := range voters {
 			c.restart(id, false)
 		}
 		test(c)
+
+		// Otherwise, each node's cleanup runs the remaining nodes for an hour.
+		for _, s := range c.nodes {
+			apitest.Shutdown(t, s)
+		}
 	})
 }
 
