@@ -123,7 +123,7 @@ func (c *testCluster) start(ctx context.Context, i int) error {
 		scheduler.WithDataDir(filepath.Join(c.dir, self.ID)), scheduler.WithLogger(slog.New(slog.DiscardHandler)),
 		scheduler.WithFunc(job, func(context.Context, string) error { return nil }),
 		scheduler.WithCluster(cluster.Config{
-			ID: self.ID, Bind: self.Address, Peers: c.peers, Secret: strings.Repeat("s", 32), Network: slowNetwork{self.Address, &c.distant},
+			ID: self.ID, Bind: self.Address, Peers: c.peers, Secret: strings.Repeat("s", 32), Network: c.network(self.Address),
 		}),
 	)
 	if err != nil {

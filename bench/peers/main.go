@@ -2,7 +2,7 @@
 // DBOS, and prints a Markdown table. It needs Linux, PostgreSQL and Redis, and
 // starts its own servers on Unix sockets. See README.md for the method.
 //
-//	go run . [-passes n] [-d time] [-backlog n] [-production] [-only workloads] [-docs dir]
+//	go run . [-passes n] [-d time] [-backlog n] [-production | -alone] [-only workloads] [-docs dir]
 package main
 
 import (
@@ -24,6 +24,7 @@ var (
 	backlogSize = flag.Int("backlog", 200_000, "pending jobs in the backlog workload")
 	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, latency, workflows (default all)")
 	production  = flag.Bool("production", false, "compare bulk, single and latency with replication and slow disks")
+	alone       = flag.Bool("alone", false, "run the -production workloads on Escapement only, with -nodes, -sync-delay and -net-delay")
 	docs        = flag.String("docs", "", "update performance.md and pictures/peers.svg in this directory")
 )
 
@@ -36,16 +37,22 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		return err
 	case *passes < 1 || *duration <= 0 || *backlogSize < 1:
 		return errors.New("-passes, -d and -backlog must be positive")
-	case program.Nodes() != 1:
-		return errors.New("-nodes must be 1; -production measures replication")
+	case *alone && (*production || *docs != ""):
+		return errors.New("-alone cannot be combined with -production or -docs")
+	case program.Nodes() != 1 && !*alone:
+		return errors.New("-nodes must be 1; -production and -alone measure replication")
 	case *docs != "" && (*only != "" || p.Once):
 		return errors.New("-docs needs a full run, without -only or -once")
 	case p.Once:
 		*passes, *duration, *backlogSize = 1, 200*time.Millisecond, batchSize
 	}
 
+	names := strings.FieldsFunc(*only, func(r rune) bool { return r == ',' })
+	if *alone {
+		return measureAlone(ctx, p.Dir, names)
+	}
 	if *production {
-		table, err := compareInProduction(ctx, p.Dir, strings.FieldsFunc(*only, func(r rune) bool { return r == ',' }))
+		table, err := compareInProduction(ctx, p.Dir, names)
 		if fmt.Printf("\n%s", table); err != nil || *docs == "" {
 			return err
 		}

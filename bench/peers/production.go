@@ -81,6 +81,27 @@ func compareInProduction(ctx context.Context, dir string, only []string) (string
 	return fmt.Sprintf("%s\n%s A sync on the slow disk took %.1f ms.\n", &table, about, ms(syncs.At(50))), err
 }
 
+// measureAlone prints each pass of the production workloads on Escapement. It needs no
+// servers. If only is not empty, it names the workloads to run.
+func measureAlone(ctx context.Context, dir string, only []string) error {
+	sys := escapementOn(program.Nodes(), 0, runtime.NumCPU())
+	for _, w := range productionWorkloads {
+		if len(only) > 0 && !slices.Contains(only, w.name) {
+			continue
+		}
+		for range w.passes() {
+			values, err := runPass(ctx, dir, w, sys)
+			if err != nil {
+				return fmt.Errorf("%s: %w", w.name, err)
+			}
+			for i, m := range w.metrics {
+				fmt.Printf("%s: %.2f %s\n", m.title, values[i], m.unit)
+			}
+		}
+	}
+	return nil
+}
+
 // escapementOn returns Escapement on the given number of nodes. For handlers that wait, the
 // nodes together have as many slots as River has workers.
 func escapementOn(nodes int, wait time.Duration, cores int) *systemUnderTest {

@@ -21,6 +21,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
 	"github.com/escapement-go/scheduler/bench/internal/slowdisk"
+	"github.com/escapement-go/scheduler/bench/internal/slownet"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 )
@@ -35,6 +36,7 @@ type BenchmarkConfig struct {
 var (
 	baseOptions []scheduler.Option // applied to every node
 	nodes       = 1                // cluster size
+	network     cluster.Network    // nil selects plain TCP
 )
 
 // Nodes returns the cluster size set by -nodes.
@@ -49,8 +51,12 @@ func Main(run func(ctx context.Context, p *BenchmarkConfig) error) {
 	bolt := flag.Bool("bolt", false, "use raft-boltdb for the log")
 	syncDelay := flag.Duration("sync-delay", 0, "time added to every fsync, to simulate a slow disk (Linux)")
 	flag.IntVar(&nodes, "nodes", 1, "number of in-process cluster nodes")
+	netDelay := flag.Duration("net-delay", 0, "time added to every round trip between those nodes")
 	flag.Parse()
 
+	if *netDelay > 0 {
+		network = slownet.Network{RTT: func(string) time.Duration { return *netDelay }}
+	}
 	if *bolt {
 		baseOptions = append(baseOptions, scheduler.WithLog(boltlog.Open))
 	}
@@ -139,7 +145,7 @@ func ClusterIn(ctx context.Context, dir string, nodes int, do func(all []*schedu
 	var starts sync.WaitGroup
 	for i := range all {
 		member := scheduler.WithCluster(cluster.Config{
-			ID: peers[i].ID, Bind: peers[i].Address, Peers: peers, Secret: "known to the nodes of a benchmark",
+			ID: peers[i].ID, Bind: peers[i].Address, Peers: peers, Network: network, Secret: "known to the nodes of a benchmark",
 		})
 		all[i], errs[i] = scheduler.New(nodeOptions(filepath.Join(dir, peers[i].ID), opts, member)...)
 		if errs[i] == nil {
