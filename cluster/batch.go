@@ -122,8 +122,8 @@ func (b *commandBatcher) start() {
 }
 
 // abandon gives up on the batches submitted to the local Raft after a log write
-// hangs, since they may never complete. It returns err to their callers and
-// replaces the blocked sender goroutines.
+// hangs or fails asynchronously, since they may never complete. It returns err to
+// their callers and replaces the blocked sender goroutines.
 func (b *commandBatcher) abandon(err error) {
 	b.mu.Lock()
 	var abandoned []*proposalBatch

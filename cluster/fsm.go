@@ -37,8 +37,8 @@ func hasValidChecksum(l *raft.Log) bool {
 // Apply implements [raft.FSM]. It returns nil or an error.
 func (f *raftFSM) Apply(l *raft.Log) any {
 	n := f.node
-	if f.guard.readFailed.Load() {
-		return errLogDisabled // an earlier entry was unreadable; this one is replayed later
+	if f.guard.readsDisabled.Load() {
+		return errLogDisabled // an earlier entry may have been skipped; this one is replayed later
 	}
 	if err := n.haltState.err(); err != nil {
 		return err
@@ -116,7 +116,7 @@ func embedsRecords(a *store.AddSteps) bool {
 
 func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	r := f.node.replica
-	if f.guard.readFailed.Load() || f.node.haltState.err() != nil || index <= r.applied.Load() {
+	if f.guard.readsDisabled.Load() || f.node.haltState.err() != nil || index <= r.applied.Load() {
 		return
 	}
 

@@ -30,28 +30,32 @@ import (
 //   - A hung write also disables the log, or Raft would wait forever as leader.
 //
 // An unreadable entry that is already applied is not a fault; see [logScrubber].
+// A leader's StoreLogs may return before the sync; see [asyncAppend].
 type failStopLogStore struct {
 	inner LogStore
 	size  *logSizeEstimator
 
-	faulted     chan struct{} // closed by the first fault
-	once        sync.Once
-	fault       error // set before faulted is closed
-	disabled    atomic.Bool
-	readFailed  atomic.Bool   // GetLog now returns no-ops
-	unreadable  atomic.Uint64 // first entry that GetLog failed to read, or 0
-	raftStarted atomic.Bool   // Raft is running; until then errors are returned as is
-	term        atomic.Uint64 // Raft's current term
-	writes      writeWatchdog
-	truncating  chansync.Mutex // held by truncate and dropBefore
-	truncateTo  uint64         // truncation target; used only by the flusher
-	scrubNeeded chan struct{}  // signaled when an applied entry is unreadable
-	startupErr  error          // read error during startup, which Raft does not wrap
+	faulted       chan struct{} // closed by the first fault
+	once          sync.Once
+	fault         error // set before faulted is closed
+	disabled      atomic.Bool
+	readsDisabled atomic.Bool   // GetLog now returns no-ops
+	unreadable    atomic.Uint64 // first entry that GetLog failed to read, or 0
+	raftStarted   atomic.Bool   // Raft is running; until then errors are returned as is
+	term          atomic.Uint64 // Raft's current term
+	writes        writeWatchdog
+	truncating    chansync.Mutex // held by truncate and dropBefore
+	truncateTo    uint64         // truncation target; used only by the flusher
+	scrubNeeded   chan struct{}  // signaled when an applied entry is unreadable
+	startupErr    error          // read error during startup, which Raft does not wrap
 
 	idleReadsBlocked atomic.Pointer[chan struct{}]           // see suppressIdleWakeups; nil when inactive
 	awaitsApplyFunc  atomic.Pointer[func(index uint64) bool] // see awaitsApply; set once Raft runs
 	appliedIndexFunc atomic.Pointer[func() uint64]           // see appliedIndex; likewise
 	staleTail        atomic.Uint64                           // old last index if a snapshot at or below it replaced the log, or 0
+
+	unsynced                atomic.Pointer[asyncAppend] // in progress or failed; otherwise nil
+	commitNeedsFollowerFunc atomic.Pointer[func() bool] // see canAppendAsync; set once Raft runs
 }
 
 var errLogDisabled = errors.New("Raft log is disabled after a failed write")
@@ -96,12 +100,26 @@ func (s *failStopLogStore) failure() error {
 
 func (s *failStopLogStore) stalled(limit time.Duration) bool { return s.writes.exceeds(limit) }
 
-// write performs one log write and disables the log if it fails. It returns the
-// result of do even if the write was slow enough to be reported as hung.
-func (s *failStopLogStore) write(operation string, do func() error) error {
+// awaitWritable waits for an asynchronous append, and fails if the log is disabled.
+func (s *failStopLogStore) awaitWritable() error {
+	s.awaitAppend()
 	if s.disabled.Load() {
 		return errLogDisabled
 	}
+	return nil
+}
+
+// write performs one log write after any asynchronous append; see writeNow.
+func (s *failStopLogStore) write(operation string, do func() error) error {
+	if err := s.awaitWritable(); err != nil {
+		return err
+	}
+	return s.writeNow(operation, do)
+}
+
+// writeNow performs one log write and disables the log if it fails. It returns the
+// result of do even if the write was slow enough to be reported as hung.
+func (s *failStopLogStore) writeNow(operation string, do func() error) error {
 	s.writes.begin()
 	err := do()
 	s.writes.end()
@@ -113,7 +131,12 @@ func (s *failStopLogStore) write(operation string, do func() error) error {
 }
 
 func (s *failStopLogStore) StoreLogs(logs []*raft.Log) error {
-	err := s.write("write log", func() error { return s.inner.StoreLogs(logs) })
+	var err error
+	if s.canAppendAsync(logs) {
+		err = s.appendAsync(logs)
+	} else {
+		err = s.write("write log", func() error { return s.inner.StoreLogs(logs) })
+	}
 
 	if err == nil {
 		s.size.append(logs)
@@ -221,11 +244,14 @@ func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	}
 
 	// After one substituted entry, no later entry may be applied.
-	if s.readFailed.Load() {
+	if s.readsDisabled.Load() {
 		*log = raft.Log{Index: index, Type: raft.LogNoop}
 		return nil
 	}
 
+	if s.readUnsynced(index, log) {
+		return nil
+	}
 	if index < s.appliedIndex() {
 		return s.getApplied(index, log)
 	}
@@ -249,8 +275,8 @@ func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	}
 
 	s.unreadable.CompareAndSwap(0, index)
-	s.readFailed.Store(true)
-	s.disable(err)
+	s.disable(err) // first, so that no other goroutine sends a substituted entry
+	s.readsDisabled.Store(true)
 	*log = raft.Log{Index: index, Type: raft.LogNoop}
 	return nil
 }
@@ -351,4 +377,10 @@ func (s *failStopLogStore) truncate(limit uint64) (more bool) {
 	}
 	step := min(upTo, first+truncateStep-1)
 	return s.DeleteRange(first, step) == nil && step < upTo
+}
+
+// close closes the underlying store once no append is in progress. Raft must have stopped.
+func (s *failStopLogStore) close() error {
+	s.awaitAppend()
+	return s.inner.Close()
 }

@@ -119,6 +119,12 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 	g.awaitsApplyFunc.Store(&awaitsApply)
 	appliedIndex := func() uint64 { return min(r.AppliedIndex(), n.Applied()) }
 	g.appliedIndexFunc.Store(&appliedIndex)
+	if n.conns != nil {
+		commitNeedsFollower := func() bool {
+			return r.State() == raft.Leader && !isSoleVoter(r.GetConfiguration().Configuration(), n.cfg.ID)
+		}
+		g.commitNeedsFollowerFunc.Store(&commitNeedsFollower)
+	}
 
 	members := r.GetConfiguration().Configuration()
 	if err := checkMembership(members, n.cfg.ID, n.conns != nil); err != nil {

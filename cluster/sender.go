@@ -190,20 +190,19 @@ func (b *commandBatcher) send(s *commandSenderPool, bt *proposalBatch, r *raft.R
 	}
 	s.buildTime = (7*s.buildTime + time.Since(bt.started)) / 8
 
-	b.awaitPrevious(s)
+	// A single node's Raft might otherwise write this batch before it applies the
+	// previous one, which delays workers by a sync.
+	if b.node.cfg.Cluster == nil {
+		b.awaitPrevious(s)
+	}
 	if !b.markSubmitted(s, bt, data) {
 		return nil, ErrNotLeader
 	}
 	return r.ApplyLog(raft.Log{Data: data, Extensions: checksum(data)}, 0), nil
 }
 
-// awaitPrevious waits for the previous batch to commit, if there is no cluster. Raft
-// might otherwise write the new batch to disk before applying the previous one, which
-// delays workers. In a cluster it returns at once, as each wait would cost a round trip.
+// awaitPrevious waits for the last batch submitted to the local Raft to commit or fail.
 func (b *commandBatcher) awaitPrevious(s *commandSenderPool) {
-	if b.node.cfg.Cluster != nil {
-		return
-	}
 	b.mu.Lock()
 	previous := b.lastReleased
 	b.mu.Unlock()

@@ -41,7 +41,7 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.rereadFailedEntry(log); err != nil {
+	if err := s.rereadsDisabledEntry(log); err != nil {
 		_ = log.Close()
 		return nil, err
 	}
@@ -54,9 +54,9 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	return inst, nil
 }
 
-// rereadFailedEntry fails with [ErrDamaged] if the entry that stopped the previous
+// rereadsDisabledEntry fails with [ErrDamaged] if the entry that stopped the previous
 // instance is still unreadable. Starting Raft reads only the entries that it replays.
-func (s *raftSupervisor) rereadFailedEntry(log LogStore) error {
+func (s *raftSupervisor) rereadsDisabledEntry(log LogStore) error {
 	if s.unreadable == 0 {
 		return nil
 	}
@@ -88,8 +88,9 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 		n.stepDown(s.rejectionError(inst))
 
 		// close waits for in-flight entries, which a hung disk may never resolve,
-		// so release their callers first.
-		if errors.Is(fault, errHung) {
+		// so release their callers first. Nor does Raft report a failed asynchronous append.
+		appendUnresolved := fault != nil && inst.guard.unsynced.Load() != nil
+		if errors.Is(fault, errHung) || appendUnresolved {
 			n.batcher.abandon(outcomeUnknown(&StorageError{fault}))
 		}
 		if err := s.close(inst); err != nil { // blocks while the disk hangs
@@ -176,7 +177,7 @@ func (s *raftSupervisor) close(inst *raftInstance) error {
 	inst.stop(s.node.conns != nil)
 	s.node.inst.Store(nil) // before Close, to stop new readers
 
-	if err := inst.guard.inner.Close(); err != nil {
+	if err := inst.guard.close(); err != nil {
 		return fmt.Errorf("close log: %w", err)
 	}
 	return nil

@@ -20,6 +20,8 @@ import (
 //     elect a new leader.
 //   - It holds entries for an unreachable peer until a heartbeat succeeds, avoiding
 //     Raft's backoff of up to 10 s.
+//   - It delays a follower's response until this node has synced the same entries
+//     (async_append.go). Pipelining would bypass that.
 //   - It sizes the requests to a lagging follower by bytes (catch_up.go).
 //   - It fits a snapshot to its follower (snapshot_outgoing.go).
 //   - It drops stale snapshots (inbound.go) and implausible terms (terms.go).
@@ -93,7 +95,12 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 	if err == nil && resp.Term == args.Term {
 		t.recordAck(id, leadershipAck{args.Term, sent})
 	}
-	return err
+	if err != nil || !resp.Success || len(args.Entries) == 0 {
+		return err
+	}
+
+	// Raft already counts this node's copy, so the response may commit the entries.
+	return t.guard.awaitDurable(args.Entries[len(args.Entries)-1].Index)
 }
 
 func (t *raftTransport) recordAck(id raft.ServerID, a leadershipAck) {

@@ -29,7 +29,8 @@ type Disk struct {
 	wrote      map[raftEntryID]time.Time // start of each entry's first write
 	committed  uint64                    // last index known to be committed
 	state      *memstore.Store
-	tornWrites int // crashes during a write
+	tornWrites int  // crashes during a write
+	loseWrites bool // see loseWritesAtCrash
 
 	writes  int       // log writes in progress
 	writing time.Time // start of the first one
@@ -58,7 +59,6 @@ type writeOp struct {
 	key    string     // key to set to value or number
 	value  []byte
 	number uint64
-	at     time.Time // start time
 }
 
 // raftEntryID identifies a log entry across nodes.
@@ -142,7 +142,24 @@ func (d *Disk) Crash() {
 	if len(d.pending) > 0 {
 		d.tornWrites++
 	}
+	if d.loseWrites {
+		d.pending, d.loseWrites = nil, false
+	}
 	d.settleLocked()
+}
+
+// loseWritesAtCrash makes the next crash lose all unsynced writes.
+func (d *Disk) loseWritesAtCrash() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.loseWrites = true
+}
+
+// syncedIndex returns the last index that is durable, in the log or in the stored state.
+func (d *Disk) syncedIndex() uint64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return max(d.durable.last(), d.committed)
 }
 
 // Wipe erases the disk, which must not be in use. Committed entries remain in
@@ -200,9 +217,6 @@ func (d *Disk) applyLocked(op writeOp) {
 				delete(d.archive, i)
 			}
 			d.archive[l.Index] = l
-			if at := (raftEntryID{l.Index, l.Term}); d.wrote[at].IsZero() {
-				d.wrote[at] = op.at
-			}
 		}
 	}
 }
@@ -273,10 +287,16 @@ func (l *diskLogStore) write(op writeOp) error {
 		return errDead
 	}
 
-	op.at = time.Now()
+	// An entry may commit even if its leader loses this write.
+	now := time.Now()
+	for _, entry := range op.logs {
+		if id := (raftEntryID{entry.Index, entry.Term}); d.wrote[id].IsZero() {
+			d.wrote[id] = now
+		}
+	}
 	d.pending = append(d.pending, op)
 	if d.writes++; d.writes == 1 {
-		d.writing = op.at
+		d.writing = now
 	}
 	d.mu.Unlock()
 	err := d.wait(l.generation)

@@ -5,7 +5,7 @@
 // only, so retried messages arrive twice, out of order or at a deposed leader.
 // Disks fail, fill up, hang and tear writes. Clocks step and drift, and loggers
 // block. Nodes are killed, frozen, restarted, removed, wiped, replaced, or left
-// behind until they need a snapshot.
+// behind until they need a snapshot. All of them may lose power at once.
 //
 // Corruption within a connection is left to TCP and checksums. Package crashtest
 // covers corrupt disks and package harness covers mixed versions.

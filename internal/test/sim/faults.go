@@ -57,6 +57,10 @@ const (
 	// RollingReplace replaces every node with an empty one, one at a time, gated
 	// on readiness alone. It is not in AllFaults.
 	RollingReplace Fault = "rolling replacement"
+
+	// Blackout cuts the power of all nodes at once, and their disks lose all unsynced
+	// writes. It is not in AllFaults.
+	Blackout Fault = "blackout"
 )
 
 // AllFaults returns the default faults for a cluster of the given size.
@@ -110,7 +114,7 @@ func (o Options) faultSchedule() (all []faultEvent) {
 			b.amount = time.Duration(rng.Int64N(int64(20 * time.Millisecond)))
 		case DelayedRequests:
 			b.amount = time.Duration(rng.Int64N(int64(5 * time.Second)))
-		case DiskSlow, SlowNet:
+		case DiskSlow, SlowNet, Blackout:
 			b.amount = time.Duration(rng.Int64N(int64(300 * time.Millisecond)))
 		default:
 		}
@@ -147,10 +151,17 @@ func (w *simulation) injectFaults(ctx context.Context) {
 		if !w.canFail(n) || n.live == nil {
 			continue
 		}
+		if b.fault == Blackout && slices.ContainsFunc(w.nodes, w.impaired) {
+			continue // the end of the other fault might start a node twice
+		}
 		w.injected[b.fault]++
 		w.rec.logf(n.id, "--- %s for %v (%v)", b.fault, b.lasts.Round(time.Millisecond), b.amount)
 		if b.fault == RollingReplace {
 			w.replaceAll(ctx, healUntil)
+			continue
+		}
+		if b.fault == Blackout {
+			w.blackout(ctx, n, b, healUntil)
 			continue
 		}
 		do, impaired := w.inject(ctx, n, b)

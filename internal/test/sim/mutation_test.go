@@ -235,6 +235,52 @@ var mutants = []struct {
 	{"follower that missed a promotion rejects the candidate", clusterTests + "TestLongReplace_LeaderBeforePromotionReachesFollower", []patch{
 		{"cluster/promotion.go", `if nonvoter && voter >= 0 {`, `if nonvoter && false {`},
 	}},
+	{"leader commits an unsynced entry", "TestLongSim_UnsyncedWrites", []patch{
+		{"cluster/transport.go", `return t.guard.awaitDurable(args.Entries[len(args.Entries)-1].Index)`, `return nil`},
+	}},
+	{"first unsynced entry counts as durable", "./cluster TestAsyncAppend_CommitWaitsForLeader", []patch{
+		{"cluster/async_append.go", `index < a.entries[0].Index`, `index <= a.entries[0].Index`},
+	}},
+	{"follower acknowledges an unsynced entry", "./cluster TestAsyncAppend_CommitWaitsForFollower", []patch{
+		{"cluster/instance.go", `r.State() == raft.Leader && `, ``},
+	}},
+	{"sole voter commits an unsynced entry", "./cluster TestAsyncAppend_SoleVoterSyncsFirst", []patch{
+		{"cluster/instance.go", ` && !isSoleVoter(r.GetConfiguration().Configuration(), n.cfg.ID)`, ``},
+	}},
+	{"unsynced configuration takes effect", "./cluster TestAsyncAppend_ChangeToSoleVoterSyncsFirst", []patch{
+		{"cluster/async_append.go", `l.Type != raft.LogCommand`, `false`},
+	}},
+	{"deposed leader follows with an unsynced entry", "./cluster TestLongAsyncAppend_DeposedLeaderWaitsForSync", []patch{
+		{"cluster/guarded_log.go", `err := s.write("save term"`, `err := s.writeNow("save term"`},
+	}},
+	{"hung log follows with an unsynced entry", "./cluster TestAsyncAppend_TermWaitsForHungAppend", []patch{
+		{"cluster/async_append.go", `a := s.unsynced.Load(); a != nil`, `a := s.unsynced.Load(); a != nil && !s.disabled.Load()`},
+	}},
+	{"append overtakes an unsynced entry", "./cluster TestAsyncAppend_OtherWritesWait", []patch{
+		{"cluster/async_append.go", `s.awaitWritable()`, `s.failure()`},
+	}},
+	{"configuration overtakes an unsynced entry", "./cluster TestAsyncAppend_ChangeToSoleVoterSyncsFirst", []patch{
+		{"cluster/guarded_log.go", `s.write("write log"`, `s.writeNow("write log"`},
+	}},
+	{"truncation overtakes an unsynced entry", "./cluster TestAsyncAppend_OtherWritesWait", []patch{
+		{"cluster/guarded_log.go", `s.write("truncate log"`, `s.writeNow("truncate log"`},
+	}},
+	{"log closes with an unsynced entry", "./cluster TestAsyncAppend_OtherWritesWait", []patch{
+		{"cluster/guarded_log.go", `s.awaitAppend()
+	return s.inner.Close()`, `return s.inner.Close()`},
+	}},
+	{"failed sync commits the unsynced entry", "./cluster TestAsyncAppend_FailedSyncCommitsNothing", []patch{
+		{"cluster/async_append.go", `return a.err`, `return nil`},
+	}},
+	{"failed sync leaves the unsynced entry readable", "./cluster TestAsyncAppend_FailureIsPermanent", []patch{
+		{"cluster/async_append.go", `s.readsDisabled.Store(true)`, ``},
+	}},
+	{"failed sync forgets the unsynced entry", "./cluster TestAsyncAppend_FailureIsPermanent", []patch{
+		{"cluster/async_append.go", `defer close(a.done)`, `defer close(a.done); defer s.unsynced.Store(nil)`},
+	}},
+	{"caller of an unsynced entry misses the disk error", "./cluster TestAsyncAppend_FailedSyncCommitsNothing", []patch{
+		{"cluster/supervisor.go", `|| appendUnresolved {`, `&& appendUnresolved {`},
+	}},
 	{"hung disk is not detected", "./cluster TestNode_ReportsHungLog", []patch{
 		{"cluster/guarded_log.go", `g.writes.limit = logWriteTimeout`, `g.writes.limit = time.Hour`},
 	}},

@@ -142,8 +142,13 @@ func (l *nodeProcess) sample() {
 	node.View(func(s *store.State) {
 		v = StateDigestSample{Node: l.node.id, Index: s.Meta().Index, Digest: s.Digest()}
 	})
-	if !l.dead.Load() {
-		l.sim.rec.sample(v)
+	synced := l.node.disk.syncedIndex()
+	if l.dead.Load() {
+		return
+	}
+	l.sim.rec.sample(v)
+	if v.Index > synced {
+		l.sim.rec.failf(l.node.id, "applied entry %d, but synced only up to %d", v.Index, synced)
 	}
 }
 

@@ -250,6 +250,7 @@ func (r *Report) checkCoverage(o Options) (b Violations) {
 		{"workflow finished", r.Flows, !o.Idle && !o.Overload},
 		{"run was preempted", r.Preempted, o.Overload},
 		{"fault was injected", injected, faulty},
+		{"write was interrupted", r.TornWrites, r.Faults[Blackout] >= 5},
 		{"snapshot was installed", r.Installs, r.Faults[LongOutage] >= 2},
 		{"node was removed", r.Removals, r.Faults[Leave]+r.Faults[Expel] >= 3},
 		{"wiped node rejoined", r.Joins, r.Faults[Leave]+r.Faults[Expel]+r.Faults[Wipe]+r.Faults[RollingReplace] > 0},

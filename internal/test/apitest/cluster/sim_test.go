@@ -296,6 +296,24 @@ func repeatedFailover(seed uint64) sim.Options {
 	}
 }
 
+// The leader's disk fails or lags behind its followers', and all nodes lose power at once.
+func TestLongSim_UnsyncedWrites(t *testing.T) {
+	skipOutsideMakeSim(t)
+	for _, seed := range seeds(t) {
+		simulate(t, oneMinute(unsyncedWrites(seed)))
+	}
+}
+
+func unsyncedWrites(seed uint64) sim.Options {
+	return sim.Options{
+		Seed: seed, Nodes: 5 - 2*int(seed%2), Pace: time.Second, Trailing: 1,
+		Faults: sim.FaultOptions{
+			Every: 4 * time.Second, Lasts: time.Second, Leader: true,
+			Kinds: []sim.Fault{sim.Blackout, sim.Blackout, sim.Blackout, sim.DiskSlow, sim.DiskHang, sim.DiskError, sim.Freeze, sim.Leave},
+		},
+	}
+}
+
 // Under overload and leader changes, tenants get their shares and urgent runs
 // preempt long ones.
 func TestLongSim_TenantOverload(t *testing.T) {
@@ -376,6 +394,7 @@ func TestLongSim_Explore(t *testing.T) {
 			lostResponses(seed),
 			longOutages(seed),
 			repeatedFailover(seed),
+			unsyncedWrites(seed),
 			{Seed: seed, Nodes: 5, Pace: 2 * time.Second},
 			membershipChanges(seed),
 			skewAtElection(seed),
