@@ -14,7 +14,7 @@ import (
 //
 //   - An append is asynchronous only if its commit needs a follower's response.
 //   - The transport delays that response until the append has succeeded.
-//   - Every other write waits for the append, including that of a new term.
+//   - Every other write, such as saving a new term, waits for the append.
 //   - After a failed append, no entry is acknowledged or applied.
 type asyncAppend struct {
 	entries []*raft.Log // consecutive and never modified
@@ -23,7 +23,7 @@ type asyncAppend struct {
 }
 
 // canAppendAsync reports whether logs may be replicated before they are durable. It
-// runs on Raft's main goroutine, so the role and the voters cannot change meanwhile.
+// runs on Raft's main goroutine, which alone changes the role and the voters.
 func (s *failStopLogStore) canAppendAsync(logs []*raft.Log) bool {
 	needsFollower := s.commitNeedsFollowerFunc.Load()
 	if needsFollower == nil || !(*needsFollower)() {
@@ -81,7 +81,7 @@ func (s *failStopLogStore) awaitDurable(index uint64) error {
 	return a.err
 }
 
-// awaitAppend blocks until the append in progress, if any, has ended. It waits even if
+// awaitAppend blocks until the append in progress, if any, returns. It waits even if
 // the append hangs and has disabled the log.
 func (s *failStopLogStore) awaitAppend() {
 	if a := s.unsynced.Load(); a != nil {

@@ -59,6 +59,7 @@ type commandSenderPool struct {
 	retired chan struct{} // closed when another pool takes over
 
 	buildTime time.Duration // moving average for preparing and encoding an entry; guarded by token
+	forwards  forwardWindow
 }
 
 type proposalQueue struct {
@@ -106,6 +107,7 @@ func newCommandBatcher(n *Node) *commandBatcher {
 // start launches the goroutines that submit batches, replacing any earlier ones.
 func (b *commandBatcher) start() {
 	s := &commandSenderPool{token: make(chan struct{}, 1), retired: make(chan struct{})}
+	s.forwards.ended = make(chan struct{}, 1)
 	s.token <- struct{}{}
 
 	b.mu.Lock()

@@ -32,8 +32,13 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 		}
 		if r == nil {
 			awaitReply := b.forward(bt, remote)
+			s.forwards.begin()
+			b.node.senders.Go(func() {
+				defer s.forwards.end()
+				awaitReply()
+			})
+			s.forwards.awaitRoom(b.node.cfg.Depth)
 			s.token <- struct{}{}
-			awaitReply()
 			continue
 		}
 

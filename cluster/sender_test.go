@@ -37,3 +37,40 @@ func TestSender_CallWaitsForOneEarlierWrite(t *testing.T) {
 		log.heal()
 	})
 }
+
+func TestSender_ForwardsDuringSlowCommit(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
+		a := c.blockAppend(c.leader())
+		n := c.nodes[c.followers()[0]]
+		var calls sync.WaitGroup
+		runs := 0
+
+		for _, step := range []struct {
+			name              string
+			gap               time.Duration
+			inFlight, waiting int
+		}{
+			{"a burst shares a third batch", 10 * time.Microsecond, 3, 0},
+			{"further calls fill the window", 2 * time.Millisecond, 6, 7},
+		} {
+			for range 10 {
+				runs++
+				cmd := enqueue(runs, 10)
+				calls.Go(func() {
+					if _, err := n.Propose(t.Context(), cmd); err != nil {
+						t.Errorf("propose: %v", err)
+					}
+				})
+				time.Sleep(step.gap)
+			}
+			time.Sleep(5 * time.Millisecond)
+			if s := n.Status(); s.InFlight != step.inFlight || s.Waiting != step.waiting {
+				t.Errorf("%s: got %d batches and %d waiting calls, want %d and %d", step.name, s.InFlight, s.Waiting, step.inFlight, step.waiting)
+			}
+		}
+
+		a.result <- nil
+		calls.Wait()
+		c.awaitConvergence(runs)
+	}, "a", "b", "c")
+}

@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+)
+
+const (
+	// maxForwardedBatches leaves the leader room to serve the follower's reads.
+	maxForwardedBatches = maxConcurrentRequests - 2
+
+	forwardInterval = time.Millisecond
+)
+
+// forwardWindow limits the batches that a follower has in flight to the leader.
+//
+// On a slow disk, a call that waited for an earlier batch's reply would miss the
+// leader's next entry. The window therefore admits more than [Setup].Depth batches,
+// but spaces those out, or a burst of calls would fill it with batches of one.
+type forwardWindow struct {
+	inflight atomic.Int64
+	ended    chan struct{} // signaled when inflight falls
+}
+
+func (w *forwardWindow) begin() { w.inflight.Add(1) }
+
+func (w *forwardWindow) end() {
+	w.inflight.Add(-1)
+	chansync.Notify(w.ended)
+}
+
+// awaitRoom blocks until another batch may be sent. The caller must hold
+// commandSenderPool.token.
+func (w *forwardWindow) awaitRoom(depth int) {
+	limit := int64(depth)
+	if w.inflight.Load() < limit {
+		return
+	}
+
+	timer := time.NewTimer(forwardInterval)
+	defer timer.Stop()
+	for w.inflight.Load() >= limit {
+		select {
+		case <-w.ended:
+		case <-timer.C:
+			limit = maxForwardedBatches
+		}
+	}
+}
