@@ -171,6 +171,7 @@ func TestLongAsyncAppend_DeposedLeaderWaitsForSync(t *testing.T) {
 				id, term := a.node.Status().ID, r.CurrentTerm()
 				c.partition(id, tc.runs == 0)
 				result := proposeInBackground(t, a.node)
+				<-a.started
 				time.Sleep(tc.hang)
 				c.partition(id, false)
 				time.Sleep(time.Second)
