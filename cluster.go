@@ -118,6 +118,9 @@ type Worker struct {
 	// HealthCause is what lowered Health the most, if known: "cpu", "memory",
 	// "heartbeat_latency", "missed_heartbeats" or "failures".
 	HealthCause string `json:"health_cause,omitzero"`
+
+	// Site is nil unless the worker is a site. A router receives it empty.
+	Site *SiteStatus `json:"site,omitempty"`
 }
 
 // Workers returns the workers, sorted by name. Nodes without handlers are omitted.
@@ -127,8 +130,16 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
-	for _, w := range componentsOf(s).node.Peers.Workers(ctx) {
-		list = append(list, s.publicWorker(&w))
+
+	n := componentsOf(s).node
+	workers := n.Peers.Workers(ctx)
+	reports := n.Sites.Reports(ctx, workers)
+	for _, w := range workers {
+		info := s.publicWorker(&w)
+		if report, ok := reports[w.ID]; ok {
+			info.Site = publicSiteStatus(report)
+		}
+		list = append(list, info)
 	}
 	return list, nil
 }
@@ -140,6 +151,9 @@ func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {
 		Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
 		Tasks: tasks, Stopping: w.Stops, Since: timeFromNanos(w.Opened + wall - elapsed),
 		Health: w.Health, HealthCause: w.HealthCause,
+	}
+	if w.Site != nil {
+		info.Site = new(SiteStatus)
 	}
 	for _, l := range runspec.ReplaceLabel(w.Labels, runspec.BroadcastLabel) {
 		setMapEntry(&info.Labels, l.Key, l.Value)

@@ -4,10 +4,55 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 )
+
+// SiteStatus is a site's latest report to its hub. Only the hub's leader keeps it, in memory,
+// so it is zero after a restart or election until the site reconnects.
+type SiteStatus struct {
+	LastSeen    time.Time       `json:"last_seen,omitzero"`    // a connected site reports every 15 seconds
+	ClockOffset time.Duration   `json:"clock_offset,omitzero"` // ns by which its clock is ahead of the hub's
+	File        string          `json:"file,omitzero"`         // the hub's schedule file that it last applied
+	FileVersion string          `json:"file_version,omitzero"` // the first 16 hex digits of that file's SHA-256
+	Problems    []HealthProblem `json:"problems,omitempty"`    // the errors and warnings of its leader
+
+	// Schedules lists those that are declared in files or code, and any other that has
+	// failed. They are sorted by latest failure, then by ID.
+	Schedules []SiteSchedule `json:"schedules,omitempty"`
+	Omitted   int            `json:"omitted,omitzero"` // schedules beyond the report's limit of 64 KiB
+}
+
+// A SiteSchedule summarizes the runs of a site's schedule. Failures are counted from the
+// site's first connection, for the 500 schedules that failed most recently.
+type SiteSchedule struct {
+	ID          string    `json:"id"`
+	Paused      bool      `json:"paused,omitzero"`
+	Runs        uint64    `json:"runs"`                  // runs created by ticks
+	Failed      uint64    `json:"failed"`                // permanent failures, including those of manual runs
+	LastOutcome string    `json:"last_outcome,omitzero"` // "succeeded" or "failed"; other outcomes are ignored
+	LastFailure time.Time `json:"last_failure,omitzero"` // on the site's clock
+	LastError   string    `json:"last_error,omitzero"`   // the start of that failure's error
+}
+
+func publicSiteStatus(r sitestatus.Report) *SiteStatus {
+	out := &SiteStatus{
+		LastSeen: r.Received, ClockOffset: r.ClockOffset, File: r.Status.File, FileVersion: r.Status.FileVersion, Omitted: r.Status.Omitted,
+	}
+	for _, p := range r.Status.Problems {
+		out.Problems = append(out.Problems, HealthProblem{Kind: p.Kind, Subject: p.Subject, Severity: string(p.Severity), Reason: p.Reason})
+	}
+	for _, sc := range r.Status.Schedules {
+		out.Schedules = append(out.Schedules, SiteSchedule{
+			ID: sc.ID, Paused: sc.Paused, Runs: sc.Runs, Failed: sc.Failed,
+			LastOutcome: sc.LastOutcome, LastFailure: timeFromNanos(sc.LastFailure), LastError: sc.LastError,
+		})
+	}
+	return out
+}
 
 // RemoveSite permanently detaches a site from this hub, and frees its name for a site
 // with other data. The runs that it holds fail with an unknown outcome, because it may

@@ -23,7 +23,7 @@ import (
 func exampleRequest(r console.Route, run scheduler.RunID) (call, body string) {
 	path := strings.NewReplacer(
 		"runs/{id}", "runs/"+run.String(), "schedules/{id}", "schedules/daily", "queues/{name}", "queues/billing",
-		"calendars/{name}", "calendars/holidays", "operations/{id}", "operations/"+run.String(), "nodes/{id}", "nodes/a",
+		"calendars/{name}", "calendars/holidays", "operations/{id}", "operations/"+run.String(), "nodes/{id}", "nodes/a", "sites/{name}", "sites/berlin",
 		"workflows/{name}", "workflows/greet", "tasks/{name}", "tasks/greet", "{name}", "x",
 	).Replace(r.Path)
 	if r.Method != http.MethodGet {
@@ -87,6 +87,7 @@ func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 		"GET runs/find": http.StatusNotFound,
 		"GET backup":    http.StatusConflict,                                           // no data directory
 		"GET export":    http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
+		"DELETE sites/{name}": http.StatusNotFound,
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }
 	withConsole(t, console.Config{Authorize: all, AllowResolve: true, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
@@ -147,7 +148,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 			}
 			time.Sleep(time.Second) // stay below the write rate limit
 			call, body := exampleRequest(r, run)
-			if strings.HasSuffix(r.Path, "/canary") { // shared by all tenants, so not hidden
+			if strings.HasSuffix(r.Path, "/canary") || strings.HasPrefix(r.Path, "sites") { // shared by all tenants, so not hidden
 				w.wantProblem(http.StatusForbidden, call, body)
 				continue
 			}
@@ -335,5 +336,7 @@ func TestMask_ChangesOnlySecrets(t *testing.T) {
 func TestScope_CannotRemoveNode(t *testing.T) {
 	withConsole(t, console.Config{Scope: mailScope}, func(w *fixture) {
 		w.wantStatus(http.StatusForbidden, "DELETE nodes/a", "")
+		w.wantStatus(http.StatusForbidden, "DELETE sites/berlin", "")
+		w.wantStatus(http.StatusForbidden, "GET sites", "")
 	})
 }

@@ -12,14 +12,14 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 	shared := make(map[string]bool) // every node reports what it finds in the replicated state
 	for _, h := range in.health {
 		for _, p := range h.Problems {
+			resource, _ := p.About()
 			identity := p.Reason
-			if p.Blames() || p.Urgent() { // a follower's copy may have older counts
+			if p.Blames() || p.Urgent() || resource == health.Site { // a follower's copy may have older counts
 				identity = p.Key()
 			}
 			if p.Severity == health.Info || shared[identity] {
 				continue
 			}
-			resource, _ := p.About()
 			shared[identity] = resource != health.Self
 
 			alert := newHealthAlert(h.Node, p)
@@ -39,6 +39,9 @@ var blameTitles = map[string]string{
 	health.SlotsHeld.Kind(): "is holding a worker's slots", health.WorkflowOversized.Kind(): "keeps adding steps", health.TaskCrashing.Kind(): "crashes its process",
 	health.TaskCrashHold.Kind(): "is held",
 }
+
+// siteTitles is like blameTitles, for the problems of sites.
+var siteTitles = map[string]string{health.SiteSilent.Kind(): "is silent", health.SiteScheduleFailed.Kind(): "failed"}
 
 func newHealthAlert(node string, p health.Problem) Need {
 	n := Need{
@@ -62,6 +65,8 @@ func newHealthAlert(node string, p health.Problem) Need {
 		n.Values.Queue = name
 	case health.Run:
 		run = cmp.Or(run, name)
+	case health.Site:
+		n.Title = "Site " + name + " " + cmp.Or(siteTitles[p.Kind], "needs attention")
 	case health.Self, health.Peer, health.Cluster:
 	}
 	if id, err := scheduler.ParseRunID(run); err == nil {

@@ -39,6 +39,7 @@ func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err e
 	if out.Workers, err = h.sched.Workers(q.ctx()); err != nil {
 		return out, err
 	}
+	maskSiteErrors(out.Workers)
 	if out.Health.OK { // a hung disk must not block this page
 		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Storage.Disk()
 	}

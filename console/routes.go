@@ -137,5 +137,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET status", Read, "Get the status of all nodes, and all alerts.", h.cluster.status),
 		newRoute("GET nodes", Read, "List nodes and workers, with this node's health.", h.cluster.get),
 		newRoute("DELETE nodes/{id}", ChangeCluster, "Remove a node from the cluster permanently.", h.cluster.removeNode),
+		newRoute("GET sites", Read, "List this hub's sites, with their latest status.", h.cluster.listSites),
+		newRoute("DELETE sites/{name}", ChangeCluster, "Remove a site permanently. Its runs fail with an unknown outcome.", h.cluster.removeSite),
 	}
 }

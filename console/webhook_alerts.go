@@ -93,7 +93,11 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		active.Immediate = func(a Need) bool { return a.reportsFailedJob() && a.Values.Retrying == 0 }
 		active.Repeat = repeatsJobAlert
 	}
+	sites := internals.Node(e.sched).Sites.Summary()
 	active.KeepOpen = func(key string, a Need) bool {
+		if sites.Undetermined(a.problem()) {
+			return true
+		}
 		if reportsJobs && a.reportsFailedJob() && in.now.Sub(a.Since) < jobQuietPeriod {
 			return true // a retry has succeeded, but the next run may need one too
 		}
@@ -136,7 +140,8 @@ func (n *Need) removeRunErrors() {
 	n.Proof = ""
 	v := &n.Values
 	aboutJob := v.Task != "" || v.Schedule != "" || !v.Run.IsZero()
-	if n.Kind == "health" && aboutJob {
+	quotesSite := n.problem().Is(health.SiteScheduleFailed) || n.problem().Is(health.SiteProblem)
+	if n.Kind == "health" && (aboutJob || quotesSite) {
 		n.Text = v.Problem + ": " + v.Subject
 	}
 }

@@ -122,3 +122,9 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "p99 start lateness is above one second"}
+
+      - alert: SitesUnavailable
+        expr: max by (state) (escapement_sites{state=~"silent|refused"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "Some sites are {{ $labels.state }}; escapement status names them"}

@@ -223,3 +223,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "p99 start lateness is above one second"}
+
+  - interval: 1m
+    input_series:
+      - {series: 'escapement_sites{state="disconnected"}', values: 1x9 0x20}
+      - {series: 'escapement_sites{state="silent"}', values: 0x9 1x20}
+    alert_rule_test:
+      - {alertname: SitesUnavailable, eval_time: 9m}
+      - alertname: SitesUnavailable
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, state: silent}
+            exp_annotations: {summary: "Some sites are silent; escapement status names them"}

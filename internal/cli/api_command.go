@@ -167,6 +167,7 @@ func (a *app) callAndPrint(ctx context.Context, r *apiRequest, renderer tableRen
 // the field that holds them.
 var completionSources = map[string]struct{ route, field string }{
 	"RUN": {"runs", "id"}, "TASK": {"tasks", "task"}, "SCHEDULE": {"schedules", "id"}, "QUEUE": {"queues", "name"}, "NODE": {"nodes", "id"},
+	"SITE": {"sites", "node"},
 }
 
 // completeName completes an argument with names from the server. It omits names

@@ -107,7 +107,7 @@ buckets.`,
 
 	online := append(a.reportCommands(),
 		a.statusCommand(), a.healthCommand(), a.eventsCommand(), a.versionCommand(), a.backupCommand(),
-		a.runsCommand(), a.schedulesCommand(), a.queuesCommand(), a.tenantsCommand(), a.calendarsCommand(), a.nodesCommand(),
+		a.runsCommand(), a.schedulesCommand(), a.queuesCommand(), a.tenantsCommand(), a.calendarsCommand(), a.nodesCommand(), a.sitesCommand(),
 		a.canaryCommand(),
 	)
 	for _, cmd := range online {

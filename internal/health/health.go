@@ -46,6 +46,7 @@ const (
 	Queue
 	Run
 	Cluster // every node reports it
+	Site    // the subject is its name, which a slash and details may follow
 )
 
 // A Definition binds a kind of problem to its text.

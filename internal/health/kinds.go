@@ -86,8 +86,27 @@ var (
 	MoreWorkerWarnings      = define("omitted/worker_warning", Warning, Self, message.MoreWorkerWarnings)
 )
 
+// A hub and its sites.
+var (
+	SiteSilent          = define("site_silent", Warning, Site, message.SiteSilent)
+	SiteRefused         = define("site_refused", Warning, Site, message.SiteRefused)
+	SiteProblem         = define("site_problem", Warning, Site, message.SiteProblem)
+	SiteScheduleFailed  = define("site_schedule_failed", Warning, Site, message.SiteScheduleFailed)
+	SiteScheduleFailing = define("site_schedule_failed/ongoing", Warning, Site, message.SiteProblem)
+
+	HubUnreachable       = define("hub_unreachable", Warning, Cluster, message.HubUnreachable)
+	HubRefused           = define("hub_refused", Warning, Cluster, message.HubRefused)
+	HubSyncFailed        = define("hub_sync_failed", Warning, Cluster, message.HubSyncFailed)
+	HubSchedulesRejected = define("hub_schedules_rejected", Warning, Cluster, message.HubSchedulesRejected)
+
+	MoreSilentSites  = define("omitted/site_silent", Warning, Self, message.MoreSilentSites)
+	MoreRefusedSites = define("omitted/site_refused", Warning, Self, message.MoreRefusedSites)
+	MoreSiteFailures = define("omitted/site_schedule_failed", Warning, Self, message.MoreSiteFailures)
+	MoreSiteProblems = define("omitted/site_problem", Warning, Self, message.MoreSiteProblems)
+)
+
 // diagnostics lists the kinds for which [Problem.Diagnostic] is true.
-var diagnostics = []*Definition{ScheduleFilesRejected, CommandsRejected, CommandsPending, CommandUnavailable, WorkerWarning}
+var diagnostics = []*Definition{ScheduleFilesRejected, CommandsRejected, CommandsPending, CommandUnavailable, WorkerWarning, HubSchedulesRejected}
 
 // Runs, tasks and queues.
 var (

@@ -38,6 +38,7 @@ type Node struct {
 	Peers         *PeerClient
 	Triggers      *TriggerService
 	RemoteWorkers *RemoteWorkerService
+	Sites         *SiteMonitor
 
 	cfg       Config
 	tel       *telemetry.Telemetry
@@ -95,7 +96,8 @@ func New(cfg Config) (*Node, error) {
 	})
 	n.worker = &localWorker{replica: r, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
 	n.Peers = &PeerClient{replica: r, worker: n.worker}
-	n.trouble = &troubleMonitor{replica: r, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}
+	n.Sites = &SiteMonitor{replica: r, peers: n.Peers}
+	n.trouble = &troubleMonitor{replica: r, sites: n.Sites, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}
 	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers), trouble: n.trouble, tel: tel}
 	n.Workflows = workflowops.New(r, n.Runs, n.Peers, cfg.Codec)
 	n.logs = &runLogService{replica: r, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}

@@ -15,11 +15,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A peerRequest is a read-only query to another node, by default the leader. Nodes
+// A peerRequest is an idempotent query to another node, by default the leader. Nodes
 // ignore fields they do not recognize.
 type peerRequest struct {
 	Gates          *store.RunID         `json:"gates,omitempty"`   // start conditions of this pending run
@@ -41,6 +42,9 @@ type peerRequest struct {
 	Purge        bool                       `json:"purge,omitempty"`         // progress of purges; any node
 	Connected    uint64                     `json:"connected,omitempty"`     // whether this session is attached
 	Logged       []store.RunID              `json:"logged,omitempty"`        // which of these runs have logs; any node
+
+	SiteUpdate  *SiteUpdate `json:"site_update,omitempty"`
+	SiteReports []uint64    `json:"site_reports,omitempty"` // of these sessions
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -72,6 +76,10 @@ type peerResponse struct {
 	Purge        *storageops.PurgeStatus   `json:"purge,omitempty"`
 	Connected    bool                      `json:"connected,omitempty"`
 	Logged       []store.RunID             `json:"logged,omitempty"`
+
+	SiteUpdated  bool                `json:"site_updated,omitempty"`
+	SiteReports  []sitestatus.Report `json:"site_reports,omitempty"`
+	SiteProblems []health.Problem    `json:"site_problems,omitempty"` // with Trouble
 }
 
 type peerServer struct {
@@ -85,6 +93,7 @@ type peerServer struct {
 	deadlocks *deadlockDetector
 	storage   *storageops.Service
 	trouble   *troubleMonitor
+	sites     *SiteMonitor
 	health    func() MemberHealth
 }
 
@@ -147,6 +156,13 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Trouble {
 		res.Trouble = p.trouble.problems()
+		res.SiteProblems = p.sites.problems()
+	}
+	if req.SiteUpdate != nil {
+		res.SiteUpdated = p.sites.apply(req.SiteUpdate)
+	}
+	if req.SiteReports != nil {
+		res.SiteReports = p.sites.localReports(req.SiteReports)
 	}
 	if req.History != nil {
 		var err error

@@ -98,7 +98,7 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.LocalHealth, upcoming: n.Peers.upcoming, trouble: n.trouble, deadlocks: n.Runs.deadlocks, storage: n.Storage,
+		health: n.LocalHealth, upcoming: n.Peers.upcoming, trouble: n.trouble, sites: n.Sites, deadlocks: n.Runs.deadlocks, storage: n.Storage,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.ID(),
@@ -208,6 +208,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Go(func(ctx context.Context) {
 		n.trouble.run(ctx, &troubleDetector{replica: n.Replica, dispatch: n.dispatch})
 	})
+	n.Go(func(ctx context.Context) { n.WhileLeading(ctx, n.Sites.lead) })
 
 	n.observeStatus()
 	n.tel.ObserveQueues(n.diagnostics.queueGauges)

@@ -22,7 +22,7 @@ func (n *Node) observeStatus() {
 
 	n.tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		h := n.Health()
-		g := telemetry.NodeStatusMeasurements{Ready: h.OK, DiskFree: -1, Schedules: n.diagnostics.scheduleGauges}
+		g := telemetry.NodeStatusMeasurements{Ready: h.OK, DiskFree: -1, Schedules: n.diagnostics.scheduleGauges, Sites: n.Sites.Summary().Counts}
 		if n.cfg.Dir != "" {
 			g.DiskFree = boltstore.Free(n.cfg.Dir)
 		}

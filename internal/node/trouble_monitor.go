@@ -22,6 +22,7 @@ const troubleInterval = 10 * time.Second
 type troubleMonitor struct {
 	replica *replica.Replica
 	peers   *PeerClient
+	sites   *SiteMonitor
 	log     *slog.Logger
 	applied chan struct{} // signaled for each log entry
 
@@ -82,6 +83,7 @@ func (m *troubleMonitor) refresh(ctx context.Context, detector *troubleDetector)
 	defer cancel()
 	if response, err := m.peers.request(ctx, "", peerRequest{Trouble: true}); err == nil {
 		m.latest.Store(&response.Trouble)
+		m.sites.ofLeader.Store(&response.SiteProblems)
 	}
 }
 

@@ -62,11 +62,12 @@ func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
 		return false, err
 	}
 	c.Node.Logger().Info("site connected to its hub", keySite, c.Node.Site())
+	c.health.clearOutage()
 
 	for _, lease := range held {
 		c.watch(ctx, *lease)
 	}
-	for _, loop := range []func(context.Context) error{c.write, c.maintain, c.accept, c.report, c.forget} {
+	for _, loop := range []func(context.Context) error{c.write, c.maintain, c.accept, c.report, c.forget, c.sync} {
 		c.tasks.Go(func() { c.fail(loop(ctx)) })
 	}
 	c.fail(c.read())

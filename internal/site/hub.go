@@ -7,6 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -52,8 +53,8 @@ type OpenRequest struct {
 
 // A Hub serves sites on one node. It is safe for concurrent use.
 type Hub struct {
-	node      *node.Node
-	schedules string
+	node  *node.Node
+	files *fileServer
 }
 
 // NewHub returns a hub that serves the schedule files in a directory, which may be "".
@@ -61,7 +62,7 @@ func NewHub(n *node.Node, schedules string) *Hub {
 	if n.Site() != "" {
 		n.Logger().Error("cannot accept sites", keyError, errBothRoles)
 	}
-	return &Hub{node: n, schedules: schedules}
+	return &Hub{node: n, files: &fileServer{dir: schedules}}
 }
 
 // Open opens or updates a site's session and returns its ID. Errors include a [Refusal].
@@ -90,10 +91,36 @@ func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
 	if err != nil {
 		return 0, nodeerr.CallError(err)
 	}
-	if res.Code != store.OK {
-		return 0, refusals[res.Code]
+	if res.Code == store.OK {
+		return res.N, nil
 	}
-	return res.N, nil
+
+	refusal := refusals[res.Code]
+	if q.Refused && refusal != Connected {
+		r := &sitestatus.Refusal{Site: q.Node, Reason: string(refusal), Text: refusal.Error(), Session: current.ID}
+		_, _ = h.node.Sites.Update(ctx, &node.SiteUpdate{Refusal: r}) // the site repeats its request
+	}
+	return 0, refusal
+}
+
+// Sync passes the status of the named site to the leader, and returns this node's copy of
+// its schedule file. It writes nothing to the log.
+func (h *Hub) Sync(ctx context.Context, site string, q *SyncRequest) (SyncResponse, error) {
+	status, err := sitestatus.Decode(q.Status)
+	if err != nil {
+		return SyncResponse{}, err
+	}
+	report := &sitestatus.Report{Session: q.Session.ID, Received: h.node.Replica.Clock().Now().UTC(), ClockOffset: q.ClockOffset, Status: status}
+	stored, err := h.node.Sites.Update(ctx, &node.SiteUpdate{Site: site, Report: report})
+	if err != nil {
+		return SyncResponse{}, err
+	}
+
+	file, err := h.files.fetch(ctx, site, q.FileVersion)
+	if err != nil {
+		file = File{Error: err.Error()}
+	}
+	return SyncResponse{Resend: !stored, File: file}, ctx.Err()
 }
 
 // keepDefaultLabels replaces the labels in a site's task defaults, which select among its

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -21,6 +23,7 @@ type Transport interface {
 	Dial(ctx context.Context) (session.Conn, error)
 	Report(ctx context.Context, reports []store.Report) error
 	SendLogs(ctx context.Context, chunks []runlog.Chunk) error
+	Sync(ctx context.Context, q *SyncRequest) (SyncResponse, error)
 }
 
 // A Session identifies a site's session at its hub.
@@ -32,11 +35,17 @@ type Session struct {
 // A Link keeps a site connected to its hub while Node is the site's leader.
 type Link struct {
 	Node      *node.Node
+	Schedules *reconcile.Reconciler
 	Transport Transport
 	Labels    []store.Pair
 	Capacity  int // runs held at once
 
 	refused bool // by the last response to Open
+
+	// These are replaced in each term.
+	health   *linkHealth
+	files    *fileApplier
+	failures *failureCounter
 }
 
 const (
@@ -45,6 +54,9 @@ const (
 
 	// quietOutage is how long the link may be down before that is logged.
 	quietOutage = 10 * time.Second
+
+	// longOutage is how long it may be down before that is a health problem.
+	longOutage = time.Minute
 )
 
 const (
@@ -56,6 +68,11 @@ const (
 func (l *Link) Run(ctx context.Context) { l.Node.WhileLeading(ctx, l.lead) }
 
 func (l *Link) lead(ctx context.Context) {
+	l.files = &fileApplier{node: l.Node, reconciler: l.Schedules}
+	l.failures = &failureCounter{node: l.Node}
+	l.health = &linkHealth{problems: make(map[*health.Definition]health.Problem)}
+	l.Node.Sites.SetLinkCheck(l.health.list)
+
 	log := l.Node.Logger().With(keySite, l.Node.Site())
 	backoff, downSince := minBackoff, time.Now()
 	var logged *Refusal // the cause of the outage, once it is logged; "" for any other error
@@ -72,9 +89,15 @@ func (l *Link) lead(ctx context.Context) {
 
 		refusal, _ := errors.AsType[Refusal](err)
 		if refusal == Removed {
-			err = errors.Join(err, l.cancelCopies(ctx))
+			err = errors.Join(err, l.cancelCopies(ctx), l.files.pauseOnce(ctx))
 		}
 		definite := refusal != "" && refusal != Connected
+		if definite {
+			l.health.set(ctx, health.HubRefused, string(refusal), err)
+			l.health.set(ctx, health.HubUnreachable, "", nil)
+		} else if time.Since(downSince) > longOutage {
+			l.health.set(ctx, health.HubUnreachable, "", err)
+		}
 		if (definite || time.Since(downSince) > quietOutage) && (logged == nil || *logged != refusal) {
 			logged = &refusal
 			log.Warn("cannot connect to the hub; retrying", keyError, err)

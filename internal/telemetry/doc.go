@@ -42,6 +42,7 @@
 //	escapement.disk.free                gauge      By                         space available in the data directory
 //	escapement.backup.age               gauge      s          destination     time since the latest backup, or since startup if there is none
 //	escapement.backup.failing           gauge      {backup}   destination     1 if the latest backup attempt failed, otherwise 0
+//	escapement.sites                    gauge      {site}     state           a hub's sites: connected, disconnected, silent or refused
 //	escapement.schedule.success_age     gauge      s          schedule        time since the last successful tick, or since creation; from the leader
 //	escapement.schedule.failures        gauge      {run}      schedule        failed runs since the last success; from the leader
 //	escapement.schedule.skips           gauge      {tick}     schedule        consecutive ticks skipped for an unfinished run; from the leader

@@ -28,6 +28,7 @@ type instruments struct {
 	workerContactAge  metric.Float64ObservableGauge
 
 	ready, diskFree, backupAge, backupFailing   metric.Float64ObservableGauge
+	sites                                       metric.Float64ObservableGauge
 	successAge, scheduleFailures, scheduleSkips metric.Float64ObservableGauge
 
 	wait, lateness, attemptTime, reportTime, commitTime, flushTime metric.Float64Histogram
@@ -89,6 +90,7 @@ func (i *instruments) create(b *instrumentBuilder) error {
 	i.diskFree = b.gauge("disk.free", "By", "Space available in the data directory.")
 	i.backupAge = b.gauge("backup.age", "s", "Time since the latest backup, or since startup if there is none.")
 	i.backupFailing = b.gauge("backup.failing", "{backup}", "1 if the latest backup attempt failed, otherwise 0.")
+	i.sites = b.gauge("sites", "{site}", "A hub's sites: connected, disconnected, silent or refused.")
 	i.successAge = b.gauge("schedule.success_age", "s", "Time since the last successful tick, or since creation (leader only).")
 	i.scheduleFailures = b.gauge("schedule.failures", "{run}", "Failed runs since the last success (leader only).")
 	i.scheduleSkips = b.gauge("schedule.skips", "{tick}", "Consecutive ticks skipped for an unfinished run (leader only).")

@@ -153,6 +153,7 @@ func touchAll(tel *telemetry.Telemetry) {
 	tel.Reported(time.Millisecond)
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		return telemetry.NodeStatusMeasurements{
+			Sites:   map[string]int{"connected": 1},
 			Backups: []telemetry.BackupGauge{{Destination: "local"}},
 			Schedules: func(yield func(telemetry.ScheduleHealthMetrics) bool) {
 				yield(telemetry.ScheduleHealthMetrics{Schedule: "nightly"})

@@ -14,6 +14,7 @@ type NodeStatusMeasurements struct {
 	DiskFree  int64 // bytes; negative without a data directory
 	Backups   []BackupGauge
 	Schedules iter.Seq[ScheduleHealthMetrics]
+	Sites     map[string]int // by state
 }
 
 // A BackupGauge describes the backups at one destination.
@@ -53,6 +54,9 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 		destination := metric.WithAttributes(attribute.String("destination", b.Destination))
 		o.ObserveFloat64(m.backupAge, b.Age.Seconds(), destination)
 		o.ObserveFloat64(m.backupFailing, oneIf(b.Failing), destination)
+	}
+	for state, n := range g.Sites {
+		o.ObserveFloat64(m.sites, float64(n), metric.WithAttributes(attribute.String("state", state)))
 	}
 
 	// Schedules beyond the cardinality limit share a series with their worst values.

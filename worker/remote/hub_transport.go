@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/site"
 	"github.com/escapement-go/scheduler/store"
@@ -70,4 +71,14 @@ func (t hubTransport) Report(ctx context.Context, reports []store.Report) error 
 func (t hubTransport) SendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	t.worker.chunksSent = 0 // a failed upload is not resumed
 	return t.worker.sendLogs(ctx, chunks)
+}
+
+// Sync implements [site.Transport].
+func (t hubTransport) Sync(ctx context.Context, q *site.SyncRequest) (site.SyncResponse, error) {
+	req := &pb.SyncSiteRequest{Session: q.Session.ID, Cluster: q.Session.Hub, Status: q.Status, ClockOffset: int64(q.ClockOffset), FileVersion: q.FileVersion}
+	res := new(pb.SyncSiteResponse)
+	timeout := uploadTimeout(req) + transferTime(schedfile.MaxBytes) // a broken link cancels ctx sooner
+	_, err := t.worker.client.nodes.invoke(ctx, timeout, pb.Sites_SyncSite_FullMethodName, req, res)
+	file := site.File{Name: res.FileName, Version: res.FileVersion, Data: res.FileData, Error: res.FileError}
+	return site.SyncResponse{Resend: res.Resend, File: file}, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -16,7 +17,9 @@ import (
 // it on every node that serves workers. A site is authorized as a worker of the same name.
 //
 // schedules is a directory of schedule files, or "" for none. Each site applies NAME.yaml,
-// or else default.yaml, and runs those schedules itself.
+// or else default.yaml, and runs those schedules itself. It deletes those that leave the
+// file, unless that has "prune: false". An invalid or missing file changes nothing. Give
+// every node the same files.
 func AcceptSites(schedules string) ServerOption {
 	return func(s *service) { s.hub = site.NewHub(s.node, schedules) }
 }
@@ -55,7 +58,7 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		}
 		defer nodes.close()
 
-		link := &site.Link{Node: root.Node(s), Transport: newHubTransport(nodes), Labels: labels, Capacity: capacity}
+		link := &site.Link{Node: root.Node(s), Schedules: root.Reconciler(s), Transport: newHubTransport(nodes), Labels: labels, Capacity: capacity}
 		link.Run(ctx)
 		return nil
 	})
@@ -92,4 +95,30 @@ func (s sitesServer) OpenSite(ctx context.Context, q *pb.OpenSiteRequest) (*pb.O
 		return nil, statusOf(err)
 	}
 	return &pb.OpenSiteResponse{Session: id, Cluster: s.node.RemoteWorkers.ClusterID(), Refusal: string(refusal)}, nil
+}
+
+func (s sitesServer) SyncSite(ctx context.Context, q *pb.SyncSiteRequest) (*pb.SyncSiteResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
+	ses, err := s.sessionOfCluster(ctx, q.Session, q.Cluster)
+	if err == nil {
+		err = s.admitAs(ctx, Access{Method: "Work", Worker: ses.Node, Tasks: ses.Tasks})
+	}
+	switch {
+	case err != nil:
+		return nil, statusOf(err)
+	case ses.Site == nil:
+		return nil, statusOf(scheduler.ErrNotFound)
+	case s.hub == nil:
+		return nil, statusOf(errNotHub)
+	}
+
+	res, err := s.hub.Sync(ctx, ses.Node, &site.SyncRequest{
+		Session: site.Session{ID: ses.ID}, Status: q.Status, ClockOffset: time.Duration(q.ClockOffset), FileVersion: q.FileVersion,
+	})
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	f := res.File
+	return &pb.SyncSiteResponse{Resend: res.Resend, FileName: f.Name, FileVersion: f.Version, FileData: f.Data, FileError: f.Error}, nil
 }

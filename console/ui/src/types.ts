@@ -850,6 +850,30 @@ export type Settings = {
   settings: Array<Setting>;
 };
 
+export type SiteSchedule = {
+  failed: number;
+  id: string;
+  last_error?: string;
+  last_failure?: string;
+  last_outcome?: string;
+  paused?: boolean;
+  runs: number;
+};
+
+export type SiteStatus = {
+  clock_offset?: number;
+  file?: string;
+  file_version?: string;
+  last_seen?: string;
+  omitted?: number;
+  problems?: Array<HealthProblem>;
+  schedules?: Array<SiteSchedule>;
+};
+
+export type Sites = {
+  sites: Array<Worker>;
+};
+
 export type Stats = {
   history: number;
   live: number;
@@ -1195,6 +1219,7 @@ export type Worker = {
   resources?: Record<string, number>;
   runs?: number;
   since?: string;
+  site?: SiteStatus;
   slots: number;
   stopping?: boolean;
   tasks?: Array<string>;

@@ -146,6 +146,7 @@ type Config struct {
 	registered func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
 	adHoc      bool                                  // see [Config.forAdHoc]
 	ofWorker   bool                                  // a remote worker sent the declarations
+	unprunable map[string]bool                       // by schedule ID; see NewHubRequest
 }
 
 // TaskDefaults holds a task's default run options and its input validator.

@@ -89,7 +89,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 		r.warnOfNewer(findNewer(stored, r.cfg.InCode(), files))
 	}
 
-	deletes := func(o orphanedSchedule) bool { return r.deletes(files, o) }
+	deletes := func(o orphanedSchedule) bool { return !r.cfg.unprunable[o.sc.ID] && r.deletes(files, o) }
 	list := findUndeclared(slices.Values(stored), r.cfg.InCode(), files)
 	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, deletes) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {

@@ -56,6 +56,7 @@ type File struct {
 	Generation uint64
 	Prune      bool
 	NoPrune    bool // prune is false, rather than absent
+	HasList    bool // the schedules key is present
 	Schedules  []*Schedule
 	Warnings   []Warning
 }
@@ -129,6 +130,7 @@ func Parse(name string, data []byte) (*File, error) {
 	})
 	// A null list is an error, because with prune it would delete every schedule.
 	parsers["schedules"] = func(n *yaml.Node) {
+		f.HasList = true
 		for item := range p.items(n) {
 			first := len(p.warnings)
 			s := p.parseSchedule(item, "id", "task")

@@ -39,12 +39,12 @@ var Escapement = ImportPolicy{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/backup/crypt", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/trailer", "internal/runspec", "internal/chainid", "internal/typederr", "internal/workerbridge",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/trailer", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
 		}},
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
-			"internal/node/...", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
+			"internal/node/...", "internal/runspec", "internal/site/sitestatus", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/postmortem", "internal/stall", "internal/workerbridge",
 			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/backup/replay",
 		}},
@@ -109,7 +109,9 @@ var Escapement = ImportPolicy{
 		{Path: "internal/throttle"},
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
 		{Path: "internal/runlog", May: []string{"store"}},
+		{Path: "internal/site/sitestatus", May: []string{"store"}},
 		{Path: "internal/site", May: []string{
+			"internal/site/sitestatus", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/settle",
 			"store", "worker", "internal/node", "internal/node/nodeerr", "internal/node/replica", "internal/runlog", "internal/runspec", "internal/session", "internal/workflow",
 		}},
 		{Path: "internal/session", May: []string{"store", "worker", "internal/dispatch"}},

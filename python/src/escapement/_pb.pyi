@@ -33,6 +33,22 @@ class StreamItem(_Message):
     checkpoint: _b.int
     def __init__(self, *, run: _b.bytes = ..., step: _b.str = ..., attempt: _b.int = ..., value: _b.bytes = ..., checkpoint: _b.int = ...) -> None: ...
 
+class SyncSiteRequest(_Message):
+    session: _b.int
+    cluster: _b.str
+    status: _b.bytes
+    clock_offset: _b.int
+    file_version: _b.str
+    def __init__(self, *, session: _b.int = ..., cluster: _b.str = ..., status: _b.bytes = ..., clock_offset: _b.int = ..., file_version: _b.str = ...) -> None: ...
+
+class SyncSiteResponse(_Message):
+    resend: _b.bool
+    file_name: _b.str
+    file_version: _b.str
+    file_data: _b.bytes
+    file_error: _b.str
+    def __init__(self, *, resend: _b.bool = ..., file_name: _b.str = ..., file_version: _b.str = ..., file_data: _b.bytes = ..., file_error: _b.str = ...) -> None: ...
+
 class OpenSiteRequest(_Message):
     worker: OpenRequest
     cluster: _b.str

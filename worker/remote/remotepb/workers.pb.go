@@ -118,7 +118,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25, 0}
+	return file_workers_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type Ended_Why int32
@@ -173,7 +173,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32, 0}
+	return file_workers_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Report_Outcome int32
@@ -249,7 +249,7 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33, 0}
+	return file_workers_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type AppendItemsRequest struct {
@@ -538,6 +538,158 @@ func (x *StreamItem) GetCheckpoint() uint32 {
 	return 0
 }
 
+type SyncSiteRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`                             // the hub's cluster ID
+	Status        []byte                 `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`                               // JSON, at most 64 KiB; empty if unchanged
+	ClockOffset   int64                  `protobuf:"varint,4,opt,name=clock_offset,json=clockOffset,proto3" json:"clock_offset,omitempty"` // ns by which the site's clock is ahead
+	FileVersion   string                 `protobuf:"bytes,5,opt,name=file_version,json=fileVersion,proto3" json:"file_version,omitempty"`  // of the file that the site last received
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncSiteRequest) Reset() {
+	*x = SyncSiteRequest{}
+	mi := &file_workers_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncSiteRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncSiteRequest) ProtoMessage() {}
+
+func (x *SyncSiteRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncSiteRequest.ProtoReflect.Descriptor instead.
+func (*SyncSiteRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SyncSiteRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *SyncSiteRequest) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *SyncSiteRequest) GetStatus() []byte {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
+func (x *SyncSiteRequest) GetClockOffset() int64 {
+	if x != nil {
+		return x.ClockOffset
+	}
+	return 0
+}
+
+func (x *SyncSiteRequest) GetFileVersion() string {
+	if x != nil {
+		return x.FileVersion
+	}
+	return ""
+}
+
+type SyncSiteResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Resend        bool                   `protobuf:"varint,1,opt,name=resend,proto3" json:"resend,omitempty"`                    // the leader has no status of the site
+	FileName      string                 `protobuf:"bytes,2,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"` // empty if there is no file
+	FileVersion   string                 `protobuf:"bytes,3,opt,name=file_version,json=fileVersion,proto3" json:"file_version,omitempty"`
+	FileData      []byte                 `protobuf:"bytes,4,opt,name=file_data,json=fileData,proto3" json:"file_data,omitempty"`    // empty if the site has this version
+	FileError     string                 `protobuf:"bytes,5,opt,name=file_error,json=fileError,proto3" json:"file_error,omitempty"` // why the file cannot be served
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncSiteResponse) Reset() {
+	*x = SyncSiteResponse{}
+	mi := &file_workers_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncSiteResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncSiteResponse) ProtoMessage() {}
+
+func (x *SyncSiteResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncSiteResponse.ProtoReflect.Descriptor instead.
+func (*SyncSiteResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SyncSiteResponse) GetResend() bool {
+	if x != nil {
+		return x.Resend
+	}
+	return false
+}
+
+func (x *SyncSiteResponse) GetFileName() string {
+	if x != nil {
+		return x.FileName
+	}
+	return ""
+}
+
+func (x *SyncSiteResponse) GetFileVersion() string {
+	if x != nil {
+		return x.FileVersion
+	}
+	return ""
+}
+
+func (x *SyncSiteResponse) GetFileData() []byte {
+	if x != nil {
+		return x.FileData
+	}
+	return nil
+}
+
+func (x *SyncSiteResponse) GetFileError() string {
+	if x != nil {
+		return x.FileError
+	}
+	return ""
+}
+
 type OpenSiteRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Worker        *OpenRequest           `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`   // process is the epoch's random token
@@ -551,7 +703,7 @@ type OpenSiteRequest struct {
 
 func (x *OpenSiteRequest) Reset() {
 	*x = OpenSiteRequest{}
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +715,7 @@ func (x *OpenSiteRequest) String() string {
 func (*OpenSiteRequest) ProtoMessage() {}
 
 func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +728,7 @@ func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSiteRequest.ProtoReflect.Descriptor instead.
 func (*OpenSiteRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{5}
+	return file_workers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OpenSiteRequest) GetWorker() *OpenRequest {
@@ -625,7 +777,7 @@ type OpenSiteResponse struct {
 
 func (x *OpenSiteResponse) Reset() {
 	*x = OpenSiteResponse{}
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +789,7 @@ func (x *OpenSiteResponse) String() string {
 func (*OpenSiteResponse) ProtoMessage() {}
 
 func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +802,7 @@ func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSiteResponse.ProtoReflect.Descriptor instead.
 func (*OpenSiteResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{6}
+	return file_workers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *OpenSiteResponse) GetSession() uint64 {
@@ -722,7 +874,7 @@ type OpenRequest struct {
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +886,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +899,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{7}
+	return file_workers_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OpenRequest) GetName() string {
@@ -882,7 +1034,7 @@ type ProcessExit struct {
 
 func (x *ProcessExit) Reset() {
 	*x = ProcessExit{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +1046,7 @@ func (x *ProcessExit) String() string {
 func (*ProcessExit) ProtoMessage() {}
 
 func (x *ProcessExit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +1059,7 @@ func (x *ProcessExit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessExit.ProtoReflect.Descriptor instead.
 func (*ProcessExit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProcessExit) GetCluster() string {
@@ -995,7 +1147,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1159,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1172,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OpenResponse) GetSession() uint64 {
@@ -1062,7 +1214,7 @@ type SetDefaultsRequest struct {
 
 func (x *SetDefaultsRequest) Reset() {
 	*x = SetDefaultsRequest{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1226,7 @@ func (x *SetDefaultsRequest) String() string {
 func (*SetDefaultsRequest) ProtoMessage() {}
 
 func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1239,7 @@ func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetDefaultsRequest) GetSession() uint64 {
@@ -1119,7 +1271,7 @@ type SetDefaultsResponse struct {
 
 func (x *SetDefaultsResponse) Reset() {
 	*x = SetDefaultsResponse{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1283,7 @@ func (x *SetDefaultsResponse) String() string {
 func (*SetDefaultsResponse) ProtoMessage() {}
 
 func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1296,7 @@ func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 // DeclareRequest lists everything that an application declares.
@@ -1163,7 +1315,7 @@ type DeclareRequest struct {
 
 func (x *DeclareRequest) Reset() {
 	*x = DeclareRequest{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1327,7 @@ func (x *DeclareRequest) String() string {
 func (*DeclareRequest) ProtoMessage() {}
 
 func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1340,7 @@ func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
 func (*DeclareRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeclareRequest) GetSession() uint64 {
@@ -1252,7 +1404,7 @@ type ScheduleFile struct {
 
 func (x *ScheduleFile) Reset() {
 	*x = ScheduleFile{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1416,7 @@ func (x *ScheduleFile) String() string {
 func (*ScheduleFile) ProtoMessage() {}
 
 func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1429,7 @@ func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
 func (*ScheduleFile) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ScheduleFile) GetName() string {
@@ -1304,7 +1456,7 @@ type ScheduleRecord struct {
 
 func (x *ScheduleRecord) Reset() {
 	*x = ScheduleRecord{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1468,7 @@ func (x *ScheduleRecord) String() string {
 func (*ScheduleRecord) ProtoMessage() {}
 
 func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1481,7 @@ func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
 func (*ScheduleRecord) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ScheduleRecord) GetCommand() []byte {
@@ -1356,7 +1508,7 @@ type DeclareResponse struct {
 
 func (x *DeclareResponse) Reset() {
 	*x = DeclareResponse{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1520,7 @@ func (x *DeclareResponse) String() string {
 func (*DeclareResponse) ProtoMessage() {}
 
 func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1533,7 @@ func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
 func (*DeclareResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeclareResponse) GetWarnings() []string {
@@ -1413,7 +1565,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1577,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1590,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -1530,7 +1682,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1542,7 +1694,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1555,7 +1707,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -1686,7 +1838,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1850,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1863,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -1747,7 +1899,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1911,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1924,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -1857,7 +2009,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1869,7 +2021,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1882,7 +2034,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -1923,7 +2075,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2087,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2100,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -2026,7 +2178,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2038,7 +2190,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2203,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -2084,7 +2236,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2248,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2261,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 type Attached struct {
@@ -2122,7 +2274,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2134,7 +2286,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2147,7 +2299,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -2174,7 +2326,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2338,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2351,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -2220,7 +2372,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2384,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2397,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -2301,7 +2453,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2465,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2478,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -2465,7 +2617,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2629,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2642,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -2514,7 +2666,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2678,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2691,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -2593,7 +2745,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2757,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2770,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 type Lease struct {
@@ -2631,7 +2783,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2795,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2808,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -2684,7 +2836,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2848,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2861,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -2751,7 +2903,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2763,7 +2915,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2776,7 +2928,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Report) GetRun() []byte {
@@ -2860,7 +3012,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +3024,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +3037,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -2918,7 +3070,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3082,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3095,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -2965,7 +3117,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3129,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3142,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -3029,7 +3181,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3041,7 +3193,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3054,7 +3206,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 type SayRequest struct {
@@ -3067,7 +3219,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3231,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3244,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -3123,7 +3275,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3287,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3148,7 +3300,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -3199,7 +3351,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3211,7 +3363,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3224,7 +3376,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -3270,7 +3422,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3282,7 +3434,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3295,7 +3447,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 type WaitRequest struct {
@@ -3311,7 +3463,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3475,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3488,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -3383,7 +3535,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3547,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3560,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -3442,7 +3594,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3454,7 +3606,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3619,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -3654,7 +3806,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3666,7 +3818,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3679,7 +3831,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -3754,7 +3906,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3766,7 +3918,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3779,7 +3931,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{46}
+	return file_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -3797,7 +3949,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3809,7 +3961,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3822,7 +3974,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{47}
+	return file_workers_proto_rawDescGZIP(), []int{49}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -3841,7 +3993,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3853,7 +4005,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3866,7 +4018,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{48}
+	return file_workers_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -3913,7 +4065,7 @@ type NamedRun struct {
 
 func (x *NamedRun) Reset() {
 	*x = NamedRun{}
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +4077,7 @@ func (x *NamedRun) String() string {
 func (*NamedRun) ProtoMessage() {}
 
 func (x *NamedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4090,7 @@ func (x *NamedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
 func (*NamedRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{49}
+	return file_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NamedRun) GetId() []byte {
@@ -4000,7 +4152,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4012,7 +4164,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4025,7 +4177,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{50}
+	return file_workers_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
@@ -4053,7 +4205,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4065,7 +4217,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4078,7 +4230,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{51}
+	return file_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -4111,7 +4263,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4123,7 +4275,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4136,7 +4288,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{52}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -4157,7 +4309,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4169,7 +4321,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4182,7 +4334,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{53}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FindRequest) GetTask() string {
@@ -4215,7 +4367,7 @@ type FindResponse struct {
 
 func (x *FindResponse) Reset() {
 	*x = FindResponse{}
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4227,7 +4379,7 @@ func (x *FindResponse) String() string {
 func (*FindResponse) ProtoMessage() {}
 
 func (x *FindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4240,7 +4392,7 @@ func (x *FindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
 func (*FindResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{54}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FindResponse) GetRun() []byte {
@@ -4262,7 +4414,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4426,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4439,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{55}
+	return file_workers_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *WatchRequest) GetRun() []byte {
@@ -4322,7 +4474,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4334,7 +4486,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4347,7 +4499,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{56}
+	return file_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WatchResponse) GetNext() *WatchRequest {
@@ -4380,7 +4532,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4392,7 +4544,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4405,7 +4557,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{57}
+	return file_workers_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -4425,7 +4577,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4437,7 +4589,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4450,7 +4602,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{58}
+	return file_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -4475,7 +4627,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +4639,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +4652,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{59}
+	return file_workers_proto_rawDescGZIP(), []int{61}
 }
 
 type SignalRequest struct {
@@ -4515,7 +4667,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4527,7 +4679,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4540,7 +4692,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{60}
+	return file_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -4584,7 +4736,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4596,7 +4748,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4609,7 +4761,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{61}
+	return file_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -4650,7 +4802,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4662,7 +4814,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4675,7 +4827,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{62}
+	return file_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -4701,7 +4853,7 @@ type UpdateResponse struct {
 
 func (x *UpdateResponse) Reset() {
 	*x = UpdateResponse{}
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4713,7 +4865,7 @@ func (x *UpdateResponse) String() string {
 func (*UpdateResponse) ProtoMessage() {}
 
 func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4726,7 +4878,7 @@ func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
 func (*UpdateResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{63}
+	return file_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UpdateResponse) GetRun() []byte {
@@ -4747,7 +4899,7 @@ type AwaitReplyRequest struct {
 
 func (x *AwaitReplyRequest) Reset() {
 	*x = AwaitReplyRequest{}
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4759,7 +4911,7 @@ func (x *AwaitReplyRequest) String() string {
 func (*AwaitReplyRequest) ProtoMessage() {}
 
 func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4772,7 +4924,7 @@ func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{64}
+	return file_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AwaitReplyRequest) GetRun() []byte {
@@ -4805,7 +4957,7 @@ type AwaitReplyResponse struct {
 
 func (x *AwaitReplyResponse) Reset() {
 	*x = AwaitReplyResponse{}
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4817,7 +4969,7 @@ func (x *AwaitReplyResponse) String() string {
 func (*AwaitReplyResponse) ProtoMessage() {}
 
 func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4830,7 +4982,7 @@ func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{65}
+	return file_workers_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *AwaitReplyResponse) GetReply() []byte {
@@ -4852,7 +5004,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +5016,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +5029,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{66}
+	return file_workers_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -4918,7 +5070,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4930,7 +5082,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4943,7 +5095,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{67}
+	return file_workers_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -4967,7 +5119,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4979,7 +5131,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4992,7 +5144,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{68}
+	return file_workers_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Fault) GetName() string {
@@ -5042,7 +5194,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[69]
+	mi := &file_workers_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5054,7 +5206,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[69]
+	mi := &file_workers_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5067,7 +5219,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{69}
+	return file_workers_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -5100,7 +5252,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[70]
+	mi := &file_workers_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5264,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[70]
+	mi := &file_workers_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5277,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{70}
+	return file_workers_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -5143,7 +5295,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[71]
+	mi := &file_workers_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5155,7 +5307,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[71]
+	mi := &file_workers_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5168,7 +5320,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{71}
+	return file_workers_proto_rawDescGZIP(), []int{73}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
@@ -5196,7 +5348,20 @@ const file_workers_proto_rawDesc = "" +
 	"\x05value\x18\x04 \x01(\fR\x05value\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x05 \x01(\rR\n" +
-	"checkpoint\"\xab\x01\n" +
+	"checkpoint\"\xa3\x01\n" +
+	"\x0fSyncSiteRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12\x16\n" +
+	"\x06status\x18\x03 \x01(\fR\x06status\x12!\n" +
+	"\fclock_offset\x18\x04 \x01(\x03R\vclockOffset\x12!\n" +
+	"\ffile_version\x18\x05 \x01(\tR\vfileVersion\"\xa6\x01\n" +
+	"\x10SyncSiteResponse\x12\x16\n" +
+	"\x06resend\x18\x01 \x01(\bR\x06resend\x12\x1b\n" +
+	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12!\n" +
+	"\ffile_version\x18\x03 \x01(\tR\vfileVersion\x12\x1b\n" +
+	"\tfile_data\x18\x04 \x01(\fR\bfileData\x12\x1d\n" +
+	"\n" +
+	"file_error\x18\x05 \x01(\tR\tfileError\"\xab\x01\n" +
 	"\x0fOpenSiteRequest\x122\n" +
 	"\x06worker\x18\x01 \x01(\v2\x1a.escapement.v1.OpenRequestR\x06worker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x14\n" +
@@ -5616,9 +5781,10 @@ const file_workers_proto_rawDesc = "" +
 	"\x0fWorkflowUpdates\x12E\n" +
 	"\x06Update\x12\x1c.escapement.v1.SignalRequest\x1a\x1d.escapement.v1.UpdateResponse\x12Q\n" +
 	"\n" +
-	"AwaitReply\x12 .escapement.v1.AwaitReplyRequest\x1a!.escapement.v1.AwaitReplyResponse2T\n" +
+	"AwaitReply\x12 .escapement.v1.AwaitReplyRequest\x1a!.escapement.v1.AwaitReplyResponse2\xa1\x01\n" +
 	"\x05Sites\x12K\n" +
-	"\bOpenSite\x12\x1e.escapement.v1.OpenSiteRequest\x1a\x1f.escapement.v1.OpenSiteResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
+	"\bOpenSite\x12\x1e.escapement.v1.OpenSiteRequest\x1a\x1f.escapement.v1.OpenSiteResponse\x12K\n" +
+	"\bSyncSite\x12\x1e.escapement.v1.SyncSiteRequest\x1a\x1f.escapement.v1.SyncSiteResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
 var (
 	file_workers_proto_rawDescOnce sync.Once
@@ -5633,7 +5799,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
@@ -5643,174 +5809,178 @@ var file_workers_proto_goTypes = []any{
 	(*ReadStreamRequest)(nil),   // 5: escapement.v1.ReadStreamRequest
 	(*ReadStreamResponse)(nil),  // 6: escapement.v1.ReadStreamResponse
 	(*StreamItem)(nil),          // 7: escapement.v1.StreamItem
-	(*OpenSiteRequest)(nil),     // 8: escapement.v1.OpenSiteRequest
-	(*OpenSiteResponse)(nil),    // 9: escapement.v1.OpenSiteResponse
-	(*OpenRequest)(nil),         // 10: escapement.v1.OpenRequest
-	(*ProcessExit)(nil),         // 11: escapement.v1.ProcessExit
-	(*OpenResponse)(nil),        // 12: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),  // 13: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil), // 14: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),      // 15: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),        // 16: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),      // 17: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),     // 18: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),          // 19: escapement.v1.FromWorker
-	(*FromLeader)(nil),          // 20: escapement.v1.FromLeader
-	(*Fragment)(nil),            // 21: escapement.v1.Fragment
-	(*Attach)(nil),              // 22: escapement.v1.Attach
-	(*Credit)(nil),              // 23: escapement.v1.Credit
-	(*Ping)(nil),                // 24: escapement.v1.Ping
-	(*Said)(nil),                // 25: escapement.v1.Said
-	(*Retire)(nil),              // 26: escapement.v1.Retire
-	(*Attached)(nil),            // 27: escapement.v1.Attached
-	(*Refused)(nil),             // 28: escapement.v1.Refused
-	(*Assign)(nil),              // 29: escapement.v1.Assign
-	(*Assignment)(nil),          // 30: escapement.v1.Assignment
-	(*Cancel)(nil),              // 31: escapement.v1.Cancel
-	(*Pong)(nil),                // 32: escapement.v1.Pong
-	(*Retired)(nil),             // 33: escapement.v1.Retired
-	(*Lease)(nil),               // 34: escapement.v1.Lease
-	(*Ended)(nil),               // 35: escapement.v1.Ended
-	(*Report)(nil),              // 36: escapement.v1.Report
-	(*ReportRequest)(nil),       // 37: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),      // 38: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),   // 39: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),  // 40: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),          // 41: escapement.v1.SayRequest
-	(*Speech)(nil),              // 42: escapement.v1.Speech
-	(*Line)(nil),                // 43: escapement.v1.Line
-	(*SayResponse)(nil),         // 44: escapement.v1.SayResponse
-	(*WaitRequest)(nil),         // 45: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),        // 46: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),        // 47: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),       // 48: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),        // 49: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),       // 50: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),      // 51: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),            // 52: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),     // 53: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),          // 54: escapement.v1.RunRequest
-	(*RunResponse)(nil),         // 55: escapement.v1.RunResponse
-	(*FindRequest)(nil),         // 56: escapement.v1.FindRequest
-	(*FindResponse)(nil),        // 57: escapement.v1.FindResponse
-	(*WatchRequest)(nil),        // 58: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),       // 59: escapement.v1.WatchResponse
-	(*ListRequest)(nil),         // 60: escapement.v1.ListRequest
-	(*ListResponse)(nil),        // 61: escapement.v1.ListResponse
-	(*CancelResponse)(nil),      // 62: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),       // 63: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),      // 64: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),      // 65: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),      // 66: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),   // 67: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),  // 68: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),         // 69: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 70: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 71: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 72: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 73: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 74: escapement.v1.RescheduleResponse
-	nil,                         // 75: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 76: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 77: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 78: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 79: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 80: escapement.v1.Assignment.MetaEntry
-	nil,                         // 81: escapement.v1.Assignment.UsesEntry
+	(*SyncSiteRequest)(nil),     // 8: escapement.v1.SyncSiteRequest
+	(*SyncSiteResponse)(nil),    // 9: escapement.v1.SyncSiteResponse
+	(*OpenSiteRequest)(nil),     // 10: escapement.v1.OpenSiteRequest
+	(*OpenSiteResponse)(nil),    // 11: escapement.v1.OpenSiteResponse
+	(*OpenRequest)(nil),         // 12: escapement.v1.OpenRequest
+	(*ProcessExit)(nil),         // 13: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),        // 14: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),  // 15: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil), // 16: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),      // 17: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),        // 18: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),      // 19: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),     // 20: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),          // 21: escapement.v1.FromWorker
+	(*FromLeader)(nil),          // 22: escapement.v1.FromLeader
+	(*Fragment)(nil),            // 23: escapement.v1.Fragment
+	(*Attach)(nil),              // 24: escapement.v1.Attach
+	(*Credit)(nil),              // 25: escapement.v1.Credit
+	(*Ping)(nil),                // 26: escapement.v1.Ping
+	(*Said)(nil),                // 27: escapement.v1.Said
+	(*Retire)(nil),              // 28: escapement.v1.Retire
+	(*Attached)(nil),            // 29: escapement.v1.Attached
+	(*Refused)(nil),             // 30: escapement.v1.Refused
+	(*Assign)(nil),              // 31: escapement.v1.Assign
+	(*Assignment)(nil),          // 32: escapement.v1.Assignment
+	(*Cancel)(nil),              // 33: escapement.v1.Cancel
+	(*Pong)(nil),                // 34: escapement.v1.Pong
+	(*Retired)(nil),             // 35: escapement.v1.Retired
+	(*Lease)(nil),               // 36: escapement.v1.Lease
+	(*Ended)(nil),               // 37: escapement.v1.Ended
+	(*Report)(nil),              // 38: escapement.v1.Report
+	(*ReportRequest)(nil),       // 39: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),      // 40: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),   // 41: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),  // 42: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),          // 43: escapement.v1.SayRequest
+	(*Speech)(nil),              // 44: escapement.v1.Speech
+	(*Line)(nil),                // 45: escapement.v1.Line
+	(*SayResponse)(nil),         // 46: escapement.v1.SayResponse
+	(*WaitRequest)(nil),         // 47: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),        // 48: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),        // 49: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),       // 50: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),        // 51: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),       // 52: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),      // 53: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),            // 54: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),     // 55: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),          // 56: escapement.v1.RunRequest
+	(*RunResponse)(nil),         // 57: escapement.v1.RunResponse
+	(*FindRequest)(nil),         // 58: escapement.v1.FindRequest
+	(*FindResponse)(nil),        // 59: escapement.v1.FindResponse
+	(*WatchRequest)(nil),        // 60: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),       // 61: escapement.v1.WatchResponse
+	(*ListRequest)(nil),         // 62: escapement.v1.ListRequest
+	(*ListResponse)(nil),        // 63: escapement.v1.ListResponse
+	(*CancelResponse)(nil),      // 64: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),       // 65: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),      // 66: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),      // 67: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),      // 68: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),   // 69: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),  // 70: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),         // 71: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 72: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 73: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 74: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 75: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 76: escapement.v1.RescheduleResponse
+	nil,                         // 77: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 78: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 79: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 80: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 81: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 82: escapement.v1.Assignment.MetaEntry
+	nil,                         // 83: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
-	10, // 1: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	75, // 2: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	76, // 3: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	77, // 4: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	11, // 5: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	78, // 6: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	16, // 7: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	17, // 8: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	79, // 9: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	22, // 10: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	23, // 11: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	24, // 12: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	26, // 13: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	27, // 14: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	28, // 15: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	29, // 16: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	31, // 17: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	32, // 18: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	33, // 19: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	21, // 20: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	23, // 21: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	34, // 22: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	25, // 23: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	35, // 24: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	12, // 1: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
+	77, // 2: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	78, // 3: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	79, // 4: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	13, // 5: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
+	80, // 6: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	18, // 7: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	19, // 8: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	81, // 9: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	24, // 10: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	25, // 11: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	26, // 12: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	28, // 13: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	29, // 14: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	30, // 15: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	31, // 16: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	33, // 17: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	34, // 18: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	35, // 19: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	23, // 20: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	25, // 21: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	36, // 22: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	27, // 23: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	37, // 24: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 25: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	30, // 26: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	80, // 27: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	81, // 28: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	35, // 29: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	32, // 26: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	82, // 27: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	83, // 28: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	37, // 29: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 30: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 31: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	36, // 32: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	42, // 33: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	43, // 34: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	52, // 35: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	72, // 36: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	58, // 37: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
-	64, // 38: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	42, // 39: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	10, // 40: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	19, // 41: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	37, // 42: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	39, // 43: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	41, // 44: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	45, // 45: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	47, // 46: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	49, // 47: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	13, // 48: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	15, // 49: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	51, // 50: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	54, // 51: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	54, // 52: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	60, // 53: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	54, // 54: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	63, // 55: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	69, // 56: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	73, // 57: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	38, // 32: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	44, // 33: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	45, // 34: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	54, // 35: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	74, // 36: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	60, // 37: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	66, // 38: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	44, // 39: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	12, // 40: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	21, // 41: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	39, // 42: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	41, // 43: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	43, // 44: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	47, // 45: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	49, // 46: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	51, // 47: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	15, // 48: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	17, // 49: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	53, // 50: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	56, // 51: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	56, // 52: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	62, // 53: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	56, // 54: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	65, // 55: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	71, // 56: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	75, // 57: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
 	3,  // 58: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
 	5,  // 59: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	56, // 60: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	58, // 61: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	63, // 62: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	67, // 63: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	8,  // 64: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	12, // 65: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	20, // 66: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	38, // 67: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	40, // 68: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	44, // 69: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	46, // 70: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	48, // 71: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	50, // 72: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	14, // 73: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	18, // 74: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	53, // 75: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	55, // 76: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	55, // 77: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	61, // 78: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	62, // 79: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	65, // 80: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	70, // 81: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	74, // 82: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 83: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 84: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	57, // 85: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	59, // 86: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	66, // 87: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	68, // 88: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	9,  // 89: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	65, // [65:90] is the sub-list for method output_type
-	40, // [40:65] is the sub-list for method input_type
+	58, // 60: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	60, // 61: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	65, // 62: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	69, // 63: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	10, // 64: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	8,  // 65: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	14, // 66: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	22, // 67: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	40, // 68: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	42, // 69: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	46, // 70: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	48, // 71: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	50, // 72: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	52, // 73: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	16, // 74: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	20, // 75: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	55, // 76: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	57, // 77: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	57, // 78: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	63, // 79: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	64, // 80: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	67, // 81: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	72, // 82: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	76, // 83: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 84: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 85: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	59, // 86: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	61, // 87: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	68, // 88: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	70, // 89: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	11, // 90: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	9,  // 91: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	66, // [66:92] is the sub-list for method output_type
+	40, // [40:66] is the sub-list for method input_type
 	40, // [40:40] is the sub-list for extension type_name
 	40, // [40:40] is the sub-list for extension extendee
 	0,  // [0:40] is the sub-list for field type_name
@@ -5821,13 +5991,13 @@ func file_workers_proto_init() {
 	if File_workers_proto != nil {
 		return
 	}
-	file_workers_proto_msgTypes[16].OneofWrappers = []any{
+	file_workers_proto_msgTypes[18].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_workers_proto_msgTypes[17].OneofWrappers = []any{
+	file_workers_proto_msgTypes[19].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -5836,7 +6006,7 @@ func file_workers_proto_init() {
 		(*FromLeader_Retired)(nil),
 		(*FromLeader_Fragment)(nil),
 	}
-	file_workers_proto_msgTypes[44].OneofWrappers = []any{
+	file_workers_proto_msgTypes[46].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -5853,7 +6023,7 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   79,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   8,
 		},

@@ -1523,6 +1523,7 @@ var WorkflowUpdates_ServiceDesc = grpc.ServiceDesc{
 
 const (
 	Sites_OpenSite_FullMethodName = "/escapement.v1.Sites/OpenSite"
+	Sites_SyncSite_FullMethodName = "/escapement.v1.Sites/SyncSite"
 )
 
 // SitesClient is the client API for Sites service.
@@ -1536,6 +1537,8 @@ type SitesClient interface {
 	// OpenSite opens or updates a site's only session. It is authorized as Open, and requires
 	// format level 5.
 	OpenSite(ctx context.Context, in *OpenSiteRequest, opts ...grpc.CallOption) (*OpenSiteResponse, error)
+	// SyncSite delivers a site's status and fetches its schedule file. It is authorized as Work.
+	SyncSite(ctx context.Context, in *SyncSiteRequest, opts ...grpc.CallOption) (*SyncSiteResponse, error)
 }
 
 type sitesClient struct {
@@ -1556,6 +1559,16 @@ func (c *sitesClient) OpenSite(ctx context.Context, in *OpenSiteRequest, opts ..
 	return out, nil
 }
 
+func (c *sitesClient) SyncSite(ctx context.Context, in *SyncSiteRequest, opts ...grpc.CallOption) (*SyncSiteResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SyncSiteResponse)
+	err := c.cc.Invoke(ctx, Sites_SyncSite_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SitesServer is the server API for Sites service.
 // All implementations must embed UnimplementedSitesServer
 // for forward compatibility.
@@ -1567,6 +1580,8 @@ type SitesServer interface {
 	// OpenSite opens or updates a site's only session. It is authorized as Open, and requires
 	// format level 5.
 	OpenSite(context.Context, *OpenSiteRequest) (*OpenSiteResponse, error)
+	// SyncSite delivers a site's status and fetches its schedule file. It is authorized as Work.
+	SyncSite(context.Context, *SyncSiteRequest) (*SyncSiteResponse, error)
 	mustEmbedUnimplementedSitesServer()
 }
 
@@ -1579,6 +1594,9 @@ type UnimplementedSitesServer struct{}
 
 func (UnimplementedSitesServer) OpenSite(context.Context, *OpenSiteRequest) (*OpenSiteResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method OpenSite not implemented")
+}
+func (UnimplementedSitesServer) SyncSite(context.Context, *SyncSiteRequest) (*SyncSiteResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SyncSite not implemented")
 }
 func (UnimplementedSitesServer) mustEmbedUnimplementedSitesServer() {}
 func (UnimplementedSitesServer) testEmbeddedByValue()               {}
@@ -1619,6 +1637,24 @@ func _Sites_OpenSite_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Sites_SyncSite_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SyncSiteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SitesServer).SyncSite(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Sites_SyncSite_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SitesServer).SyncSite(ctx, req.(*SyncSiteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Sites_ServiceDesc is the grpc.ServiceDesc for Sites service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1629,6 +1665,10 @@ var Sites_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "OpenSite",
 			Handler:    _Sites_OpenSite_Handler,
+		},
+		{
+			MethodName: "SyncSite",
+			Handler:    _Sites_SyncSite_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

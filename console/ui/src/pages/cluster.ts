@@ -12,6 +12,7 @@ import { can, has as hasFeature, meta } from '../session';
 import { goDuration, ms, span } from '../time';
 import type { Cluster as Answer, Need, Node, Worker } from '../types';
 import { type Key, num, size, t, tn, tx } from '../words';
+import { siteSummary } from './site';
 
 // Cluster answers whether a node may be lost: who leads, who hears whom, and whose clock is off.
 export function Cluster() {
@@ -102,7 +103,7 @@ const worker = (w: Worker, before: Worker | undefined) =>
   h(
     'tr',
     { key: w.node + w.since },
-    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w))),
+    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w)), w.site && siteSummary(w.node, w.site)),
     h('td.num.nowrap', t('{n} of {m}', { n: num(w.runs ?? 0), m: num(w.slots) })),
     h('td', !names(w) ? h('span.faint', t('none')) : names(w) === names(before) ? h('span.faint', t('same as above')) : h(Tasks, { list: w.tasks ?? [] })),
     h('td.hide-s', when(ms(w.since))),

@@ -1,0 +1,127 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/health"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A SiteMonitor gives every node access to the leader's unreplicated data on sites: their
+// status at a hub, and the problems of the link at a site.
+type SiteMonitor struct {
+	replica *replica.Replica
+	peers   *PeerClient
+
+	table    atomic.Pointer[sitestatus.Table] // nil on a follower
+	link     atomic.Pointer[func() []health.Problem]
+	ofLeader atomic.Pointer[[]health.Problem] // a follower's copy, refreshed by troubleMonitor
+}
+
+// A SiteUpdate is a change to the leader's [sitestatus.Table]. Report or Refusal is set.
+type SiteUpdate struct {
+	Site    string              `json:"site,omitempty"` // with Report
+	Report  *sitestatus.Report  `json:"report,omitempty"`
+	Refusal *sitestatus.Refusal `json:"refusal,omitempty"`
+}
+
+// lead keeps a new table until ctx is done.
+func (m *SiteMonitor) lead(ctx context.Context) {
+	m.table.Store(sitestatus.NewTable())
+	<-ctx.Done()
+	m.ofLeader.Store(nil)
+	m.table.Store(nil)
+}
+
+// SetLinkCheck sets the source of a site's link problems. check must not block.
+func (m *SiteMonitor) SetLinkCheck(check func() []health.Problem) { m.link.Store(&check) }
+
+// Update sends u to the leader, and reports whether it was stored.
+func (m *SiteMonitor) Update(ctx context.Context, u *SiteUpdate) (stored bool, _ error) {
+	if m.replica.Raft().Leading() {
+		return m.apply(u), nil
+	}
+	res, err := m.peers.request(ctx, "", peerRequest{SiteUpdate: u})
+	return res.SiteUpdated, nodeerr.CallError(err)
+}
+
+func (m *SiteMonitor) apply(u *SiteUpdate) bool {
+	table := m.table.Load()
+	if table == nil {
+		return false
+	}
+	if u.Refusal != nil {
+		table.Refuse(*u.Refusal)
+	}
+	return u.Report == nil || table.Put(u.Site, *u.Report)
+}
+
+// Reports returns the reports of the sites among workers, by session. It omits those that
+// the leader does not return in time.
+func (m *SiteMonitor) Reports(ctx context.Context, workers []WorkerInfo) map[uint64]sitestatus.Report {
+	var sessions []uint64
+	for i := range workers {
+		if workers[i].Site != nil {
+			sessions = append(sessions, workers[i].ID)
+		}
+	}
+
+	const pageSize = 32 // at most 2 MiB
+	ctx, cancel := context.WithTimeout(ctx, 2*peerTimeout)
+	defer cancel()
+	reports := make(map[uint64]sitestatus.Report)
+	for page := range slices.Chunk(sessions, pageSize) {
+		found := m.localReports(page)
+		if !m.replica.Raft().Leading() {
+			found = m.peers.tryRequest(ctx, "", peerRequest{SiteReports: page}).SiteReports
+		}
+		for _, r := range found {
+			reports[r.Session] = r
+		}
+	}
+	return reports
+}
+
+func (m *SiteMonitor) localReports(sessions []uint64) []sitestatus.Report {
+	if table := m.table.Load(); table != nil {
+		return table.Reports(sessions)
+	}
+	return nil
+}
+
+// Summary returns the health of the hub's sites. It is zero on a follower.
+func (m *SiteMonitor) Summary() sitestatus.Summary {
+	table := m.table.Load()
+	if table == nil {
+		return sitestatus.Summary{}
+	}
+
+	_, now := m.replica.Now()
+	sites := make(map[uint64]sitestatus.Site)
+	for ses := range cluster.Walk(m.replica.Raft(), (*store.State).Sessions) {
+		if ses.Site != nil {
+			sites[ses.ID] = sitestatus.Site{Name: ses.Node, Connected: m.peers.sessions.Connected(ses.ID), Idle: time.Duration(now - ses.Seen)}
+		}
+	}
+	return table.Summarize(sites)
+}
+
+func (m *SiteMonitor) problems() []health.Problem {
+	if m.table.Load() == nil {
+		if copied := m.ofLeader.Load(); copied != nil {
+			return *copied
+		}
+		return nil
+	}
+	if check := m.link.Load(); check != nil {
+		return (*check)()
+	}
+	return m.Summary().Problems
+}

@@ -1,0 +1,65 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// hubOwner is the application that owns the schedules which a site received from its hub.
+const hubOwner = "escapement.hub"
+
+// NewHubRequest is like [Reconciler.NewWorkerRequest] for the schedule file of a site's hub.
+// The file prunes unless it has "prune: false", and never affects the site's own schedules.
+func (r *Reconciler) NewHubRequest(ctx context.Context, file WorkerFile) (*WorkerRequest, error) {
+	f, err := schedfile.Parse(file.Name, file.Data)
+	switch {
+	case err != nil:
+		return nil, err
+	case r.cfg.App == hubOwner:
+		return nil, fmt.Errorf("the site's application name %q is reserved: %w", hubOwner, store.ErrInvalid)
+	case f.Owner != "":
+		return nil, fmt.Errorf("%v: a site's file must not set an owner: %w", f.OwnerAt, store.ErrInvalid)
+	case !f.HasList:
+		return nil, fmt.Errorf(`%s has no list of schedules; to delete them all, write "schedules: []": %w`, file.Name, store.ErrInvalid)
+	}
+
+	ses := &store.Session{Node: "hub", App: hubOwner, Gen: f.Generation}
+	q, err := r.NewWorkerRequest(ctx, ses, &WorkerDeclarations{Prune: !f.NoPrune, Zone: r.cfg.Zone, Files: []WorkerFile{file}})
+	if err != nil {
+		return nil, err
+	}
+
+	// The code of an unnamed application takes over a schedule without changing its owner.
+	inCode := r.cfg.InCode().ids()
+	q.r.cfg.unprunable = inCode
+	for _, e := range f.Schedules {
+		if old := r.stored(e.ID); inCode[e.ID] || old != nil && old.App != hubOwner {
+			return nil, fmt.Errorf("%v: the site has its own schedule %q; rename or delete one of them: %w", e.At("id"), e.ID, store.ErrConflict)
+		}
+	}
+	for sc := range r.declaredSchedules() {
+		if sc.App == hubOwner && sc.Gen > f.Generation {
+			return nil, fmt.Errorf("%s has generation %d, but the site has applied generation %d: %w", file.Name, f.Generation, sc.Gen, store.ErrConflict)
+		}
+	}
+	return q, nil
+}
+
+// PauseHubSchedules pauses the schedules that a site received from its hub.
+func (r *Reconciler) PauseHubSchedules(ctx context.Context) error {
+	inCode := r.cfg.InCode().ids()
+	for sc := range r.declaredSchedules() {
+		if sc.App != hubOwner || sc.Paused || inCode[sc.ID] {
+			continue
+		}
+		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: sc.ID, Paused: true}})
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return fmt.Errorf("pause schedule %q: %w", sc.ID, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+// Package sitestatus defines the status that a site sends to its hub, and derives the hub's
+// health problems from it. A status is a complete snapshot, so a lost one needs no recovery.
+package sitestatus
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// MaxBytes limits an encoded [Status].
+const MaxBytes = 64 << 10
+
+// A Status is a site's description of itself. Its JSON form is part of the protocol.
+type Status struct {
+	File        string           `json:"file,omitzero"`
+	FileVersion string           `json:"file_version,omitzero"`
+	Problems    []health.Problem `json:"problems,omitempty"`
+	Schedules   []Schedule       `json:"schedules,omitempty"`
+	Omitted     int              `json:"omitted,omitzero"` // schedules
+}
+
+// A Schedule has the fields of scheduler.SiteSchedule.
+type Schedule struct {
+	ID          string `json:"id"`
+	Paused      bool   `json:"paused,omitzero"`
+	Runs        uint64 `json:"runs,omitzero"`
+	Failed      uint64 `json:"failed,omitzero"`
+	LastOutcome string `json:"outcome,omitzero"`
+	LastFailure int64  `json:"failure,omitzero"` // ns on the site's wall clock
+	LastError   string `json:"error,omitzero"`
+
+	Alert bool `json:"alert,omitzero"` // the hub must report the last failure, even after a success
+}
+
+// Encode returns s as JSON, without the trailing problems and schedules that do not fit.
+func (s Status) Encode() []byte {
+	const headerBytes = 2 << 10
+	var used int
+	s.Problems, used = truncate(s.Problems, MaxBytes/4)
+	kept, _ := truncate(s.Schedules, MaxBytes-headerBytes-used)
+	s.Omitted += len(s.Schedules) - len(kept)
+	s.Schedules = kept
+
+	data, _ := json.Marshal(s) // encoding cannot fail
+	return data
+}
+
+// truncate returns the longest prefix of list whose JSON fits in limit bytes, and its size.
+func truncate[T any](list []T, limit int) (_ []T, size int) {
+	for i := range list {
+		data, _ := json.Marshal(list[i]) // encoding cannot fail
+		if size+len(data)+1 > limit {
+			return list[:i], size
+		}
+		size += len(data) + 1
+	}
+	return list, size
+}
+
+// Decode returns the status in data, or nil if data is empty. Errors: [store.ErrInvalid].
+func Decode(data []byte) (s *Status, _ error) {
+	if len(data) > MaxBytes {
+		return nil, fmt.Errorf("site status of %d bytes is larger than %d: %w", len(data), MaxBytes, store.ErrInvalid)
+	}
+	if err := json.Unmarshal(data, &s); err != nil && len(data) > 0 {
+		return nil, fmt.Errorf("decode site status: %v: %w", err, store.ErrInvalid)
+	}
+	return s, nil
+}
+
+// A Report is a site's latest contact with the hub.
+type Report struct {
+	Session     uint64        `json:"session"`
+	Received    time.Time     `json:"received"`
+	ClockOffset time.Duration `json:"clock_offset"`
+	Status      *Status       `json:"status"` // immutable; nil in an update that leaves it unchanged
+}
+
+// hubProblems converts a site's problems to the hub's. A schedule has one problem, whose
+// identity is the same before and after it recovers, so that it causes one notification.
+func (s *Status) hubProblems(site string) (failures, others []health.Problem) {
+	failing := make(map[string]bool)
+	for _, p := range s.Problems {
+		if p.Is(health.ScheduleFailed) {
+			failing[p.Subject] = true
+			failures = append(failures, health.SiteScheduleFailing.New(site+"/"+p.Subject, site, p.Reason))
+			continue
+		}
+		subject := site + "/" + p.Kind
+		if p.Subject != "" {
+			subject += "/" + p.Subject
+		}
+		others = append(others, health.SiteProblem.New(subject, site, p.Reason))
+	}
+
+	for _, sc := range s.Schedules {
+		if sc.Alert && !failing[sc.ID] {
+			failures = append(failures, health.SiteScheduleFailed.New(site+"/"+sc.ID, sc.ID, site, formatTime(time.Unix(0, sc.LastFailure)), sc.LastError))
+		}
+	}
+	return failures, others
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") }

@@ -1,0 +1,155 @@
+package sitestatus
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/health"
+)
+
+const (
+	maxSilence = 10 * time.Minute
+	refusalTTL = 2 * time.Minute // the site retries every few seconds
+)
+
+// A Table holds the reports that a hub's leader has received during its term. It is safe
+// for concurrent use.
+type Table struct {
+	created time.Time
+
+	mu       sync.Mutex
+	entries  map[uint64]entry   // by session
+	refusals map[string]Refusal // by the subject of their problem
+}
+
+type entry struct {
+	Report
+	updated          time.Time // unlike Received, on the monotonic clock
+	failures, others []health.Problem
+}
+
+// A Refusal describes a site that the hub has rejected.
+type Refusal struct {
+	Site    string `json:"site"`
+	Reason  string `json:"reason"`
+	Text    string `json:"text"`
+	Session uint64 `json:"session"` // the name's owner, whose removal ends the problem; may be 0
+
+	updated time.Time
+}
+
+// A Site describes a site's session.
+type Site struct {
+	Name      string
+	Connected bool
+	Idle      time.Duration // since its last replicated command
+}
+
+// NewTable returns an empty table. Silence counts from now, so the hub's own downtime
+// raises no alert.
+func NewTable() *Table {
+	return &Table{created: time.Now(), entries: make(map[uint64]entry), refusals: make(map[string]Refusal)}
+}
+
+// Put stores a site's report. It returns false if the site must resend its status.
+func (t *Table) Put(site string, r Report) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e, ok := t.entries[r.Session]
+	switch {
+	case r.Status != nil:
+		e.failures, e.others = r.Status.hubProblems(site)
+	case ok:
+		r.Status = e.Status
+	default:
+		return false
+	}
+	e.Report = r
+	e.updated = time.Now()
+	t.entries[r.Session] = e
+	return true
+}
+
+// Refuse records r.
+func (t *Table) Refuse(r Refusal) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r.updated = time.Now()
+	t.refusals[r.Site+"/"+r.Reason] = r
+}
+
+// Reports returns the reports of those sessions that have one.
+func (t *Table) Reports(sessions []uint64) (reports []Report) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, id := range sessions {
+		if e, ok := t.entries[id]; ok {
+			reports = append(reports, e.Report)
+		}
+	}
+	return reports
+}
+
+// A Summary is the health of all sites.
+type Summary struct {
+	Problems []health.Problem
+	Counts   map[string]int // sites by state: connected, disconnected, silent or refused
+
+	unreported []string // sites without a report
+}
+
+// Summarize evaluates the hub's sites, given by session, and deletes the reports of others.
+func (t *Table) Summarize(sites map[uint64]Site) Summary {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.entries, func(id uint64, _ entry) bool { return sites[id].Name == "" })
+	maps.DeleteFunc(t.refusals, func(_ string, r Refusal) bool {
+		return time.Since(r.updated) > refusalTTL || r.Session != 0 && sites[r.Session].Name == ""
+	})
+	if len(sites)+len(t.refusals) == 0 {
+		return Summary{}
+	}
+
+	s := Summary{Counts: map[string]int{"connected": 0, "disconnected": 0, "silent": 0, "refused": len(t.refusals)}}
+	var silent, refused, failures, others []health.Problem
+	for id, site := range sites {
+		e, ok := t.entries[id]
+		if !ok {
+			e.updated = t.created
+			s.unreported = append(s.unreported, site.Name)
+		}
+		failures = append(failures, e.failures...)
+		others = append(others, e.others...)
+
+		switch {
+		case site.Connected:
+			s.Counts["connected"]++
+		case min(time.Since(e.updated), site.Idle) < maxSilence:
+			s.Counts["disconnected"]++
+		default:
+			s.Counts["silent"]++
+			silent = append(silent, health.SiteSilent.New(site.Name, site.Name, formatTime(e.updated)))
+		}
+	}
+	for subject, r := range t.refusals {
+		refused = append(refused, health.SiteRefused.New(subject, r.Site, r.Text))
+	}
+
+	s.Problems = slices.Concat(
+		health.Summarize(silent, health.MoreSilentSites), health.Summarize(refused, health.MoreRefusedSites),
+		health.Summarize(failures, health.MoreSiteFailures), health.Summarize(others, health.MoreSiteProblems),
+	)
+	return s
+}
+
+// Undetermined reports whether p, which an earlier leader may have raised, concerns a site
+// that has not reported to this one. The absence of p then does not imply a recovery.
+func (s *Summary) Undetermined(p health.Problem) bool {
+	if resource, _ := p.About(); resource != health.Site {
+		return false
+	}
+	return slices.ContainsFunc(s.unreported, func(site string) bool { return strings.HasPrefix(p.Subject+"/", site+"/") })
+}

@@ -1,0 +1,92 @@
+package site
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
+)
+
+const (
+	statusInterval = 5 * time.Second  // between checks for a change of status
+	pollInterval   = 15 * time.Second // between requests while there is no change
+
+	// statusCostFactor limits a large site to spending 1/20 of its time on its status.
+	statusCostFactor = 20
+)
+
+// A SyncRequest delivers a site's status, and requests its schedule file.
+type SyncRequest struct {
+	Session     Session
+	Status      []byte // see package sitestatus; nil if unchanged
+	ClockOffset time.Duration
+	FileVersion string
+}
+
+// A SyncResponse is the result of a [SyncRequest].
+type SyncResponse struct {
+	Resend bool // the hub's leader lacks the status
+	File   File
+}
+
+// sync exchanges the status and schedule file until ctx is done. Its errors become health
+// problems, since ending the connection would stop delegated runs too.
+func (c *connection) sync(ctx context.Context) error {
+	select {
+	case <-c.synced:
+	case <-ctx.Done():
+		return nil
+	}
+
+	var status, acknowledged []byte
+	var nextStatus, nextPoll time.Time
+	var countErr, syncErr error
+	for {
+		began := time.Now()
+		if !began.Before(nextStatus) {
+			countErr = c.failures.update(ctx)
+			first := status == nil // the first scan covers the whole outage
+			status = collectStatus(c.Node, c.failures.record.Schedules).Encode()
+			if !first {
+				nextStatus = began.Add(statusCostFactor * time.Since(began))
+			}
+		}
+		if !bytes.Equal(status, acknowledged) || !began.Before(nextPoll) {
+			acknowledged, syncErr = c.exchange(ctx, status, acknowledged)
+			nextPoll = began.Add(pollInterval)
+		}
+		c.health.set(ctx, health.HubSyncFailed, "", errors.Join(countErr, syncErr))
+
+		if !clock.Sleep(ctx, statusInterval) {
+			return nil
+		}
+		if acknowledged != nil {
+			c.failures.ageAlerts(statusInterval)
+		}
+	}
+}
+
+// exchange makes one request. It returns the status that the hub now has, or nil if unknown.
+func (c *connection) exchange(ctx context.Context, status, acknowledged []byte) ([]byte, error) {
+	q := &SyncRequest{Session: c.session, ClockOffset: -time.Duration(c.offset.Load()), FileVersion: c.files.received.Version}
+	if !bytes.Equal(status, acknowledged) {
+		q.Status = status
+	}
+	res, err := c.Transport.Sync(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+
+	err = c.files.apply(ctx, res.File, c.profile().Defaults)
+	changed := c.health.set(ctx, health.HubSchedulesRejected, "", err)
+	if changed && err != nil {
+		c.Node.Logger().Error("cannot apply the hub's schedule file", keySite, c.Node.Site(), keyError, err)
+	}
+	if res.Resend {
+		return nil, nil
+	}
+	return status, nil
+}

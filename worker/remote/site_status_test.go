@@ -1,0 +1,234 @@
+package remote_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/sdk/metric"
+	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+)
+
+// status returns the status of the hub's only site.
+func (f *fleetFixture) status() *scheduler.SiteStatus {
+	f.Helper()
+	workers, err := f.hub.Workers(f.Context())
+	apitest.NoError(f.T, err)
+	for _, w := range workers {
+		if w.Site != nil {
+			return w.Site
+		}
+	}
+	f.Fatal("the hub has no site")
+	return nil
+}
+
+// wantCounts compares the site's only schedule with the calls of its handler.
+func (f *fleetFixture) wantCounts(outcome string) {
+	f.Helper()
+	got := f.status().Schedules
+	if len(got) != 1 || got[0].LastFailure.IsZero() {
+		f.Fatalf("got schedules %+v, want one that has failed", got)
+	}
+	apitest.WantEqual(f.T, "schedule", got[0], scheduler.SiteSchedule{
+		ID: "a", Runs: f.runs.Load(), Failed: f.failures.Load(), LastOutcome: outcome, LastFailure: got[0].LastFailure, LastError: "out of paper",
+	})
+}
+
+// A fleetInbox is a webhook's transport that records its notifications.
+type fleetInbox struct{ apitest.LineRecorder }
+
+func (in *fleetInbox) RoundTrip(r *http.Request) (*http.Response, error) {
+	var n console.Notification
+	err := json.NewDecoder(r.Body).Decode(&n)
+	in.Add("%s: %s", n.Status, n.Alert.Title)
+	if strings.Contains(n.Alert.Text, "out of paper") {
+		in.Add("the error was sent despite OmitOutput")
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, err
+}
+
+func (in *fleetInbox) option() scheduler.Option {
+	return console.WithWebhook(console.Webhook{URL: "http://inbox.invalid", Transport: in, OmitOutput: true})
+}
+
+func TestLongSiteStatus_NotifiesOnceOfFailureDuringOutage(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox fleetInbox
+		hubDir, dir := scheduler.WithDataDir(f.TempDir()), f.TempDir()
+		f.startHub(hubDir, inbox.option())
+		f.write("default.yaml", fleetFile("a"))
+		site := f.startSite("berlin", dir)
+		f.wantSchedules(site, "a")
+		apitest.WantEqual(f.T, "before the first run", f.status().Schedules, []scheduler.SiteSchedule{{ID: "a"}})
+
+		f.cut()
+		f.broken.Store(true)
+		time.Sleep(2 * time.Minute)
+		f.wantProblems(site, "hub_unreachable")
+		f.broken.Store(false)
+		apitest.Shutdown(f.T, site)
+		site = f.startSite("berlin", dir)
+		time.Sleep(time.Minute)
+		f.net.Heal()
+		time.Sleep(15 * time.Second)
+		f.wantCounts("succeeded")
+		f.wantProblems(site)
+		time.Sleep(time.Minute)
+		apitest.WantLines(f.T, "after the outage", inbox.Take(), "firing: Site berlin/a failed")
+
+		apitest.Shutdown(f.T, site)
+		f.startHub(hubDir, inbox.option())
+		time.Sleep(2 * time.Minute)
+		f.startSite("berlin", dir)
+		time.Sleep(17 * time.Minute)
+		f.wantCounts("succeeded")
+		apitest.WantLines(f.T, "after restarts", inbox.Take(), "resolved: Site berlin/a failed")
+	})
+}
+
+func TestLongSiteStatus_SilenceExcludesHubDowntime(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox fleetInbox
+		hubDir, dir := scheduler.WithDataDir(f.TempDir()), f.TempDir()
+		f.startHub(hubDir)
+		site := f.startSite("berlin", dir)
+		time.Sleep(time.Second)
+		apitest.Shutdown(f.T, site)
+		apitest.Shutdown(f.T, f.hub)
+		time.Sleep(time.Hour)
+
+		reader := metric.NewManualReader()
+		f.startHub(hubDir, inbox.option(), scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(reader))))
+		time.Sleep(9 * time.Minute)
+		f.wantProblems(f.hub)
+		time.Sleep(2 * time.Minute)
+		f.wantProblems(f.hub, "site_silent berlin")
+		apitest.WantEqual(f.T, "gauge", f.gauge(reader), map[string]float64{"connected": 0, "disconnected": 0, "silent": 1, "refused": 0})
+
+		f.startHub(hubDir, inbox.option())
+		time.Sleep(12 * time.Minute)
+		apitest.WantLines(f.T, "while silent", inbox.Take(), "firing: Site berlin is silent")
+		f.startSite("berlin", dir)
+		time.Sleep(time.Minute)
+		apitest.WantLines(f.T, "afterward", inbox.Take(), "resolved: Site berlin is silent")
+	})
+}
+
+func (f *fleetFixture) gauge(reader metric.Reader) map[string]float64 {
+	var all metricdata.ResourceMetrics
+	apitest.NoError(f.T, reader.Collect(f.Context(), &all))
+	byState := make(map[string]float64)
+	for _, m := range all.ScopeMetrics[0].Metrics {
+		if m.Name == "escapement.sites" {
+			for _, p := range m.Data.(metricdata.Gauge[float64]).DataPoints {
+				state, _ := p.Attributes.Value("state")
+				byState[state.AsString()] = p.Value
+			}
+		}
+	}
+	return byState
+}
+
+func TestLongSiteStatus_AddsNothingToHubLog(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		other := f.start()
+		f.write("default.yaml", fleetFile("a"))
+		f.wantSchedules(f.startSite("berlin", f.TempDir(), apitest.WithClock(apitest.ClockAt(time.Now().Add(time.Hour)))), "a")
+		extraEntries := func() uint64 { return f.hub.Health(f.Context()).Applied - other.Health(f.Context()).Applied }
+		before := extraEntries()
+
+		f.broken.Store(true)
+		time.Sleep(3 * time.Minute)
+		f.wantCounts("failed")
+		f.wantProblems(f.hub, "site_schedule_failed berlin/a")
+		apitest.WantEqual(f.T, "log entries", extraEntries(), before)
+		apitest.WantEqual(f.T, "clock offset", f.status().ClockOffset.Round(time.Second), time.Hour)
+	})
+}
+
+func TestLongSiteStatus_NamesWipedSiteUntilRemoval(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		site := f.startSite("berlin", f.TempDir())
+		time.Sleep(time.Second)
+		apitest.Shutdown(f.T, site)
+		site = f.startSite("berlin", f.TempDir())
+		time.Sleep(fleetSyncTime)
+		f.wantProblems(f.hub, "site_refused berlin/name_taken")
+		f.wantProblems(site, "hub_refused name_taken")
+
+		apitest.NoError(f.T, f.hub.RemoveSite(f.Context(), "berlin"))
+		time.Sleep(fleetSyncTime)
+		f.wantProblems(f.hub)
+		f.wantProblems(site)
+	})
+}
+
+func TestLongSiteStatus_SurvivesHubElection(t *testing.T) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
+		f := fleetOn(w.T, w.Net)
+		f.serve(w.Nodes[w.Followers()[0]])
+		f.write("default.yaml", fleetFile("a"))
+		f.broken.Store(true)
+		site := f.startSite("berlin", f.TempDir())
+		defer apitest.Shutdown(f.T, site)
+		time.Sleep(80 * time.Second)
+		f.wantCounts("failed")
+
+		w.Kill(w.Leader())
+		time.Sleep(30 * time.Second)
+		for _, f.hub = range w.Nodes {
+			f.wantCounts("failed")
+			f.wantProblems(f.hub, "site_schedule_failed berlin/a")
+		}
+	})
+}
+
+func TestLongSiteStatus_SurvivesSiteElection(t *testing.T) {
+	fixture := sync.OnceValue(func() *fleetFixture { // the network must be created inside the bubble
+		return &fleetFixture{net: sim.NewNetwork(1, sim.LinkConfig{}), dir: t.TempDir(), stopHub: func() {}}
+	})
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return fixture().siteOptions("berlin") }, func(w *apitest.SimCluster) {
+		f := fixture()
+		f.T = w.T
+		f.write("default.yaml", fleetFile("a"))
+		f.serve(apitest.Start(f.T))
+		f.broken.Store(true)
+		time.Sleep(80 * time.Second)
+		f.wantCounts("failed")
+
+		w.Kill(w.Leader())
+		f.remove("default.yaml")
+		time.Sleep(time.Minute)
+		f.wantCounts("failed")
+		for _, site := range w.Nodes {
+			f.wantProblems(site, "hub_schedules_rejected")
+		}
+	})
+}
+
+func TestSiteStatus_FitsSizeLimit(t *testing.T) {
+	var status sitestatus.Status
+	for i := range 1000 {
+		status.Schedules = append(status.Schedules, sitestatus.Schedule{ID: fmt.Sprint(i), LastError: strings.Repeat("<", 100)})
+	}
+	got, err := sitestatus.Decode(status.Encode())
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, "schedules", got.Schedules, status.Schedules[:1000-got.Omitted])
+
+	for _, data := range []string{"{", "{}" + strings.Repeat(" ", sitestatus.MaxBytes)} {
+		apitest.WantErr(t, "invalid status", apitest.ErrOf(sitestatus.Decode([]byte(data))), scheduler.ErrInvalid)
+	}
+}
