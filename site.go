@@ -14,7 +14,7 @@ import (
 // SiteStatus is a site's latest report to its hub. Only the hub's leader keeps it, in memory,
 // so it is zero after a restart or election until the site reconnects.
 type SiteStatus struct {
-	LastSeen    time.Time       `json:"last_seen,omitzero"`    // a connected site reports every 15 seconds
+	LastSeen    time.Time       `json:"last_seen,omitzero"`    // a connected site reports every 5 to 60 seconds
 	ClockOffset time.Duration   `json:"clock_offset,omitzero"` // ns by which its clock is ahead of the hub's
 	File        string          `json:"file,omitzero"`         // the hub's schedule file that it last applied
 	FileVersion string          `json:"file_version,omitzero"` // the first 16 hex digits of that file's SHA-256

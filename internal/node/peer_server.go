@@ -77,7 +77,7 @@ type peerResponse struct {
 	Connected    bool                      `json:"connected,omitempty"`
 	Logged       []store.RunID             `json:"logged,omitempty"`
 
-	SiteUpdated  bool                `json:"site_updated,omitempty"`
+	SitePoll     time.Duration       `json:"site_poll,omitempty"`
 	SiteReports  []sitestatus.Report `json:"site_reports,omitempty"`
 	SiteProblems []health.Problem    `json:"site_problems,omitempty"` // with Trouble
 }
@@ -159,7 +159,7 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 		res.SiteProblems = p.sites.problems()
 	}
 	if req.SiteUpdate != nil {
-		res.SiteUpdated = p.sites.apply(req.SiteUpdate)
+		res.SitePoll = p.sites.apply(req.SiteUpdate)
 	}
 	if req.SiteReports != nil {
 		res.SiteReports = p.sites.localReports(req.SiteReports)

@@ -43,24 +43,24 @@ func (m *SiteMonitor) lead(ctx context.Context) {
 // SetLinkCheck sets the source of a site's link problems. check must not block.
 func (m *SiteMonitor) SetLinkCheck(check func() []health.Problem) { m.link.Store(&check) }
 
-// Update sends u to the leader, and reports whether it was stored.
-func (m *SiteMonitor) Update(ctx context.Context, u *SiteUpdate) (stored bool, _ error) {
+// Update sends u to the leader. For a report, it returns the result of [sitestatus.Table.Put].
+func (m *SiteMonitor) Update(ctx context.Context, u *SiteUpdate) (time.Duration, error) {
 	if m.replica.Raft().Leading() {
 		return m.apply(u), nil
 	}
 	res, err := m.peers.request(ctx, "", peerRequest{SiteUpdate: u})
-	return res.SiteUpdated, nodeerr.CallError(err)
+	return res.SitePoll, nodeerr.CallError(err)
 }
 
-func (m *SiteMonitor) apply(u *SiteUpdate) bool {
-	table := m.table.Load()
-	if table == nil {
-		return false
-	}
-	if u.Refusal != nil {
+func (m *SiteMonitor) apply(u *SiteUpdate) time.Duration {
+	switch table := m.table.Load(); {
+	case table == nil:
+	case u.Refusal != nil:
 		table.Refuse(*u.Refusal)
+	case u.Report != nil:
+		return table.Put(u.Site, *u.Report)
 	}
-	return u.Report == nil || table.Put(u.Site, *u.Report)
+	return 0
 }
 
 // Reports returns the reports of the sites among workers, by session. It omits those that

@@ -111,7 +111,7 @@ func (h *Hub) Sync(ctx context.Context, site string, q *SyncRequest) (SyncRespon
 		return SyncResponse{}, err
 	}
 	report := &sitestatus.Report{Session: q.Session.ID, Received: h.node.Replica.Clock().Now().UTC(), ClockOffset: q.ClockOffset, Status: status}
-	stored, err := h.node.Sites.Update(ctx, &node.SiteUpdate{Site: site, Report: report})
+	interval, err := h.node.Sites.Update(ctx, &node.SiteUpdate{Site: site, Report: report})
 	if err != nil {
 		return SyncResponse{}, err
 	}
@@ -120,7 +120,7 @@ func (h *Hub) Sync(ctx context.Context, site string, q *SyncRequest) (SyncRespon
 	if err != nil {
 		file = File{Error: err.Error()}
 	}
-	return SyncResponse{Resend: !stored, File: file}, ctx.Err()
+	return SyncResponse{Resend: interval == 0, PollInterval: interval, File: file}, ctx.Err()
 }
 
 // keepDefaultLabels replaces the labels in a site's task defaults, which select among its

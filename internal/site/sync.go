@@ -11,8 +11,7 @@ import (
 )
 
 const (
-	statusInterval = 5 * time.Second  // between checks for a change of status
-	pollInterval   = 15 * time.Second // between requests while there is no change
+	statusInterval = 5 * time.Second // between checks for a change of status
 
 	// statusCostFactor limits a large site to spending 1/20 of its time on its status.
 	statusCostFactor = 20
@@ -28,8 +27,9 @@ type SyncRequest struct {
 
 // A SyncResponse is the result of a [SyncRequest].
 type SyncResponse struct {
-	Resend bool // the hub's leader lacks the status
-	File   File
+	Resend       bool          // the hub's leader lacks the status
+	PollInterval time.Duration // until the next request, unless the status changes
+	File         File
 }
 
 // sync exchanges the status and schedule file until ctx is done. Its errors become health
@@ -55,8 +55,9 @@ func (c *connection) sync(ctx context.Context) error {
 			}
 		}
 		if !bytes.Equal(status, acknowledged) || !began.Before(nextPoll) {
-			acknowledged, syncErr = c.exchange(ctx, status, acknowledged)
-			nextPoll = began.Add(pollInterval)
+			var interval time.Duration
+			acknowledged, interval, syncErr = c.exchange(ctx, status, acknowledged)
+			nextPoll = began.Add(interval)
 		}
 		c.health.set(ctx, health.HubSyncFailed, "", errors.Join(countErr, syncErr))
 
@@ -69,15 +70,16 @@ func (c *connection) sync(ctx context.Context) error {
 	}
 }
 
-// exchange makes one request. It returns the status that the hub now has, or nil if unknown.
-func (c *connection) exchange(ctx context.Context, status, acknowledged []byte) ([]byte, error) {
+// exchange makes one request. It returns the status that the hub now has, or nil if
+// unknown, and the poll interval.
+func (c *connection) exchange(ctx context.Context, status, acknowledged []byte) ([]byte, time.Duration, error) {
 	q := &SyncRequest{Session: c.session, ClockOffset: -time.Duration(c.offset.Load()), FileVersion: c.files.received.Version}
 	if !bytes.Equal(status, acknowledged) {
 		q.Status = status
 	}
 	res, err := c.Transport.Sync(ctx, q)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 
 	err = c.files.apply(ctx, res.File, c.profile().Defaults)
@@ -86,7 +88,7 @@ func (c *connection) exchange(ctx context.Context, status, acknowledged []byte) 
 		c.Node.Logger().Error("cannot apply the hub's schedule file", keySite, c.Node.Site(), keyError, err)
 	}
 	if res.Resend {
-		return nil, nil
+		return nil, 0, nil
 	}
-	return status, nil
+	return status, res.PollInterval, nil
 }

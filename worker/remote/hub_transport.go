@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -80,5 +81,5 @@ func (t hubTransport) Sync(ctx context.Context, q *site.SyncRequest) (site.SyncR
 	timeout := uploadTimeout(req) + transferTime(schedfile.MaxBytes) // a broken link cancels ctx sooner
 	_, err := t.worker.client.nodes.invoke(ctx, timeout, pb.Sites_SyncSite_FullMethodName, req, res)
 	file := site.File{Name: res.FileName, Version: res.FileVersion, Data: res.FileData, Error: res.FileError}
-	return site.SyncResponse{Resend: res.Resend, File: file}, err
+	return site.SyncResponse{Resend: res.Resend, PollInterval: time.Duration(res.PollInterval), File: file}, err
 }

@@ -232,3 +232,15 @@ func TestSiteStatus_FitsSizeLimit(t *testing.T) {
 		apitest.WantErr(t, "invalid status", apitest.ErrOf(sitestatus.Decode([]byte(data))), scheduler.ErrInvalid)
 	}
 }
+
+func TestSiteStatus_PollsLargeHubLessOften(t *testing.T) {
+	table := sitestatus.NewTable()
+	apitest.WantEqual(t, "without a status", table.Put("site", sitestatus.Report{}), 0)
+	var intervals []time.Duration
+	for session := range uint64(2000) {
+		intervals = append(intervals, table.Put("site", sitestatus.Report{Session: session, Status: new(sitestatus.Status)}))
+	}
+	for sites, want := range map[int]time.Duration{1: 15 * time.Second, 500: 30 * time.Second, 2000: time.Minute} {
+		apitest.WantEqual(t, fmt.Sprint(sites, " sites"), intervals[sites-1], want)
+	}
+}

@@ -120,5 +120,8 @@ func (s sitesServer) SyncSite(ctx context.Context, q *pb.SyncSiteRequest) (*pb.S
 		return nil, statusOf(err)
 	}
 	f := res.File
-	return &pb.SyncSiteResponse{Resend: res.Resend, FileName: f.Name, FileVersion: f.Version, FileData: f.Data, FileError: f.Error}, nil
+	return &pb.SyncSiteResponse{
+		Resend: res.Resend, PollInterval: int64(res.PollInterval),
+		FileName: f.Name, FileVersion: f.Version, FileData: f.Data, FileError: f.Error,
+	}, nil
 }

@@ -13,6 +13,11 @@ import (
 const (
 	maxSilence = 10 * time.Minute
 	refusalTTL = 2 * time.Minute // the site retries every few seconds
+
+	// Idle sites poll less often at a large hub, which then gets one request per pollSpacing.
+	minPollInterval = 15 * time.Second
+	maxPollInterval = time.Minute
+	pollSpacing     = 60 * time.Millisecond
 )
 
 // A Table holds the reports that a hub's leader has received during its term. It is safe
@@ -54,8 +59,8 @@ func NewTable() *Table {
 	return &Table{created: time.Now(), entries: make(map[uint64]entry), refusals: make(map[string]Refusal)}
 }
 
-// Put stores a site's report. It returns false if the site must resend its status.
-func (t *Table) Put(site string, r Report) bool {
+// Put stores a site's report and returns its poll interval, or 0 if it must resend its status.
+func (t *Table) Put(site string, r Report) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e, ok := t.entries[r.Session]
@@ -65,12 +70,12 @@ func (t *Table) Put(site string, r Report) bool {
 	case ok:
 		r.Status = e.Status
 	default:
-		return false
+		return 0
 	}
 	e.Report = r
 	e.updated = time.Now()
 	t.entries[r.Session] = e
-	return true
+	return min(max(time.Duration(len(t.entries))*pollSpacing, minPollInterval), maxPollInterval)
 }
 
 // Refuse records r.

@@ -47,7 +47,8 @@ class SyncSiteResponse(_Message):
     file_version: _b.str
     file_data: _b.bytes
     file_error: _b.str
-    def __init__(self, *, resend: _b.bool = ..., file_name: _b.str = ..., file_version: _b.str = ..., file_data: _b.bytes = ..., file_error: _b.str = ...) -> None: ...
+    poll_interval: _b.int
+    def __init__(self, *, resend: _b.bool = ..., file_name: _b.str = ..., file_version: _b.str = ..., file_data: _b.bytes = ..., file_error: _b.str = ..., poll_interval: _b.int = ...) -> None: ...
 
 class OpenSiteRequest(_Message):
     worker: OpenRequest

@@ -619,8 +619,9 @@ type SyncSiteResponse struct {
 	Resend        bool                   `protobuf:"varint,1,opt,name=resend,proto3" json:"resend,omitempty"`                    // the leader has no status of the site
 	FileName      string                 `protobuf:"bytes,2,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"` // empty if there is no file
 	FileVersion   string                 `protobuf:"bytes,3,opt,name=file_version,json=fileVersion,proto3" json:"file_version,omitempty"`
-	FileData      []byte                 `protobuf:"bytes,4,opt,name=file_data,json=fileData,proto3" json:"file_data,omitempty"`    // empty if the site has this version
-	FileError     string                 `protobuf:"bytes,5,opt,name=file_error,json=fileError,proto3" json:"file_error,omitempty"` // why the file cannot be served
+	FileData      []byte                 `protobuf:"bytes,4,opt,name=file_data,json=fileData,proto3" json:"file_data,omitempty"`              // empty if the site has this version
+	FileError     string                 `protobuf:"bytes,5,opt,name=file_error,json=fileError,proto3" json:"file_error,omitempty"`           // why the file cannot be served
+	PollInterval  int64                  `protobuf:"varint,6,opt,name=poll_interval,json=pollInterval,proto3" json:"poll_interval,omitempty"` // ns until the next call, unless the status changes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -688,6 +689,13 @@ func (x *SyncSiteResponse) GetFileError() string {
 		return x.FileError
 	}
 	return ""
+}
+
+func (x *SyncSiteResponse) GetPollInterval() int64 {
+	if x != nil {
+		return x.PollInterval
+	}
+	return 0
 }
 
 type OpenSiteRequest struct {
@@ -5354,14 +5362,15 @@ const file_workers_proto_rawDesc = "" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x16\n" +
 	"\x06status\x18\x03 \x01(\fR\x06status\x12!\n" +
 	"\fclock_offset\x18\x04 \x01(\x03R\vclockOffset\x12!\n" +
-	"\ffile_version\x18\x05 \x01(\tR\vfileVersion\"\xa6\x01\n" +
+	"\ffile_version\x18\x05 \x01(\tR\vfileVersion\"\xcb\x01\n" +
 	"\x10SyncSiteResponse\x12\x16\n" +
 	"\x06resend\x18\x01 \x01(\bR\x06resend\x12\x1b\n" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12!\n" +
 	"\ffile_version\x18\x03 \x01(\tR\vfileVersion\x12\x1b\n" +
 	"\tfile_data\x18\x04 \x01(\fR\bfileData\x12\x1d\n" +
 	"\n" +
-	"file_error\x18\x05 \x01(\tR\tfileError\"\xab\x01\n" +
+	"file_error\x18\x05 \x01(\tR\tfileError\x12#\n" +
+	"\rpoll_interval\x18\x06 \x01(\x03R\fpollInterval\"\xab\x01\n" +
 	"\x0fOpenSiteRequest\x122\n" +
 	"\x06worker\x18\x01 \x01(\v2\x1a.escapement.v1.OpenRequestR\x06worker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x14\n" +
