@@ -15,14 +15,11 @@ import (
 )
 
 // raftAutopilot maintains the cluster from the leader. It records member metadata,
-// promotes caught-up nodes, demotes observers, removes dead nodes, and transfers
-// leadership when the local disk or clock is faulty.
+// promotes caught-up nodes, removes dead ones, and transfers leadership when the
+// local disk or clock is faulty.
 type raftAutopilot struct {
 	*Node
 	inst *raftInstance
-
-	demotable      raft.ServerID // the next observer to demote, if any
-	demotableSince time.Time
 }
 
 const autopilotInterval = 500 * time.Millisecond
@@ -62,7 +59,7 @@ func (a *raftAutopilot) reconcile(ctx context.Context) error {
 		}
 	}
 	a.logContactChanges(members)
-	return errors.Join(a.promote(ctx, meta, members), a.demoteObserver(ctx, meta), a.removeDead(ctx, a.inst.members()), a.checkClock(ctx, members))
+	return errors.Join(a.promote(ctx, meta, members), a.removeDead(ctx, members), a.checkClock(ctx, members))
 }
 
 // pendingUpdate returns a command that brings the replicated cluster metadata up to
@@ -158,52 +155,6 @@ func (a *raftAutopilot) promote(ctx context.Context, meta *store.Meta, members r
 	return nil
 }
 
-// demoteObserver demotes at most one voter that has restarted with [Config.Observer].
-func (a *raftAutopilot) demoteObserver(ctx context.Context, meta *store.Meta) error {
-	observer, successor := a.planDemotion(meta, a.inst.members())
-	if observer.ID != a.demotable {
-		a.demotable = observer.ID
-		a.demotableSince = time.Now()
-	}
-	// A stopped voter counts as reachable until its last status report expires.
-	if observer.ID == "" || time.Since(a.demotableSince) <= contactTimeout {
-		return nil
-	}
-
-	if string(observer.ID) == a.cfg.ID {
-		return a.transferLeadership(ctx, successor) // which then demotes this node
-	}
-	err := a.inst.await(ctx, func() raft.Future { return a.inst.raft.DemoteVoter(observer.ID, 0, membershipTimeout) })
-	if err != nil {
-		return fmt.Errorf("demote node %q: %w", observer.ID, err)
-	}
-	a.log.Info("observer demoted to non-voter", keyPeer, observer.ID)
-	return nil
-}
-
-// planDemotion returns a voting observer that the quorum does not need, and a regular
-// voter that can lead. It returns zero values unless both exist.
-func (a *raftAutopilot) planDemotion(meta *store.Meta, members raft.Configuration) (observer, successor raft.Server) {
-	for _, s := range members.Servers {
-		id := string(s.ID)
-		status, reported := a.peerStatuses.recent(id)
-		reachable := reported || id == a.cfg.ID
-		switch {
-		case s.Suffrage != raft.Voter || !reachable:
-		case a.currentRecord(id, meta).Observer:
-			observer = s
-		case !status.DiskFails:
-			successor = s
-		}
-	}
-
-	reachable, voters := a.membership.countReachableVoters(members, string(observer.ID))
-	if observer.ID == "" || successor.ID == "" || 2*reachable <= voters {
-		return raft.Server{}, raft.Server{}
-	}
-	return observer, successor
-}
-
 // removeDead removes at most one node that has been unreachable for longer than
 // the [Config.RemoveDead] timeout.
 func (a *raftAutopilot) removeDead(ctx context.Context, members raft.Configuration) error {
@@ -263,15 +214,11 @@ func (a *raftAutopilot) checkDisk(ctx context.Context, members raft.Configuratio
 			continue
 		}
 		a.log.Warn("storage is failing; transferring leadership", keyPeer, s.ID)
-		return a.transferLeadership(ctx, s)
-	}
-	return nil
-}
-
-func (a *raftAutopilot) transferLeadership(ctx context.Context, to raft.Server) error {
-	err := a.inst.await(ctx, func() raft.Future { return a.inst.raft.LeadershipTransferToServer(to.ID, to.Address) })
-	if err != nil {
-		return fmt.Errorf("transfer leadership to node %q: %w", to.ID, err)
+		err := a.inst.await(ctx, func() raft.Future { return a.inst.raft.LeadershipTransferToServer(s.ID, s.Address) })
+		if err != nil {
+			return fmt.Errorf("transfer leadership to node %q: %w", s.ID, err)
+		}
+		return nil
 	}
 	return nil
 }

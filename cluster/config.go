@@ -58,8 +58,8 @@ type Config struct {
 	Secret string
 
 	// Observer makes the node a permanent non-voter: it replicates the state but
-	// never leads. A voter that restarts with it is demoted once the other voters
-	// have a quorum.
+	// never leads. Set it from the node's first start: a voter that restarts with it
+	// keeps its vote until it is removed, and reports a health problem.
 	Observer bool
 
 	// RemoveDead is how long a node may be unreachable before the leader removes

@@ -70,7 +70,7 @@ func (t *peerStatusTracker) caughtUp(id string, log *logSizeEstimator) bool {
 type Member struct {
 	ID       string
 	Address  string // "" if unknown
-	Voter    bool   // promotion is committed; always false for an observer
+	Voter    bool   // promotion is committed; an observer is never promoted
 	Observer bool
 	Leader   bool
 

@@ -281,7 +281,7 @@ func (s *raftSupervisor) startLeaderWork(inst *raftInstance) (end func()) {
 	n.peerStatuses.reset() // reports from an earlier term are stale
 	var work sync.WaitGroup
 	work.Go(func() { n.commits.run(ctx, inst) })
-	work.Go(func() { (&raftAutopilot{Node: n, inst: inst}).run(ctx) })
+	work.Go(func() { (&raftAutopilot{n, inst}).run(ctx) })
 	return func() {
 		cancel()
 		work.Wait()

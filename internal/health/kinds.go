@@ -19,6 +19,7 @@ var (
 	ClockUnverified  = define("clock_unverified", Info, Self, message.ClockUnverified)
 	ClockOffset      = define("clock_offset", Warning, Peer, message.ClockOffset)
 	NodeUnreachable  = define("node_unreachable", Warning, Peer, message.NodeUnreachable)
+	ObserverVotes    = define("observer_votes", Warning, Self, message.ObserverVotes)
 )
 
 // Storage and backpressure.

@@ -31,6 +31,7 @@ const (
 	NodesReachable        = "%d of %d nodes reachable"
 	NodeUnreachable       = "node %q has been unreachable since %s"
 	QuorumAtRisk          = "one more node failure will lose quorum"
+	ObserverVotes         = "this observer once ran as a voter, and the quorum still depends on it; unset the observer option, or remove the node while it is running and start it with an empty data directory"
 	ClockSkewed           = "this node's clock is out of sync with the other nodes"
 	ClockOffset           = "the clock of node %q differs from the leader's by %v: check its time synchronization (NTP)"
 	ClockUnverified       = "run expiry and age-based history cleanup are on hold after the restart until the system clock is verified (automatic, usually within ten minutes)"

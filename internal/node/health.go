@@ -79,7 +79,7 @@ func (n *Node) Health() Health {
 		h.Problems = append(h.Problems, shedding.New(r.resource, r.reason))
 	}
 	members := n.Replica.Raft().Members()
-	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), unreachableVoters(members))
+	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), votingObserver(members, h.Node), unreachableVoters(members))
 	if n.cfg.Undeclared != nil {
 		h.Problems = append(h.Problems, n.cfg.Undeclared()...)
 	}
@@ -133,6 +133,17 @@ func blockingProblems(st cluster.Status) (problems []health.Problem) {
 		problems = append(problems, health.ClockSkewed.New(""))
 	}
 	return problems
+}
+
+// votingObserver reports that the node self restarted as an observer after its promotion.
+// It is not demoted, because the other voters alone may tolerate fewer failures.
+func votingObserver(members []cluster.Member, self string) []health.Problem {
+	for _, m := range members {
+		if m.ID == self && m.Observer && m.Voter {
+			return []health.Problem{health.ObserverVotes.New("")}
+		}
+	}
+	return nil
 }
 
 // unreachableVoters reports voters out of contact with the leader, and any risk to

@@ -66,35 +66,37 @@ func (c *observerCluster) wantVoters(want ...string) {
 	apitest.WantLines(c.t, "voters", got, want...)
 }
 
-func TestLongObserver_IsDemotedAfterStartAsVoter(t *testing.T) {
-	runObserverCluster(t, []string{"a"}, func(c *observerCluster) {
+func (c *observerCluster) wantReported(id string, want bool) {
+	c.t.Helper()
+	var got bool
+	for _, p := range c.nodes[id].Health(c.t.Context()).Problems {
+		got = got || p.Kind == "observer_votes"
+	}
+	apitest.WantEqual(c.t, "observer_votes on "+id, got, want)
+}
+
+func TestLongObserver_ReportsVoteUntilRemoved(t *testing.T) {
+	runObserverCluster(t, []string{"a", "b"}, func(c *observerCluster) {
+		c.wantReported("b", false)
 		c.restart("b", true)
-		c.wantVoters("a")
-		c.restart("b", false)
 		c.wantVoters("a", "b")
+		c.wantReported("b", true)
+
+		apitest.NoError(c.t, c.nodes["a"].RemoveNode(apitest.Context(c.t), "b"))
+		_ = c.nodes["b"].Shutdown(c.t.Context()) // may report the removal
+		delete(c.nodes, "b")
+		c.dir = c.t.TempDir()
 		c.restart("b", true)
 		c.wantVoters("a")
-
-		apitest.NoError(c.t, c.nodes["b"].Shutdown(c.t.Context()))
-		c.wantVoters("a")
+		c.wantReported("b", false)
 	})
 }
 
-func TestLongObserver_VotesWhileQuorumNeedsIt(t *testing.T) {
+func TestLongObserver_RestartKeepsFaultTolerance(t *testing.T) {
 	runObserverCluster(t, []string{"a", "b", "c"}, func(c *observerCluster) {
-		apitest.NoError(c.t, c.nodes["c"].Shutdown(c.t.Context()))
-		c.restart("b", true)
+		c.restart("c", true)
 		c.wantVoters("a", "b", "c")
-		c.restart("c", false)
-		c.wantVoters("a", "c")
-	})
-}
-
-func TestLongObserver_LeadsUntilAnotherNodeVotes(t *testing.T) {
-	runObserverCluster(t, []string{"a"}, func(c *observerCluster) {
-		c.restart("a", true)
-		c.wantVoters("a")
-		c.restart("b", false)
-		c.wantVoters("b")
+		apitest.NoError(c.t, c.nodes["b"].Shutdown(c.t.Context()))
+		c.wantVoters("a", "b", "c")
 	})
 }

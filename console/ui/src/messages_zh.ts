@@ -364,6 +364,7 @@ export const messagesZh: Record<MessageID, string> = {
   LeaderUnreachable: '无法连接领导者：{a}',
   NodesReachable: '{b} 个节点中有 {a} 个可达',
   NodeUnreachable: '节点 {a} 自 {b} 起失联',
+  ObserverVotes: '此观察者曾作为投票节点运行，多数派仍依赖它；请取消观察者选项，或在它运行时移除该节点，再用空数据目录启动',
   QuorumAtRisk: '再有一个节点故障，集群将失去多数派',
   ClockSkewed: '本机时钟与其他节点不一致',
   ClockUnverified: '重启后，运行过期和按时间清理历史暂缓至系统时钟确认之后（自动完成，通常在十分钟内）',

@@ -15,6 +15,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'clock_unverified': 'ClockUnverified',
   'clock_offset': 'ClockOffset',
   'node_unreachable': 'NodeUnreachable',
+  'observer_votes': 'ObserverVotes',
   'disk_unwritable': 'DiskUnwritable',
   'database_corrupt': 'DatabaseCorrupt',
   'history_corrupt': 'HistoryCorrupt',
