@@ -175,7 +175,7 @@ func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Confi
 	}
 
 	err := load(ctx)
-	if err != nil && source.HasFallback() {
+	if err != nil && ctx.Err() == nil && source.HasFallback() {
 		err = service.AwaitCommands(ctx, cfg, log, load)
 	}
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {

@@ -45,8 +45,8 @@ func retryLoad(ctx context.Context, log *slog.Logger, load func(context.Context)
 	var logged string
 	for {
 		err := load(ctx)
-		if err == nil {
-			return nil
+		if err == nil || ctx.Err() != nil {
+			return err
 		}
 		if err.Error() != logged {
 			log.Error("commands file rejected; waiting for a valid one", keyError, err)
