@@ -4,8 +4,8 @@ import (
 	"slices"
 )
 
-// Legacy marks a state that is still being migrated from the first release (commit
-// a39920b), and holds the metadata that only that release uses.
+// Legacy marks a state that is still being migrated from the first release (version
+// 0.1.0), and holds the metadata that only that release uses.
 //
 // An upgraded node may still have to apply log entries from the first release, and
 // how many differs between nodes. To keep replicas identical, migration has two phases:

@@ -1,6 +1,6 @@
 package store
 
-// legacyCommandHandler applies commands as the first release (commit a39920b) did;
+// legacyCommandHandler applies commands as the first release (0.1.0) did;
 // see [Legacy]. It implements the rules that have changed since and delegates the others.
 //
 // These rules are frozen, including their defects and strings. Any deviation

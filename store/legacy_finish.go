@@ -14,7 +14,7 @@ import (
 func (h legacyCommandHandler) finishMigration() {
 	h.meta.Legacy = nil
 	h.meta.Dropped = 0
-	// a39920b did not record what retention dropped. Assume that any decided tick
+	// 0.1.0 did not record what retention dropped. Assume that any decided tick
 	// without a ledger row may have run, so that a backfill does not repeat it.
 	h.meta.Pruned = h.meta.Wall
 
@@ -24,7 +24,7 @@ func (h legacyCommandHandler) finishMigration() {
 	h.runTable.recent.pages = nil
 	h.meta.Forgotten = h.meta.Index - 1
 
-	// a39920b kept the start deadline of a run that had started, and ignored it.
+	// 0.1.0 kept the start deadline of a run that had started, and ignored it.
 	for r := range h.LiveRuns() { // runs are independent, so order does not matter
 		if r.Attempt > 0 && r.More != nil && r.More.ExpireAt != 0 {
 			n := r.mutableCopy()
@@ -97,7 +97,7 @@ func (h legacyCommandHandler) createManualRuns(n *Schedule) {
 	for _, w := range n.Waiting {
 		if w.Kind == WaitManual {
 			if h.runTable.LiveRun(w.Run) != nil {
-				continue // a39920b also dropped a start whose ID was in use
+				continue // 0.1.0 also dropped a start whose ID was in use
 			}
 			r := h.runCreator.newRun(n, RunNow{Run: w.Run})
 			r.Due = Never

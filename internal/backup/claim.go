@@ -182,7 +182,7 @@ func (c *claim) isIntact() bool {
 
 func (c *claim) release() { _ = c.file.Close() } // nothing was written
 
-// isClaimed reports whether a process holds a node's claim. Release 9bc8fd90 locks the record.
+// isClaimed reports whether a process holds a node's claim. Release 0.5.0 locks the record.
 func isClaimed(dir, node string) bool {
 	return isLocked(lockPath(dir, node)) || isLocked(claimPath(dir, node))
 }

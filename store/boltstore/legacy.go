@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// This file decodes the layout of commit a39920b.
+// This file decodes the layout of release 0.1.0.
 
 // postLegacyBuckets are the buckets that the legacy layout lacks. Both layouts
 // have the same version numbers, so nothing else distinguishes them.

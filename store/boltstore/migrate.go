@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A database from the first release (commit a39920b) is migrated in place. This is the first
+// A database from the first release (0.1.0) is migrated in place. This is the first
 // phase described at [store.Legacy]. One transaction on open converts the header and the small
 // records. Runs and events are converted when they are read, until a [conversion] has
 // rewritten them in the background.

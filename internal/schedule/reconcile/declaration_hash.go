@@ -22,7 +22,7 @@ func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	return sum
 }
 
-// legacySum hashes a schedule definition the way the first release (a39920b) did.
+// legacySum hashes a schedule definition the way the first release (0.1.0) did.
 func legacySum(sc *store.Schedule, canary *store.Canary) uint64 {
 	spec := sc.Spec.Copy()
 	spec.Zone = ""
