@@ -112,7 +112,7 @@ def test_enqueue_many_is_one_repeatable_request(node, client):
 
     first = node.next("Enqueue")
     assert [node.next("Enqueue"), node.next("Enqueue")] == [first, first]
-    assert [(run.input.rstrip(), run.unique) for run in first.runs] == [(b"1", "a"), (b'"<"', "")]
+    assert [(run.input, run.unique) for run in first.runs] == [(b"1", "a"), (b'"<"', "")]
     assert json.loads(first.runs[1].options) == {"heartbeat_timeout": "2000000000ns"}
 
 

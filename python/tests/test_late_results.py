@@ -70,7 +70,7 @@ def test_result_of_lost_lease_is_delivered_before_credit(node, serve, outage, wh
 
     outage.end()
     request = node.next("Report")
-    assert (request.session, request.reports[0].result.rstrip()) == (1, b'"paid"')
+    assert (request.session, request.reports[0].result) == (1, b'"paid"')
     assert stream.credits.get(timeout=HANG).any > 0
 
 
@@ -115,7 +115,7 @@ def test_result_and_name_survive_a_shutdown(node, serve, outage, tmp_path, monke
     outage.end()
     serve(print, directory=tmp_path / "new")
     assert node.next("Open").name == worker.name
-    assert node.requests["Report"].get_nowait().reports[0].result.rstrip() == b'"paid"'
+    assert node.requests["Report"].get_nowait().reports[0].result == b'"paid"'
     assert os.listdir(tmp_path / "new") == ["name"]
 
 

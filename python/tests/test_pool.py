@@ -285,7 +285,7 @@ def test_rejected_report_spares_its_batch():
 
     class Connection:
         def call(self, _method, request, response, _check):
-            results = [report.result.rstrip() for report in request.reports]
+            results = [report.result for report in request.reports]
             if b"never" in results:
                 raise Error("message too large", "resource_exhausted")
             if b"bad" in results:

@@ -63,7 +63,7 @@ def test_report_is_repeated_unchanged(node, serve):
     serve(lambda _: "done")
     node.next("Work").assign(1)
     first = node.report()
-    assert first.result.rstrip() == b'"done"'
+    assert first.result == b'"done"'
     assert [node.report(), node.report()] == [first, first]
 
 
@@ -156,7 +156,7 @@ def test_canceling_run_async_drains(node, monkeypatch):
             await running
 
     asyncio.run(main())
-    assert node.report().result.rstrip() == b'"finished"'
+    assert node.report().result == b'"finished"'
     assert node.next("Close").session == 1
 
 
@@ -167,11 +167,7 @@ def test_enqueue_repeats_its_run_id(node):
     first = node.next("Enqueue")
     assert node.next("Enqueue") == first
     (run,) = first.runs
-    assert (run.id.hex(), run.input.rstrip(), run.delay) == (
-        run_id.replace("-", ""),
-        b'{"n":1}',
-        1.5e9,
-    )
+    assert (run.id.hex(), run.input, run.delay) == (run_id.replace("-", ""), b'{"n":1}', 1.5e9)
 
 
 def test_rejection_after_lost_response_is_unknown(node):

@@ -1,13 +1,18 @@
-"""Values of generated types arrive unchanged or raise an error, as inputs and as results."""
+"""Values of generated types arrive unchanged or raise an error, as inputs and as results.
+
+Plain JSON has no tag, so a union may convert it instead, with a warning.
+"""
 
 import collections.abc
 import dataclasses
 import enum
 import itertools
+import logging
 import os
 import typing
 from datetime import date, datetime, timedelta, timezone
 from typing import Annotated, Any, Generic, Literal, NamedTuple, TypeVar
+from unittest import mock
 from uuid import UUID
 
 import hypothesis
@@ -17,7 +22,7 @@ from hypothesis import strategies as st
 from typing_extensions import TypeAliasType, TypedDict
 
 import escapement
-from escapement import _invoker, _payload, _pydantic, _types
+from escapement import _invoker, _payload, _pydantic, _tags, _types
 from escapement.testing import run_task
 
 T = TypeVar("T")
@@ -151,28 +156,41 @@ def cases(depth):
 )
 @hypothesis.given(st.integers(1, 3).flatmap(cases), st.data())
 def test_round_trip(case, data):
+    for value in data.draw(st.lists(case.values, min_size=3, max_size=3)):
+        if _tags.is_plain(value):
+            check_plain(case.annotation, value)
+            check_tagged(tuple[case.annotation], (value,))
+        else:
+            check_tagged(case.annotation, value)
+
+
+def check_plain(annotation, value):
+    _types._cached_shape.cache_clear()  # a union warns only once
+    with mock.patch.object(logging.getLogger("escapement"), "warning") as warning:
+        received = _types.read(_types.shape_of(annotation), _payload.dumps_input(value), "input")
+    assert received == value or "fits several members" in str(warning.call_args)
+
+
+def check_tagged(annotation, value):
     worker, received = escapement.Worker("127.0.0.1:1"), []
 
     @worker.task("task", typed=True)
-    def handler(value: case.annotation):
+    def handler(value: annotation):
         received.append(value)
 
-    shape = _types.shape_of(case.annotation)
-    for value in data.draw(st.lists(case.values, min_size=3, max_size=3)):
-        result = _invoker.encode_result(value)
-        if is_refused(value):
-            assert "z=" in repr(value)  # pydantic omits this field of a subclass
-            with pytest.raises(ValueError, match="subclass"):
-                _types.read(shape, result, "result")
-            continue
-        if has_invalid_model(value):
-            with pytest.raises((TypeError, ValueError)):
-                run_task(worker, "task", value)
-            with pytest.raises((TypeError, ValueError)):
-                _types.read(shape, result, "result")
-            continue
+    shape, result = _types.shape_of(annotation), _invoker.encode_result(value)
+    if is_refused(value):
+        assert "z=" in repr(value)  # pydantic omits this field of a subclass
+        with pytest.raises(ValueError, match="subclass"):
+            _types.read(shape, result, "result")
+    elif has_invalid_model(value):
+        with pytest.raises((TypeError, ValueError)):
+            run_task(worker, "task", value)
+        with pytest.raises((TypeError, ValueError)):
+            _types.read(shape, result, "result")
+    else:
         run_task(worker, "task", value)
-        assert received.pop() == value
+        assert received == [value]
         assert _types.read(shape, result, "result") == value
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import enum
 import functools
@@ -122,7 +123,7 @@ def test_annotation_alone_converts_nothing(node, serve, caplog):
 
     serve(handler)
     node.next("Work").assign(1, input=b'{"id":5}')
-    assert json.loads(node.report().result) == 5
+    assert node.report().result == b"5"
     assert "typed=True" in caplog.text
 
 
@@ -233,16 +234,20 @@ def test_arrives_unchanged_without_a_warning(annotation, value, caplog):
 @pytest.mark.parametrize(
     ("annotation", "value", "want", "warnings"),
     [
-        (datetime | str, "2030-01-02T12:00:00.5Z", NOON, 0),
+        (datetime | str, "2030-01-02T12:00:00.5Z", NOON, 1),
         (UUID | str | None, ID.hex, ID.hex, 0),
-        (Pause | dict[str, int], {"job": 1}, Pause(1), 0),
+        (Pause | dict[str, int], {"job": 1}, Pause(1), 1),
+        (dict[str, int] | Pause, {"job": 1}, {"job": 1}, 0),
+        (Order | dict, {"id": str(ID)}, Order(ID), 1),
+        (Pause | dict, {"job": 1, "new": 2}, {"job": 1, "new": 2}, 0),
+        (Size | str, "s", Size.SMALL, 1),
         (Pause | Resume, {"job": 1}, Pause(1), 1),
     ],
 )
 def test_untagged_value_is_the_first_member_that_fits(annotation, value, want, warnings, caplog):
     _types._cached_shape.cache_clear()
     for _ in range(2):
-        assert send_untagged(annotation, value) == want
+        assert send(annotation, value) == want
     assert len(caplog.records) == warnings
 
 
@@ -266,6 +271,9 @@ Reference = pydantic.RootModel[UUID | str]
 Side = enum.Enum("Side", {"SOUTH": "s"})
 Event1, Event2 = define("v1", "Event"), define("v2", "Event")
 Urgent = define("jobs", "Urgent", bases=(Pause,))
+Shirt = define("shop", "Shirt", ("id", UUID), ("size", Size | str))
+NamedPause = define("jobs", "NamedPause", ("job", str))
+OtherSize = enum.Enum("Size", {"SMALL": "s"}, module="client")
 
 
 @pytest.mark.parametrize(
@@ -285,7 +293,7 @@ Urgent = define("jobs", "Urgent", bases=(Pause,))
 )
 def test_tag_selects_among_values_with_the_same_json(annotation, values, caplog):
     for value in values:
-        assert send(annotation, value) == value
+        assert send(tuple[annotation], (value,)) == (value,)
         assert json.loads(_payload.dumps_input(value)) == json.loads(_payload.dumps(value))
     assert not caplog.records
 
@@ -298,6 +306,11 @@ def test_tag_selects_among_values_with_the_same_json(annotation, values, caplog)
         (Pause | Resume, define("client", "Resume", "job", "new")(1, 2), Resume(1)),
         (TimedPause | Pause, define("old", "TimedPause", "job")(1), Pause(1)),
         (Page[Order], Page(item=define("old", "Order", "id")(ID)), Page(item=Order(ID))),
+        (Shirt, {"id": ID, "size": "s"}, Shirt(ID, Size.SMALL)),
+        (Shirt, define("client", "Top", "id", "size")(ID, "s"), Shirt(ID, Size.SMALL)),
+        (TimedPause | Pause, define("client", "Pause", "job", "seconds")(1, 2), TimedPause(1, 2)),
+        (Pause | NamedPause, define("client", "Pause", "job")("a"), NamedPause("a")),
+        (Page[set[Size | int]], Page(item={OtherSize.SMALL}), Page(item={Size.SMALL})),
         (list[str], (ID,), [str(ID)]),
         (dict[str, Any], {"a": (Pause(1),)}, {"a": [{"job": 1}]}),
     ],
@@ -308,10 +321,32 @@ def test_type_outside_the_annotation_is_converted(annotation, value, want):
 
 @pytest.mark.parametrize("annotation", [Pause, Pause | dict, Resume | Pause | None])
 @pytest.mark.parametrize("name", ["Unknown", "Pause"])
-def test_subclass_must_be_imported(annotation, name):
+def test_unknown_subclass_is_its_base_unless_a_field_is_lost(annotation, name, caplog):
+    _types._cached_shape.cache_clear()
     base = define(__name__, "Pause", "job")  # as another process defines it
+    for _ in range(2):
+        assert send(annotation, define("client", name, bases=(base,))(1)) == Pause(1)
+    assert len(caplog.records) == 1
+
+    urgent = define("jobs", "Urgent", bases=(base,))
+    assert send(annotation, define("client", name, bases=(urgent,))(1)) == Urgent(1)
     with pytest.raises(ValueError, match=f"subclass client.{name}; import it"):
-        send(annotation, define("client", name, bases=(base,))(1))
+        send(annotation, define("client", name, "seconds", bases=(base,))(1, 2))
+
+
+def test_unknown_subclass_of_a_model():
+    base = pydantic.create_model("PauseModel", job=(int, ...))
+    assert send(PauseModel, pydantic.create_model("Own", __base__=base)(job=1)) == PauseModel(job=1)
+    with pytest.raises(ValueError, match="import it"):
+        send(PauseModel, pydantic.create_model("Own", __base__=base, cents=(int, 5))(job=1))
+
+
+def test_subclass_with_its_own_constructor_is_its_base():
+    class PauseFirst(Pause):
+        def __init__(self):
+            super().__init__(1)
+
+    assert send(Pause, PauseFirst()) == Pause(1)
 
 
 def test_dict_in_a_model_keeps_its_keys():
@@ -477,15 +512,44 @@ def test_tags_reach_the_handler_and_the_caller(node, serve, codec):
 
 
 def test_tags_do_not_lower_the_size_limit(node, serve):
-    node.faults["Enqueue"].append((grpc.StatusCode.INVALID_ARGUMENT, "payload_too_large"))
+    too_large = (grpc.StatusCode.INVALID_ARGUMENT, "payload_too_large")
     with escapement.Client(node.address) as client:
-        client.enqueue("task", "x" * 998)
+        node.faults["Enqueue"].append(too_large)
+        client.enqueue("task", ("x" * 996,))
+        node.faults["Enqueue"].append(too_large)
+        with pytest.raises(escapement.Error):  # it has no tag, so it is sent only once
+            client.enqueue("task", "x" * 999)
     first, second = (node.next("Enqueue").runs[0] for _ in range(2))
     assert (second.id, len(second.input)) == (first.id, 1000)
 
-    serve(lambda value: value)
+    serve(lambda value: tuple(value))
     node.next("Work").assign(1, input=second.input)
     assert node.report().result == second.input
+
+
+@pytest.mark.parametrize("value", [None, 1, str(ID), {"a": [1.5, {}]}, collections.Counter("a")])
+def test_plain_json_has_no_trailer(value):
+    want = json.dumps(value, separators=(",", ":")).encode()
+    assert _payload.dumps_input(value) == _payload.dumps_result(value) == want
+
+
+def test_failure_to_tag_does_not_fail_a_result(caplog):
+    class Row(dict):
+        def values(self):
+            raise NotImplementedError
+
+    assert _payload.dumps_result(Row(a=1)) == b'{"a":1}'
+    assert "without its type tag" in caplog.text
+
+
+def test_unreadable_tag_is_ignored(caplog):
+    whole = _trailer.encode(["app.Resume"])
+    contents = [{}, [1], [["a"]], ["a", [], 1], ["a", {"job": 1}], ["a" * 20_000]]
+    trailers = [_trailer.encode(content) for content in (*contents, ["a", "b" * (8 << 20)])]
+    trailers += [whole[:end] + whole[-4:] for end in range(len(whole) - 4)]
+    for trailer in trailers:
+        assert _payload.tag_of(b"{}" + trailer) is None
+    assert len(caplog.records) == len(trailers)
 
 
 def test_worker_restores_the_tag_of_its_schedule(node):

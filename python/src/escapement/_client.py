@@ -278,7 +278,7 @@ class Client:
         try:
             return self._send_runs(runs, inputs, check)
         except Error as error:
-            if error.code != "payload_too_large":
+            if error.code != "payload_too_large" or not any(map(_trailer.of, inputs)):
                 raise
 
         # Type tags must not lower the limit on a value's size.

@@ -4,12 +4,15 @@ import base64
 import dataclasses
 import enum
 import json
+import logging
 import uuid
 from datetime import date
 from typing import Any, Protocol
 
 from . import _pydantic, _tags, _trailer
 from ._errors import Error
+
+_logger = logging.getLogger("escapement")
 
 # Marks codec output. JSON encoders never escape "$", so user data cannot match.
 _SEALED = rb'"\u0024codec:'
@@ -51,7 +54,7 @@ def dumps(value: object) -> bytes:
 
 
 def dumps_input(value: object) -> bytes:
-    """Return value as JSON with its type tag. Raise ValueError if a model loses data."""
+    """Return value as JSON with any type tag. Raise ValueError if a model loses data."""
     return _dumps_tagged(value, _tags.INPUT)
 
 
@@ -62,15 +65,29 @@ def dumps_result(value: object) -> bytes:
 
 def _dumps_tagged(value: object, tagger: _tags.Tagger) -> bytes:
     data = dumps(value)
+    if _tags.is_plain(value):
+        return data
+
     try:
-        return data if value is None else data + _trailer.encode(tagger.tag(value))
-    except RecursionError:  # too deep for a typed reader as well
+        tag = tagger.tag(value)
+        return data + _trailer.encode(tag) if tag else data
+    except _tags.DataLoss:
+        raise
+    except Exception as error:  # the value is too deep, or its own code failed
+        _logger.warning("sending a value without its type tag: %s", type(error).__name__)
         return data
 
 
 def tag_of(plain: bytes) -> _tags.Tag | None:
-    """Return a payload's type tag, or None if another producer wrote it."""
-    return [] if plain in (b"", b"null") else _trailer.decode(plain)
+    """Return a payload's type tag, if it has a valid one."""
+    if not _trailer.of(plain):
+        return None
+
+    tag: _tags.Tag = _trailer.decode(plain)
+    if not _tags.is_valid(tag):
+        _logger.warning("ignoring an unreadable type tag")
+        return None
+    return tag
 
 
 def loads(plain: bytes) -> Any:

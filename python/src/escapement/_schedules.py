@@ -7,7 +7,7 @@ import threading
 from collections.abc import Mapping
 from typing import Any
 
-from . import _options, _payload
+from . import _options, _payload, _trailer
 from . import _pb as pb
 from ._blocking import Check, Closed, sleep, spawn
 from ._connection import Backoff, Call, Connection, logger
@@ -53,8 +53,8 @@ class Schedules:
 
     def with_tag(self, name: str, plain: bytes) -> bytes:
         """Restore the type tag of a scheduled run's input, which a schedule does not store."""
-        declared = self._inputs.get(name)
-        if declared and _payload.loads(declared) == _payload.loads(plain):
+        declared = self._inputs.get(name, b"")
+        if _trailer.of(declared) and _payload.loads(declared) == _payload.loads(plain):
             return declared
         return plain
 

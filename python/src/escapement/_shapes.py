@@ -43,7 +43,8 @@ class Unrestorable(ValueError):
     """The annotation allows the type that was sent, but the value cannot be read as it."""
 
 
-_CONVERSION = 1 << 32  # exceeds any sum of the distances between names
+_BASE_CLASS = 1 << 32  # exceeds any sum of the distances between names
+_CONVERSION = 1 << 64
 
 
 @dataclasses.dataclass(slots=True)
@@ -270,11 +271,12 @@ class Extensible(Record, abc.ABC):
     def __init__(self, cls: Any, shape_of: Callable[[Any], Shape]) -> None:
         super().__init__(cls)
         self._shape_of = shape_of
+        self._warned = False
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
         found = reading.locate(self.cls)
         if found and found[1]:
-            return self._read_subclass(value, where, reading)
+            return self._read_subclass(found[1], value, where, reading)
         reading.produce(self.cls, where)
         if not found:
             return self.construct(value, where, reading)
@@ -283,7 +285,9 @@ class Extensible(Record, abc.ABC):
         try:
             return self.construct(value, where, dataclasses.replace(reading, tagged_only=False))
         except ValueError as error:
-            if isinstance(value, dict) and value.keys() != self.always_written:
+            other_fields = isinstance(value, dict) and value.keys() != self.always_written
+            other_module = found[0] > 0
+            if other_fields or other_module:
                 raise  # another member may be the sender's version of the class
             if reading.tagged_only or isinstance(error, Mismatch):
                 raise Unrestorable(str(error)) from None
@@ -293,28 +297,49 @@ class Extensible(Record, abc.ABC):
     def construct(self, value: Any, where: str, reading: Reading) -> Any:
         """Read a value as exactly this class."""
 
-    def _read_subclass(self, value: Any, where: str, reading: Reading) -> Any:
+    def _read_subclass(self, position: int, value: Any, where: str, reading: Reading) -> Any:
+        """Read the subclass that was sent, or else its nearest base if that loses no field."""
         assert reading.tag
-        problem = f"{where} was sent as the subclass {reading.tag[0].split()[0]}"
-        distances = {}
-        for cls in _subclasses(_pydantic.origin(self.cls)).values():
-            found = reading.locate(cls)
-            if found and not found[1]:
-                distances[cls] = found[0]
-        nearest = [cls for cls in distances if distances[cls] == min(distances.values())]
-        if len(nearest) != 1:
-            raise Unrestorable(f"{problem}; import it in this process")
+        sent = reading.tag[0].split(" ")[0]
+        problem = f"{where} was sent as the subclass {sent}"
 
-        try:
-            shape = self._shape_of(nearest[0])
-        except (NameError, TypeError) as error:
-            raise Unrestorable(f"{problem}: {error}") from None
-        before = len(reading.distances)
-        instance = shape.read(value, where, reading)
-        generic = _tags.is_generic(self.cls) or _tags.is_generic(nearest[0])
-        if generic and _CONVERSION in reading.distances[before:]:
-            raise Unrestorable(f"{problem}; add it to the annotation, with its type arguments")
+        shape = self._nearest_subclass(position, reading)
+        if shape:
+            before = len(reading.distances)
+            instance = shape.read(value, where, reading)
+            generic = _tags.is_generic(self.cls) or _tags.is_generic(type(instance))
+            if not generic or _CONVERSION not in reading.distances[before:]:
+                return instance
+            problem += "; add it to the annotation, with its type arguments"
+        else:
+            problem += "; import it in this process, and use supported types in it"
+
+        trial = Reading(reading.tag, reading.exact, in_union=reading.in_union)
+        instance = self.construct(value, where, trial)
+        keys = value if isinstance(value, dict) else ()
+        if not set(trial.ignored).isdisjoint(f"{where}.{key}" for key in keys):
+            raise Unrestorable(problem)
+
+        reading.ignored += trial.ignored
+        reading.distances += [*trial.distances, position * _BASE_CLASS]
+        if not self._warned:
+            self._warned = True
+            logging.getLogger("escapement").warning("reading a base class: %s", problem)
         return instance
+
+    def _nearest_subclass(self, before: int, reading: Reading) -> Shape | None:
+        """Return the first supported subclass that the tag names before a position."""
+        ranked: dict[tuple[int, int], list[Any]] = {}
+        for cls in _subclasses(_pydantic.origin(self.cls)).values():
+            distance, position = reading.locate(cls) or (0, before)
+            if position < before:
+                ranked.setdefault((position, distance), []).append(cls)
+
+        for _, classes in sorted(ranked.items()):
+            if len(classes) == 1:
+                with contextlib.suppress(NameError, TypeError):
+                    return self._shape_of(classes[0])
+        return None
 
 
 def _subclasses(base: Any) -> dict[str, Any]:
@@ -347,6 +372,9 @@ class Dataclass(Extensible):
 
         arguments, attributes = {}, {}
         parts = reading.items(value)
+        if reading.tag is not None and not reading.locate(self.cls):
+            # The sender had a dict or another class, so its strings may stand for any type.
+            parts = {name: part.with_tag(part.tag or None) for name, part in parts.items()}
         for name, shape in self.fields.items():
             if name not in value:
                 continue
@@ -445,7 +473,11 @@ class Delegated(Shape):
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
         result = _validate(self.annotation, value, where)
-        if _tags.MODEL_FIELD.tag(result) != reading.tag:
+        tag = _tags.MODEL_FIELD.tag(result)
+        if tag != reading.tag:
+            if _tags.without_modules(tag) == _tags.without_modules(reading.tag):
+                reading.distances.append(1)
+                return result
             if reading.tag is not None and _has_alternatives(self.annotation):
                 raise Unrestorable(f"{where} is ambiguous as {self.annotation!r}; use a list")
             reading.convert(where)
@@ -489,23 +521,21 @@ class Union(Shape):
                 return tagged[0]
             reading.convert(where)
 
-        for member in [NULL] if is_null else members:
-            exact = _read_exactly(member, value, where, reading)
-            if exact:
-                self._warn_if_ambiguous(member, value, where)
-                return exact[0]
-        reading.tolerate(where)
-        return _read_closest(members, value, where, reading)
+        if is_null:
+            return None
+        member, result = _read_untagged(members, value, where, reading)
+        self._warn_if_ambiguous(members[members.index(member) + 1 :], result, value, where)
+        return result
 
-    def _warn_if_ambiguous(self, chosen: Shape, value: Any, where: str) -> None:
-        if self._warned or not isinstance(chosen, Extensible):
+    def _warn_if_ambiguous(self, rivals: list[Shape], result: Any, value: Any, where: str) -> None:
+        if self._warned or _pydantic.equal(result, value):
             return
-        later = self.members[self.members.index(chosen) + 1 :]
-        rivals = (member for member in later if isinstance(member, Extensible))
-        if any(_read_exactly(rival, value, where, Reading()) for rival in rivals):
+        others = (other for r in rivals for other in _read_exactly(r, value, where, Reading()))
+        if not all(_pydantic.equal(result, other) for other in others):
             self._warned = True
             logging.getLogger("escapement").warning(
-                "%s fits several classes of %s and is read as the first; give each a Literal field",
+                "%s fits several members of %s and is read as the first; "
+                "list plain types first, or give each class a Literal field",
                 where,
                 self.name,
             )
@@ -517,7 +547,7 @@ def _read_tagged(members: list[Shape], value: Any, where: str, reading: Reading)
     for member in members:
         trial = Reading(reading.tag, tagged_only=True, in_union=True)
         try:
-            fits.append((member.read(value, where, trial), trial))
+            fits.append((member.read(value, where, trial), trial, member))
         except Unrestorable as error:
             failure = error
             continue
@@ -531,10 +561,35 @@ def _read_tagged(members: list[Shape], value: Any, where: str, reading: Reading)
         raise failure
     if not fits:
         return []
-    result, trial = fits[0]
+
+    result, trial, member = fits[0]
+    if trial.ignored and trial.distances:  # a namesake from another module, with fewer fields
+        earlier = members[: members.index(member)]
+        if any(_read_exactly(other, value, where, reading) for other in earlier):
+            return []
     reading.ignored += trial.ignored
     reading.distances += trial.distances
     return [result]
+
+
+def _read_untagged(
+    members: list[Shape], value: Any, where: str, reading: Reading
+) -> tuple[Shape, Any]:
+    """Select a member by the JSON alone, and return it with its instance."""
+    for i, member in enumerate(members):
+        exact = _read_exactly(member, value, where, reading)
+        if not exact:
+            continue
+
+        # An earlier class takes an object that only omits fields with defaults.
+        is_fallback = isinstance(value, dict) and (member is ANY or isinstance(member, Dictionary))
+        classes = [earlier for earlier in members[:i] if isinstance(earlier, Extensible)]
+        if is_fallback and classes:
+            return _read_closest([*classes, member], value, where, reading)
+        return member, exact[0]
+
+    reading.tolerate(where)
+    return _read_closest(members, value, where, reading)
 
 
 def _read_exactly(member: Shape, value: Any, where: str, reading: Reading) -> list[Any]:
@@ -545,13 +600,15 @@ def _read_exactly(member: Shape, value: Any, where: str, reading: Reading) -> li
         return []
 
 
-def _read_closest(members: list[Shape], value: Any, where: str, reading: Reading) -> Any:
-    """Read a value as the first of the members that ignores the fewest keys."""
+def _read_closest(
+    members: list[Shape], value: Any, where: str, reading: Reading
+) -> tuple[Shape, Any]:
+    """Return the first of the members that ignores the fewest keys, with its instance."""
     fits, failures = [], []
     for member in members:
         trial = Reading(reading.tag, in_union=True)
         try:
-            fits.append((member.read(value, where, trial), trial.ignored))
+            fits.append((member.read(value, where, trial), trial.ignored, member))
         except Exception as error:
             failures.append((member, error))
             continue
@@ -561,12 +618,12 @@ def _read_closest(members: list[Shape], value: Any, where: str, reading: Reading
         raise Mismatch("; or ".join(str(error) for _, error in failures), where)
 
     # An invalid field must not select a member that lacks the field.
-    result, ignored = min(fits, key=lambda fit: len(fit[1]))
+    result, ignored, chosen = min(fits, key=lambda fit: len(fit[1]))
     for member, failure in failures:
         if _caused_by(ignored, failure, member, where):
             raise failure
     reading.ignored += ignored
-    return result
+    return chosen, result
 
 
 def _caused_by(keys: list[str], failure: Exception, member: Shape, where: str) -> bool:

@@ -2,13 +2,14 @@
 
 A tag is stored in its payload's trailer, so this format is permanent:
 
-    []                      plain JSON throughout
+    []                      plain JSON throughout; such a payload has no trailer
     [name, tag, ...]        a type, and the tags of its items in order, unless all are plain
     [name, {field: tag}]    a model, and the fields whose types pydantic may not restore
     [name, path]            a model whose JSON lacks the data at path
 
 The name of a list or dict is empty. That of a program's class is its qualified name, followed
 by those of its bases. Names only select among classes that the reader already has.
+Readers ignore any other content, which leaves room for later formats.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ import enum
 import functools
 import itertools
 import operator
+import re
 import uuid
 from collections import deque
 from collections.abc import Iterable
@@ -29,6 +31,11 @@ from . import _pydantic
 Tag = list[Any]
 
 _SCALARS = (str, int, float, bool, type(None))
+_MAX_NAME = 16 << 10  # characters; locate caches names
+
+
+class DataLoss(ValueError):
+    """The JSON of an input would lack some of its data."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,7 +47,7 @@ class Tagger:
     with_keys: bool = False
 
     def tag(self, value: Any) -> Tag:
-        """Raise ValueError if an input has a model that loses data."""
+        """Raise DataLoss if an input has a model that loses data."""
         cls: Any = type(value)
         if cls in _SCALARS:
             return []
@@ -75,7 +82,7 @@ class Tagger:
 
         copy, lost = _pydantic.read_back(model, warn=self.is_input)
         if lost and self.is_input:
-            raise ValueError(
+            raise DataLoss(
                 f"{lost} would not arrive unchanged, as happens to a secret or a subclass; "
                 'if that is intended, pass model_dump(mode="json", by_alias=True)'
             )
@@ -97,6 +104,43 @@ class Tagger:
 
 
 INPUT, RESULT, MODEL_FIELD = Tagger(is_input=True), Tagger(), Tagger(in_model=True)
+
+
+def is_plain(value: Any) -> bool:
+    """Report whether an acyclic value has only JSON's own types. It is faster than tagging."""
+    pending = [value]
+    for item in pending:
+        cls = type(item)
+        if cls is dict:
+            pending += item.values()
+        elif cls is list:
+            pending += item
+        elif cls not in _SCALARS:
+            return False
+    return True
+
+
+def is_valid(content: Any) -> bool:
+    """Report whether the content of a trailer is a tag."""
+    pending = [content]
+    for tag in pending:
+        match tag:
+            case [str(name), *_] if len(name) > _MAX_NAME:
+                return False
+            case [] | [str(), str()]:
+                pass
+            case [str(), dict(fields)]:
+                pending += fields.values()
+            case [str(), *items]:
+                pending += items
+            case _:
+                return False
+    return True
+
+
+def without_modules(tag: Tag | None) -> str:
+    """Return a form of a tag that is the same wherever a program defines its classes."""
+    return " ".join(word.rpartition(".")[2] for word in re.split("[ ,']", repr(tag)))
 
 
 def is_misread(cls: Any, sent: Any, read: Any) -> bool:

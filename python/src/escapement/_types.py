@@ -14,7 +14,7 @@ from datetime import date, datetime
 from typing import Any
 
 from . import _annotations, _payload, _pydantic
-from ._shapes import Reading, Shape
+from ._shapes import ANY, Reading, Shape
 
 
 class _TypedHandler(functools.partial[Any]):
@@ -88,7 +88,8 @@ def _expects_conversion(handler: Callable[[Any], Any]) -> bool:
 
 def read(shape: Shape, plain: bytes, where: str) -> Any:
     """Convert a payload, or raise ValueError. where names it in errors."""
-    return shape.read(_payload.loads(plain), where, Reading(_payload.tag_of(plain)))
+    tag = None if shape is ANY else _payload.tag_of(plain)
+    return shape.read(_payload.loads(plain), where, Reading(tag))
 
 
 def shape_of(annotation: Any) -> Shape:

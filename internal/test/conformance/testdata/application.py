@@ -32,7 +32,7 @@ class Draft(Page):
     pass
 
 
-Content = Page | dict | list | tuple | datetime | str
+Content = dict | list | str | Page | tuple | datetime
 
 
 @worker.task("copy", typed=True, isolation="process")
@@ -65,6 +65,9 @@ def check(client):
         run_id = client.enqueue("copy", value)
         assert client.wait(run_id, result_type=Content) == value
         assert client.wait(run_id, timeout=0, result_type=Content) == value
+
+    untagged = client.enqueue("copy", (fills_limit[2:],))
+    assert client.wait(untagged) == [fills_limit[2:]]
 
     large = "<>" * 100_000
     ids = client.enqueue_many("stamp", [Page("a"), Page(large)])
