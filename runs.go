@@ -27,10 +27,12 @@ import (
 //   - is queued behind the handler's own run by [Queue].Ordered or [Debounce], or
 //   - cannot start because waiting handlers use up [Queue].MaxActive or KeyMaxActive.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
-	return s.await(ctx, id, true)
+	run, _, err := s.await(ctx, id, true)
+	return run, err
 }
 
-func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, error) {
+// await also returns the stored run.
+func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, *store.Run, error) {
 	ctx = callerContext(ctx, s)
 	err := s.checkAndSync(ctx)
 	var r *store.Run
@@ -38,12 +40,12 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, err
 		r, err = componentsOf(s).node.Runs.Await(ctx, store.RunID(id))
 	}
 	if err != nil {
-		return Run{}, opError(err, "wait for run %v", id)
+		return Run{}, nil, opError(err, "wait for run %v", id)
 	}
 	if options {
-		return withOptions(s.view(r), r), nil
+		return withOptions(s.view(r), r), r, nil
 	}
-	return s.view(r), nil
+	return s.view(r), r, nil
 }
 
 // Cancel cancels a run. A pending run never starts. A running handler's context is
@@ -288,13 +290,19 @@ func callFromStored(spec *store.Spec, n *store.NewRun) Call {
 // deleted run and [ErrCorrupt] for an unreadable record. For a deleted run of a
 // [Task.ContinueAsNew] chain, it returns the chain's last run while that is retained.
 func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
+	run, _, err := getRun(ctx, s, id)
+	return run, err
+}
+
+// getRun also returns the stored run.
+func getRun(ctx context.Context, s *Scheduler, id RunID) (Run, *store.Run, error) {
 	err := s.checkAndSyncRun(ctx, id)
 	var r *store.Run
 	if err == nil {
 		r, err = componentsOf(s).node.Runs.Resolve(ctx, store.RunID(id))
 	}
 	if err != nil {
-		return Run{}, opError(err, "get run %v", id)
+		return Run{}, nil, opError(err, "get run %v", id)
 	}
 
 	run := withOptions(s.view(r), r)
@@ -302,7 +310,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 		handler, _ := componentsOf(s).node.Runs.Progress(ctx, r)
 		run.mergeProgress(handler)
 	}
-	return run, nil
+	return run, r, nil
 }
 
 func (s *Scheduler) view(r *store.Run) Run {

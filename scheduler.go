@@ -323,6 +323,12 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		id, reply, err := sendUpdate(ctx, s, req.(SignalRequest), extensionsOf(s).SendRequest)
 		return store.RunID(id), reply, err
 	},
+	Get: func(ctx context.Context, s *Scheduler, id store.RunID) (Run, *store.Run, error) {
+		return getRun(ctx, s, RunID(id))
+	},
+	Await: func(ctx context.Context, s *Scheduler, id store.RunID) (Run, *store.Run, error) {
+		return s.await(ctx, RunID(id), true)
+	},
 	WithRawInput: withRawInput,
 	Task:         func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
 	Defaults:     func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },

@@ -258,7 +258,7 @@ func (f Future[Out]) resolved() (bool, error) { return f.value != nil, workflow.
 // replicated the run yet, it retries with a linearizable read.
 func awaitExisting(ctx context.Context, client Client, id RunID) (run Run, err error) {
 	if s, local := client.(*Scheduler); local {
-		run, err = s.await(ctx, id, false)
+		run, _, err = s.await(ctx, id, false)
 	} else {
 		run, err = client.Await(ctx, id)
 	}

@@ -37,6 +37,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// Task.With, it adds no escapes, so the input never grows.
 	WithRawInput func(c Call, input []byte) Call
 
+	// Get and Await also return the stored run, whose payloads have their trailers.
+	Get, Await func(ctx context.Context, s Scheduler, id store.RunID) (Run, *store.Run, error)
+
 	Reconciler func(Scheduler) *reconcile.Reconciler
 
 	// EncodeQueue and DecodeQueue convert to and from the JSON of a scheduler.Queue.

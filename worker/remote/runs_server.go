@@ -146,11 +146,7 @@ func (r runsServer) Get(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse,
 	}
 	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
 	defer cancel()
-	run, err := r.s.Get(ctx, scheduler.RunID(runID(q.Run)))
-	if err != nil {
-		return nil, statusOf(err)
-	}
-	return r.runResponse(&run)
+	return runResponse(root.Get(ctx, r.s, runID(q.Run)))
 }
 
 func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
@@ -159,32 +155,24 @@ func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunRespons
 	}
 	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
-	run, err := r.s.Await(node.WithWaiter(waiting, runID(q.Waiter), q.WaiterFence), scheduler.RunID(runID(q.Run)))
+	run, stored, err := root.Await(node.WithWaiter(waiting, runID(q.Waiter), q.WaiterFence), r.s, runID(q.Run))
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.RunResponse), nil // the client polls again
 	}
-	if err != nil {
-		return nil, statusOf(err)
-	}
-	return r.runResponse(&run)
+	return runResponse(run, stored, err)
 }
 
 // runResponse returns run as JSON, followed by the trailer of its stored result.
-func (r runsServer) runResponse(run *scheduler.Run) (*pb.RunResponse, error) {
-	data, err := json.Marshal(run)
+func runResponse(run scheduler.Run, stored *store.Run, err error) (*pb.RunResponse, error) {
+	var data []byte
+	if err == nil {
+		data, err = json.Marshal(run)
+	}
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	if len(run.Result) == 0 {
-		return &pb.RunResponse{Run: data}, nil
-	}
 
-	stored, err := r.node.Runs.Find(store.RunID(run.ID))
-	switch {
-	case errors.Is(err, store.ErrNotFound): // it expired after the first read
-	case err != nil:
-		return nil, statusOf(err)
-	case stored.More != nil:
+	if stored.More != nil {
 		data = append(data, trailer.Of(stored.More.Result)...)
 	}
 	return &pb.RunResponse{Run: data}, nil
