@@ -180,7 +180,7 @@ def check_tagged(annotation, value):
 
     shape, result = _types.shape_of(annotation), _invoker.encode_result(value)
     if is_refused(value):
-        assert "z=" in repr(value)  # pydantic omits this field of a subclass
+        assert "z=" in repr(value) or "Crate" in repr(value)  # subclasses with more fields
         with pytest.raises(ValueError, match="subclass"):
             _types.read(shape, result, "result")
     elif has_invalid_model(value):

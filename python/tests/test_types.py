@@ -241,6 +241,7 @@ def test_arrives_unchanged_without_a_warning(annotation, value, caplog):
         (Order | dict, {"id": str(ID)}, Order(ID), 1),
         (Pause | dict, {"job": 1, "new": 2}, {"job": 1, "new": 2}, 0),
         (Size | str, "s", Size.SMALL, 1),
+        (enum.Flag("Access", "READ WRITE") | int, 3, 3, 0),
         (Pause | Resume, {"job": 1}, Pause(1), 1),
     ],
 )
@@ -358,7 +359,7 @@ def test_alias_of_another_member_does_not_reset_a_field():
     total = define("app", "Total", ("due", date), ("Cents", int, 0), ("parts", None, None))
     model = pydantic.create_model("Bill", total=(total | Renamed, ...))
     value = model(total=total(NOON.date(), 5))
-    assert send(model, value) == value
+    assert send(model, value) == send_untagged(model, value) == value
 
 
 def test_typed_dict_does_not_hide_an_invalid_model():

@@ -51,6 +51,12 @@ def dump(model: Any) -> Any:
 
 
 def validate(cls: Any, value: Any) -> Any:
+    if renamer(cls).renames_in_union:  # the keys may be those of a member without aliases
+        with contextlib.suppress(TypeError, ValueError):
+            unrenamed = adapter(cls).validate_json(json.dumps(value))
+            if writes(unrenamed, value):
+                return unrenamed
+
     # Strict models parse only JSON text.
     return adapter(cls).validate_json(json.dumps(renamer(cls).rename(value)))
 

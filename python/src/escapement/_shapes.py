@@ -208,6 +208,8 @@ class Flags(Choice):
         self.cls = cls
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
+        if reading.tag is None and value not in [member.value for member in self.cls]:
+            reading.tolerate(where)  # a union prefers a number to a combination
         with contextlib.suppress(ValueError):
             if type(value) is int and self.cls(value).value == value:
                 reading.produce(self.cls, where)
