@@ -109,8 +109,8 @@ test-ai: ## run the short and the long tests of the ai module
 	$(GO) -C ai test -run . ./...
 
 .PHONY: thorough
-thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed and mail-check
-	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|Postfix)_' ./...
+thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed, sites-check and mail-check
+	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|SiteProcesses|Postfix)_' ./...
 
 .PHONY: thorough-ai
 thorough-ai: ## like thorough, for the ai module
@@ -244,6 +244,11 @@ combinations: ## explore new combinations of options for MINUTES, starting at SE
 .PHONY: sim-mutants
 sim-mutants: ## verify that the simulator detects injected bugs
 	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/test/sim
+
+# The scenarios mostly wait, so all six run at once.
+.PHONY: sites-check
+sites-check: ## cut links and kill the processes of a hub and its sites, with SEED
+	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 20m -parallel 6 -v -run '^TestLongSiteProcesses_' ./service
 
 SOAK ?= 1h
 
