@@ -20,7 +20,8 @@ func (s *stateMachineContext) finishTime(r *Run, rep *Report) int64 {
 }
 
 func (rep *Report) plausibleFor(r *Run) bool {
-	return rep.Started != 0 && rep.Finished >= max(rep.Started, r.Created)
+	timed := rep.Started != 0 || rep.Site != nil // a copy that expired or crashed has no start time
+	return timed && rep.Finished >= max(rep.Started, r.Created)
 }
 
 // markLost notes in n, the copy of a run whose lease is being revoked, that its worker may
