@@ -56,6 +56,16 @@ var mutants = []struct {
 	{"catch-up run has no timeout", singleNode, []patch{
 		{"internal/dispatch/starts.go", `Run: a.mint(sc.ID, at), Limit: limit}`, `Run: a.mint(sc.ID, at), Limit: min(limit, 0)}`},
 	}},
+	{"silent site loses its leases", sites, []patch{
+		{"internal/dispatch/lease_tracker.go", `if run.AtSite() {`, `if false {`},
+		{"store/apply_attempt.go", `if r == nil || r.AtSite() {`, `if r == nil {`},
+	}},
+	{"cancel does not wait for the site", sites, []patch{
+		{"store/apply_finish.go", `if r.AtSite() {`, `if false {`},
+	}},
+	{"site deletes a copy during an outage", sites, []patch{
+		{"internal/site/accept.go", `max(spec.Retain, copyRetention)`, `max(spec.Retain, copyRetention/2)`},
+	}},
 	{"debounced call keeps the old input", singleNode, []patch{
 		{"store/apply_debounce.go", `spec, nilIfEmpty(call.Input), r.cloneMore()`, `spec, r.Input, r.cloneMore()`},
 	}},
@@ -421,6 +431,7 @@ const (
 	members     = "TestLongSim_MembershipChanges"
 	admission   = "TestLongSim_Admission"
 	retention   = "TestLongSim_Retention"
+	sites       = "TestLongSim_Sites"
 
 	historicalViews = "TestLongSim_HistoricalViews"
 

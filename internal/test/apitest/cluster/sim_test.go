@@ -409,6 +409,7 @@ func TestLongSim_Explore(t *testing.T) {
 				return // keep the failure at the end of the output
 			}
 		}
+		simulateSites(t, seed, 3)
 	}
 }
 
