@@ -256,6 +256,9 @@ func drawPause(p *plan) func(*world) {
 		if target.run == nil && errors.Is(err, scheduler.ErrNotFound) {
 			return // not in use
 		}
+		if w.siteHost != nil && target.run != nil && errors.Is(err, scheduler.ErrInvalid) {
+			return // a site's runs cannot be paused
+		}
 		if w.accepted(target.run, "pause "+target.queue+target.tenant, err, scheduler.ErrConflict) || errors.Is(err, scheduler.ErrOutcomeUnknown) {
 			target.span = span{now(), never}
 			w.locked(func() { w.pauses = append(w.pauses, &target) })
@@ -368,7 +371,7 @@ func drawDeploy(p *plan) func(*world) {
 	overnight := next.strict && len(p.hosts) == 1 && p.chance(0.3)
 	return func(w *world) {
 		w.deploy(&next, downtime)
-		if overnight {
+		if overnight && w.siteHost == nil { // hours of heartbeats are slow
 			w.sleep(16 * time.Hour) // longer than undecodable runs are retried
 		}
 	}

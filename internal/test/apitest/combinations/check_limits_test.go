@@ -31,7 +31,11 @@ type claim struct {
 func (w *world) checkClaims(checker, what string, claims []claim, scopeOf func(*execution) (scope, bool), limitOf func(*settings, scope) int) {
 	for _, c := range claims {
 		in, ok := scopeOf(c.by)
-		limit := steady(&w.trace, span{c.from - grace - c.by.process.batchWait, c.from}, func(s *settings) int { return limitOf(s, in) })
+		leased := c.from - c.by.process.batchWait
+		if c.by.delegated() {
+			leased = instantOf(c.by.view.Created)
+		}
+		limit := steady(&w.trace, span{leased - grace, c.from}, func(s *settings) int { return limitOf(s, in) })
 		if !ok || limit == 0 || c.to-c.from <= slack {
 			continue
 		}
@@ -108,12 +112,12 @@ func (w *world) checkRates() {
 func (w *world) checkRate(what string, scopeOf func(*execution) (scope, bool), cost func(*execution) int, rateOf func(*settings, scope) scheduler.Rate) {
 	for i, first := range w.executions {
 		in, ok := scopeOf(first)
-		if !ok || w.disturbed(span{first.from, first.from}) {
+		if !ok || first.delegated() || w.disturbed(span{first.from, first.from}) {
 			continue
 		}
 		units, leased := 0, first.from-slack
 		for _, x := range w.executions[i:] {
-			if same, _ := scopeOf(x); same != in {
+			if same, _ := scopeOf(x); same != in || x.delegated() {
 				continue
 			}
 			if x.batch != nil { // it was leased when its batch began to collect runs, and may have waited for a slot
@@ -163,7 +167,7 @@ func (w *world) checkPauses() {
 			if p.run != nil && len(p.run.changes) == 0 && !p.run.last.Canceled && !p.run.last.TimedOut {
 				covered = x.run == p.run
 			}
-			if covered && x.batch == nil && x.from > p.from+grace && x.from < p.to && !w.uncertain && !w.disturbed(span{p.from, p.from + grace}) {
+			if covered && !x.delegated() && x.batch == nil && x.from > p.from+grace && x.from < p.to && !w.uncertain && !w.disturbed(span{p.from, p.from + grace}) {
 				w.violateLocked("pauses", "%v started during the pause from %v", x, p.from)
 			}
 		}
@@ -189,7 +193,7 @@ func (w *world) checkBreaker(what string, scopeOf func(*execution) (scope, bool)
 			continue
 		}
 		b := breakerOf(w.settings[0].queues[in.queue])
-		failed := w.reported(x) && slices.Contains([]outcome{fails, panics, givesUp, asksToRetry}, x.outcome) && !x.run.last.Canceled && !x.run.last.TimedOut
+		failed := w.reported(x) && !x.delegated() && slices.Contains([]outcome{fails, panics, givesUp, asksToRetry}, x.outcome) && !x.run.last.Canceled && !x.run.last.TimedOut
 		tied := slices.ContainsFunc(ended[i+1:], func(o *execution) bool { return o.to < x.to+slack && o.outcome != x.outcome })
 		if failures[in]++; b.Min == 0 || !failed || tied || x.to > b.Within/2 || w.disturbed(span{0, x.to + firstProbe}) {
 			judged[in] = true
@@ -199,7 +203,7 @@ func (w *world) checkBreaker(what string, scopeOf func(*execution) (scope, bool)
 			continue
 		}
 		for _, o := range w.executions {
-			if same, _ := scopeOf(o); same == in && o.batch == nil && o.from > x.to+grace && o.from < x.to+firstProbe-slack {
+			if same, _ := scopeOf(o); same == in && !o.delegated() && o.batch == nil && o.from > x.to+grace && o.from < x.to+firstProbe-slack {
 				w.violateLocked("breakers", "%s should have tripped when %v failed, but %v started", what, x, o)
 			}
 		}

@@ -207,6 +207,9 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 
 // holdsPermit reports whether r is leased and its handler is not waiting.
 func (r *run) holdsPermit() bool {
+	if r.last.Worker == atSite { // also between its attempts
+		return r.last.State == scheduler.Running || r.last.State == scheduler.Assigned
+	}
 	if n := len(r.executions); n > 0 && r.executions[n-1].view.Fence >= r.last.Fence {
 		x := r.executions[n-1]
 		return x.to == never && !x.waiting()

@@ -235,7 +235,7 @@ func (w *world) checkAtMostOnce() {
 		}
 
 		var last *execution
-		if n := len(r.executions); n > 0 && r.executions[n-1].view.Fence == r.last.Fence {
+		if n := len(r.executions); n > 0 && r.executions[n-1].hasLastLease() {
 			last = r.executions[n-1]
 		}
 		lifetime := span{instantOf(r.last.Created), instantOf(r.last.Finished)}

@@ -19,7 +19,7 @@ const chunksPerExecution = 3
 var chunks = scheduler.NewStream[chunk]("chunks")
 
 func (w *world) appendChunks(ctx context.Context, x *execution) {
-	if !w.recorded(x) {
+	if !w.recorded(x) || x.delegated() { // streams do not cross the link
 		return
 	}
 	for n := range chunksPerExecution {
@@ -49,6 +49,9 @@ func (w *world) checkStreams() {
 			continue
 		}
 		items, err := w.readStreamLocked(r.id)
+		if w.siteHost != nil && errors.Is(err, scheduler.ErrInvalid) {
+			continue // it requires the site
+		}
 		if err != nil && !errors.Is(err, scheduler.ErrNotFound) { // deleted
 			w.violateLocked("streams", "read the stream of %v: %v", r, err)
 		}

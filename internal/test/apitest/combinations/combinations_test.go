@@ -42,6 +42,7 @@ var traceCheckers = map[string]func(*world){
 	"placement":      (*world).checkPlacement,
 	"rates":          (*world).checkRates,
 	"replays":        (*world).checkReplays,
+	"site":           (*world).checkSite,
 	"slots":          (*world).checkSlots,
 	"streams":        (*world).checkStreams,
 	"strict":         (*world).checkStrictRetries,

@@ -192,6 +192,9 @@ func (o options) build() (list []scheduler.RunOption) {
 			list = append(list, goOptions[name].option(o[name]))
 		}
 	}
+	if o.has(atSite) {
+		list = append(list, scheduler.Requires("site"))
+	}
 	return list
 }
 

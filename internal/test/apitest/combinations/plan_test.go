@@ -45,6 +45,8 @@ type plan struct {
 	calls   []*call // by number
 	actions []action
 	rivals  *contest // may be nil
+
+	siteHost *host // nil in most seeds; see [firstSiteSeed]
 }
 
 // A host is the configuration of a node or a remote worker.
@@ -160,6 +162,7 @@ func newPlan(seed uint64) *plan {
 	p.drawDeletions(seed)
 	p.drawResolutions()
 	p.drawOutages(seed)
+	p.drawSite(seed)
 	return p
 }
 

@@ -39,6 +39,7 @@ type world struct {
 	release    *release
 	generation uint64
 	processes  []*process // by host; written under trace.mu
+	site       *process   // of siteHost
 	exiting    sync.WaitGroup
 	poisoned   chan *process // see [world.requestCrash]
 	schedules  []schedule
@@ -195,6 +196,9 @@ func (w *world) startAll() {
 	for i := w.nodes; i < len(w.hosts); i++ {
 		w.start(i)
 	}
+	if w.siteHost != nil {
+		w.startSite()
+	}
 	time.Sleep(time.Second) // the workers connect
 	w.readSettings()
 	w.checkDeclared(nil)
@@ -296,10 +300,10 @@ func (w *world) startNode(i int) (err error) {
 		return p.node.Shutdown(ctx)
 	}
 	w.locked(func() { w.processes[i] = p })
-	if err := p.node.Start(apitest.Context(w.t)); err != nil || len(w.hosts) == w.nodes {
+	if err := p.node.Start(apitest.Context(w.t)); err != nil || len(w.hosts) == w.nodes && w.siteHost == nil {
 		return err
 	}
-	stopServing = remotetest.Serve(w.t, p.endpoint, p.name+":rpc", p.node)
+	stopServing = remotetest.Serve(w.t, p.endpoint, p.name+":rpc", p.node, remote.AcceptSites(""))
 	return nil
 }
 
@@ -352,7 +356,7 @@ func (w *world) kill(p *process, machine bool) {
 }
 
 func (w *world) stopAll() {
-	for _, p := range slices.Backward(w.processes) {
+	for _, p := range slices.Backward(append(slices.Clip(w.processes), w.site)) {
 		if p != nil && p.stoppedAt == never && p.killedAt == never {
 			w.exiting.Go(func() { _ = p.stop(0) }) // everything has been checked
 			if p.remote {
@@ -372,10 +376,11 @@ func (w *world) disturb(graceful bool, f func()) {
 	f()
 
 	recovery := time.Second
-	if len(w.hosts) > 1 {
+	distributed := len(w.hosts) > 1 || w.siteHost != nil
+	if distributed {
 		recovery = 5 * time.Second // workers reconnect
 	}
-	if len(w.hosts) > 1 && leasesPending {
+	if distributed && leasesPending {
 		recovery = 25 * time.Second // leases expire
 	}
 	w.locked(func() { period.to = now() + recovery })
