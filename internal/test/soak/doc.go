@@ -2,8 +2,10 @@
 //
 // Four nodes and several remote workers run a random mix of options, workflows, batches,
 // schedules and operator actions. The leader is killed once. Throughout the test, one
-// worker is redeployed, bad jobs crash another, and a third and one node are killed. The
-// test fails if a process exits or logs an unexpected error, if a run does not finish,
+// worker is redeployed, bad jobs crash another, and a third and one node are killed. A site
+// executes some of the runs, and is killed and disconnected too.
+//
+// The test fails if a process exits or logs an unexpected error, if a run does not finish,
 // or if the heap, the goroutines or the open files of a process keep growing.
 //
 // Run it with "make soak". ESCAPEMENT_SOAK is its duration and ESCAPEMENT_SEED selects

@@ -93,6 +93,7 @@ func drawRun(rnd *rand.Rand, queue string) []scheduler.RunOption {
 	add(10, scheduler.Preemptible())
 	add(10, scheduler.StartWithin(upTo(rnd, 5*time.Second)))
 	add(10, scheduler.Requires("process", pick(rnd, steadyIDs...), deployedWorker))
+	add(12, scheduler.Requires("site"))
 	add(15, scheduler.Uses("gpu", 1))
 
 	switch rnd.IntN(10) { // these exclude each other

@@ -35,6 +35,7 @@ type processArgs struct {
 	Profiles   string // directory for heap and goroutine profiles
 	Seed       uint64
 	Raft, GRPC map[string]string // addresses by node ID
+	Hub        []string          // the gRPC addresses behind the site's proxies
 }
 
 // A command is a request from the test to a process, which sends one [report] in reply.
@@ -61,7 +62,7 @@ type report struct {
 	Active  bool // an episode of bad jobs is in progress
 }
 
-// A process is a node or a remote worker, as seen from the inside.
+// A process is a node, a site or a remote worker, as seen from the inside.
 type process struct {
 	processArgs
 	parent *harness.ParentProcessConn
@@ -102,6 +103,9 @@ func runProcess(parent *harness.ParentProcessConn) error {
 	setUp := p.setUpWorker
 	if slices.Contains(nodeIDs, p.ID) {
 		setUp = p.setUpNode
+	}
+	if p.ID == lostSite {
+		setUp = p.setUpSite
 	}
 	logger := slog.New(logWatcher{slog.NewTextHandler(os.Stderr, nil), p})
 	opts := append(badJobHandlers(p.ID), scheduler.WithLogger(logger))
@@ -144,6 +148,19 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 	if err != nil {
 		return nil, err
 	}
+	p.setNode(s)
+
+	listener, err := net.Listen("tcp", p.GRPC[p.ID])
+	if err != nil {
+		return nil, err
+	}
+	server := grpc.NewServer()
+	remote.Register(server, s, remote.AcceptSites(""))
+	go func() { p.fail("gRPC server stopped: %v", server.Serve(listener)) }() // serves until the process exits
+	return s.Run, nil
+}
+
+func (p *process) setNode(s *scheduler.Scheduler) {
 	p.client, p.node = s, s
 	p.health = func() error {
 		if h := s.Health(context.Background()); !h.OK {
@@ -151,15 +168,6 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 		}
 		return nil
 	}
-
-	listener, err := net.Listen("tcp", p.GRPC[p.ID])
-	if err != nil {
-		return nil, err
-	}
-	server := grpc.NewServer()
-	remote.Register(server, s)
-	go func() { p.fail("gRPC server stopped: %v", server.Serve(listener)) }() // serves until the process exits
-	return s.Run, nil
 }
 
 func (p *process) setUpWorker(opts []scheduler.Option) (run func(context.Context) error, _ error) {

@@ -38,7 +38,7 @@ const (
 
 var (
 	nodeIDs   = []string{"a", "b", "c", lostNode}
-	workerIDs = []string{deployedWorker, lostWorker, steadyWorker}
+	workerIDs = []string{deployedWorker, lostWorker, lostSite, steadyWorker}
 	steadyIDs = []string{"a", "b", "c", steadyWorker}
 
 	// diskTempDir is read before testmain can move temporary files into memory.
@@ -67,12 +67,13 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	}
 	history := d.observe(duration)
 	if duration >= minFaultsDuration {
+		d.link.Heal()
 		d.restoreMachines()
 		d.finishBadJobs()
 	}
 
 	d.do(stopLoad, steadyIDs...)
-	d.do(awaitIdle, nodeIDs[0])
+	d.do(awaitIdle, nodeIDs[0], lostSite)
 	totals := d.totals
 	for _, r := range d.do(takeSample, steadyIDs...) {
 		for name, n := range r.Sample.Counts {
@@ -92,6 +93,9 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	if !long {
 		t.Logf("trends are checked only in a soak of %v or more", minTrendDuration)
 		return
+	}
+	if totals[countDelegated] == 0 {
+		t.Error("the site finished no run")
 	}
 	if totals[countDeleted] == 0 {
 		t.Error("retention deleted no run")
@@ -126,6 +130,7 @@ type deployment struct {
 	rnd       *rand.Rand
 	processes map[string]*child
 	losses    []*lossCycle
+	link      siteLink
 	totals    map[string]int // printed at the end
 }
 
@@ -152,7 +157,7 @@ func deploy(t *testing.T, seed uint64) *deployment {
 	d := &deployment{
 		t: t, args: processArgs{Dir: dir, Profiles: profileDir(t, dir), Raft: make(map[string]string), GRPC: make(map[string]string)},
 		rnd: rand.New(rand.NewPCG(seed, 0)), processes: make(map[string]*child),
-		losses: []*lossCycle{{id: lostNode}, {id: lostWorker}}, totals: make(map[string]int),
+		losses: []*lossCycle{{id: lostNode}, {id: lostWorker}, {id: lostSite}}, totals: make(map[string]int),
 	}
 	for _, id := range nodeIDs {
 		d.args.Raft[id], d.args.GRPC[id] = harness.FreeAddress(), harness.FreeAddress()
@@ -166,6 +171,7 @@ func deploy(t *testing.T, seed uint64) *deployment {
 			}
 		}
 	})
+	d.startSiteLink()
 	d.start(nodeIDs...)
 	d.start(workerIDs...)
 	return d
@@ -270,6 +276,7 @@ func (d *deployment) observe(duration time.Duration) map[string][]sample {
 		for next := time.Now().Add(interval); time.Now().Before(next); time.Sleep(time.Second) {
 			if duration >= minFaultsDuration {
 				d.loseMachines()
+				d.disruptSiteLink()
 				d.superviseBadJobs(continueBadJobs)
 			}
 		}

@@ -93,6 +93,9 @@ func (t *tracker) check(ctx context.Context) {
 		case err == nil && run.State.Final():
 			t.finished.Add(1)
 			t.p.count(countFinished + run.State.String())
+			if run.Worker == lostSite {
+				t.p.count(countDelegated)
+			}
 		case errors.Is(err, scheduler.ErrNotFound):
 			if time.Since(r.unfinished) < retention {
 				t.p.fail("acknowledged run %v is lost: %v", id, err)
