@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"errors"
+	"runtime"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -125,6 +127,40 @@ func (c *countingTransport) RequestPreVote(raft.ServerID, raft.ServerAddress, *r
 }
 
 func (c *countingTransport) SetHeartbeatHandler(func(raft.RPC)) { c.handlers++ }
+
+// A follower would replace its copy of the entry with the placeholder.
+func TestTransport_NeverSendsPlaceholder(t *testing.T) {
+	log, g := newBrokenLog(t)
+	g.raftStarted.Store(true)
+	if err := g.StoreLogs(logs(1, 2)); err != nil {
+		t.Fatal(err)
+	}
+	log.logs[1].Type = 77 // makes entry 2 unreadable
+	trans := &raftTransport{Transport: new(countingTransport), guard: g}
+
+	// Holding g.once pauses one replicator just before it disables the log.
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	g.once.Do(func() {
+		reader.Go(func() { _ = g.GetLog(2, new(raft.Log)) })
+		for g.unreadable.Load() == 0 {
+			runtime.Gosched()
+		}
+
+		for range 1000 { // the pause itself is not observable
+			runtime.Gosched()
+			entry := new(raft.Log)
+			if err := g.GetLog(1, entry); err != nil {
+				t.Fatal(err)
+			}
+			req := &raft.AppendEntriesRequest{Entries: []*raft.Log{entry}}
+			err := trans.AppendEntries("b", "b", req, new(raft.AppendEntriesResponse))
+			if err == nil && entry.Type != raft.LogCommand {
+				t.Fatalf("another replicator sent %+v, want the stored command or nothing", entry)
+			}
+		}
+	})
+}
 
 // Heartbeats from a leader with a hung disk would prevent an election (hashicorp/raft#503).
 func TestTransport_SilentWhileWriteIsOverdue(t *testing.T) {

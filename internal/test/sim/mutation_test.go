@@ -291,6 +291,9 @@ var mutants = []struct {
 	{"caller of an unsynced entry misses the disk error", "./cluster TestAsyncAppend_FailedSyncCommitsNothing", []patch{
 		{"cluster/supervisor.go", `|| appendUnresolved {`, `&& appendUnresolved {`},
 	}},
+	{"leader sends a placeholder for an unreadable entry", "./cluster TestTransport_NeverSendsPlaceholder", []patch{
+		{"cluster/guarded_log.go", `s.disable(err) // first,`, `s.readsDisabled.Store(true); s.disable(err) //`},
+	}},
 	{"hung disk is not detected", "./cluster TestNode_ReportsHungLog", []patch{
 		{"cluster/guarded_log.go", `g.writes.limit = logWriteTimeout`, `g.writes.limit = time.Hour`},
 	}},
