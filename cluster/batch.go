@@ -42,13 +42,13 @@ type commandBatcher struct {
 	remote       *peerConn     // connection to the leader, or nil
 	rejectErr    error         // returned while raft and remote are nil
 	inflight     []*proposalBatch
-	drained      chan struct{}      // closed when inflight becomes empty, if not nil
 	senders      *commandSenderPool // nil before start
 	lastReleased chan struct{}      // the released field of the senders' last batch, or nil
 	stall        proposalStallDetector
 
-	commitLatency atomic.Int64 // moving average, ns
-	pool          sync.Pool    // of *pendingProposal
+	localBatches  sync.WaitGroup // in flight and not forwarded; grows only while raft is set
+	commitLatency atomic.Int64   // moving average, ns
+	pool          sync.Pool      // of *pendingProposal
 }
 
 // commandSenderPool is a group of goroutines that take turns sending batches of

@@ -56,10 +56,6 @@ func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	if at := slices.Index(b.inflight, bt); at >= 0 {
 		b.inflight = slices.Delete(b.inflight, at, at+1)
 	}
-	if len(b.inflight) == 0 && b.drained != nil {
-		close(b.drained)
-		b.drained = nil
-	}
 	b.mu.Unlock()
 
 	if !claimed && !abandoned {
@@ -128,21 +124,4 @@ func (b *commandBatcher) rejectThrottled(err error) {
 
 	chansync.Notify(b.wakeup)
 	failAll(throttled, err)
-}
-
-// idle returns a channel that is closed once no batch is in flight. Call reject
-// first, so that no new batch starts.
-func (b *commandBatcher) idle() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-
-	if b.drained == nil {
-		b.drained = make(chan struct{})
-	}
-	drained := b.drained
-	if len(b.inflight) == 0 {
-		close(drained)
-		b.drained = nil
-	}
-	return drained
 }

@@ -50,7 +50,9 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 			err = classifyRaftError(awaitOutcome(future))
 		}
 
-		if dropped := b.finish(bt, err); dropped && len(bt.body.Commands) > 0 {
+		dropped := b.finish(bt, err)
+		b.localBatches.Done()
+		if dropped && len(bt.body.Commands) > 0 {
 			b.node.replica.notifyDropped()
 			if errors.Is(err, ErrNotLeader) && !b.backOff() {
 				return
@@ -135,6 +137,9 @@ func (b *commandBatcher) takeBatch() (bt *proposalBatch, r *raft.Raft, remote *p
 		bt.body.Commands[i] = p.cmd
 	}
 	b.inflight = append(b.inflight, bt)
+	if b.raft != nil {
+		b.localBatches.Add(1)
+	}
 	return bt, b.raft, b.remote
 }
 

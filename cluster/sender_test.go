@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"context"
 	"sync"
 	"testing"
 	"time"
@@ -72,5 +73,52 @@ func TestSender_ForwardsDuringSlowCommit(t *testing.T) {
 		a.result <- nil
 		calls.Wait()
 		c.awaitConvergence(runs)
+	}, "a", "b", "c")
+}
+
+// proposeSteadily starts a call on n at each interval until stop is called.
+func proposeSteadily(t *testing.T, n *cluster.Node, interval time.Duration) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var calls sync.WaitGroup
+	calls.Go(func() {
+		for i := 0; ctx.Err() == nil; i++ {
+			calls.Go(func() { _, _ = n.Propose(ctx, enqueue(i, 10)) })
+			time.Sleep(interval)
+		}
+	})
+	return func() {
+		cancel()
+		calls.Wait()
+	}
+}
+
+// Under steady load, a follower always has a forwarded batch in flight.
+func TestLongSender_ForwardingDoesNotDelayLogRecovery(t *testing.T) {
+	const write = 50 * time.Millisecond
+	runSimulated(t, func(t *testing.T, c *simCluster) {
+		for _, log := range c.logs {
+			log.onStore(func(_ []*raft.Log, store func() error) error {
+				time.Sleep(write)
+				return store()
+			})
+		}
+		id := c.followers()[0]
+		stop := proposeSteadily(t, c.nodes[id], write/3)
+		defer stop()
+		time.Sleep(10 * write)
+
+		log := c.logs[id]
+		lost := make(chan uint64, 1)
+		log.onStore(func(logs []*raft.Log, _ func() error) error {
+			log.heal()
+			lost <- logs[0].Index
+			return errFull
+		})
+		index := <-lost
+		time.Sleep(3 * time.Second)
+		if got := c.nodes[id].Applied(); got < index {
+			t.Errorf("applied index after one failed write: got %d, want at least %d", got, index)
+		}
 	}, "a", "b", "c")
 }

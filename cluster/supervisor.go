@@ -171,9 +171,9 @@ func (s *raftSupervisor) rejectionError(inst *raftInstance) error {
 
 // close stops Raft and closes the log. The batcher must already reject calls.
 // In-flight entries are drained first, because Raft never resolves their futures
-// after shutdown.
+// after shutdown. Forwarding continues, and under load it never drains.
 func (s *raftSupervisor) close(inst *raftInstance) error {
-	<-s.node.batcher.idle()
+	s.node.batcher.localBatches.Wait()
 	inst.stop(s.node.conns != nil)
 	s.node.inst.Store(nil) // before Close, to stop new readers
 
