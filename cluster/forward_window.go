@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// maxForwardedBatches leaves the leader room to serve the follower's reads.
-	maxForwardedBatches = maxConcurrentRequests - 2
+	// maxForwardedBatches leaves room for reads even on a leader of an earlier
+	// release, which serves eight requests at once.
+	maxForwardedBatches = 6
 
 	forwardInterval = time.Millisecond
 )

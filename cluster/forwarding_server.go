@@ -21,8 +21,9 @@ type forwardingServer struct {
 	semaphore chan struct{} // semaphore of maxConcurrentRequests
 }
 
-// maxConcurrentRequests limits the requests served at once for each follower.
-const maxConcurrentRequests = 8
+// maxConcurrentRequests limits the requests served at once for each follower: its
+// batches and six reads.
+const maxConcurrentRequests = maxForwardedBatches + 6
 
 func (n *Node) serveCalls(conn net.Conn, from string) {
 	s := &forwardingServer{node: n, from: from, out: newFrameWriter(conn), semaphore: make(chan struct{}, maxConcurrentRequests)}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -121,4 +122,41 @@ func TestLongSender_ForwardingDoesNotDelayLogRecovery(t *testing.T) {
 			t.Errorf("applied index after one failed write: got %d, want at least %d", got, index)
 		}
 	}, "a", "b", "c")
+}
+
+func TestSender_ForwardingDoesNotDelayReads(t *testing.T) {
+	const reads, query = 6, 10 * time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		c := &simCluster{testCluster: newTestCluster(t), logs: make(map[string]*logFaults)}
+		c.peers = simPeers("a", "b")
+		for _, p := range c.peers {
+			setup := cluster.Setup{ID: p.ID, Cluster: &cluster.Config{Peers: c.peers, Bind: p.Address, Network: c.net.Host(p.ID)}}
+			setup.OnAsk = func(q []byte) ([]byte, error) {
+				time.Sleep(query)
+				return q, nil
+			}
+			c.logs[p.ID] = injectLogFaults(&setup)
+			c.nodes[p.ID] = start(t, setup)
+		}
+		c.ready("a", "b")
+
+		a := c.blockAppend(c.leader())
+		n := c.nodes[c.followers()[0]]
+		stop := proposeSteadily(t, n, 2*time.Millisecond)
+		defer stop()
+		time.Sleep(20 * time.Millisecond) // fills the window
+
+		began := time.Now()
+		var calls sync.WaitGroup
+		for range reads {
+			calls.Go(func() {
+				_, err := n.Ask(t.Context(), []byte("query"))
+				if took := time.Since(began); err != nil || took >= 2*query {
+					t.Errorf("query: got %v after %v, want a response in less than %v", err, took, 2*query)
+				}
+			})
+		}
+		calls.Wait()
+		a.result <- nil
+	})
 }
