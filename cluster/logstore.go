@@ -17,6 +17,9 @@ import (
 // LogStore persists the Raft log, term and vote. A write must be durable when it
 // returns nil. A store that leaves deleted entries in its files should also implement
 // Compact() error, which [Node.PurgeLog] calls to remove them.
+//
+// A leader replicates entries during StoreLogs, which must not modify them and
+// should not block GetLog.
 type LogStore interface {
 	raft.LogStore
 	raft.StableStore

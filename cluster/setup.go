@@ -103,7 +103,8 @@ type Setup struct {
 	// share an entry with workers' results up to four times this size in total.
 	MaxBatchBytes int
 
-	// Depth is how many entries may be in flight: 1 to 4, default 2.
+	// Depth is how many entries a leader may have in flight: 1 to 4, default 2. A
+	// follower forwards that many batches at once, and more while commits are slow.
 	Depth int
 
 	// MaxWaiting limits the calls queued for batching (default 16,384). Further

@@ -41,7 +41,7 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.rereadsDisabledEntry(log); err != nil {
+	if err := s.rereadFailedEntry(log); err != nil {
 		_ = log.Close()
 		return nil, err
 	}
@@ -54,9 +54,9 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	return inst, nil
 }
 
-// rereadsDisabledEntry fails with [ErrDamaged] if the entry that stopped the previous
+// rereadFailedEntry fails with [ErrDamaged] if the entry that stopped the previous
 // instance is still unreadable. Starting Raft reads only the entries that it replays.
-func (s *raftSupervisor) rereadsDisabledEntry(log LogStore) error {
+func (s *raftSupervisor) rereadFailedEntry(log LogStore) error {
 	if s.unreadable == 0 {
 		return nil
 	}
