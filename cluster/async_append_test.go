@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
 // A blockedAppend is a log write that has not reached the disk.
@@ -197,11 +198,16 @@ func TestLongAsyncAppend_DeposedLeaderWaitsForSync(t *testing.T) {
 // A call waits for at most one earlier commit and its own, each of which takes one sync.
 func TestAsyncAppend_CallWaitsForTwoSyncs(t *testing.T) {
 	const (
-		write     = 20 * time.Millisecond
-		roundTrip = 2 * time.Millisecond
-		limit     = 2 * (write + roundTrip)
+		write = 20 * time.Millisecond
+		limit = 2*write + time.Millisecond
 	)
 	runSimulated(t, func(t *testing.T, c *simCluster) {
+		// The number of round trips varies, since Raft dials when its connections are busy.
+		for from := range c.nodes {
+			for to := range c.nodes {
+				c.net.SetPath(from, to, sim.LinkConfig{Latency: 10 * time.Microsecond})
+			}
+		}
 		c.openSessions()
 		time.Sleep(3 * time.Second)
 		for _, log := range c.logs {
@@ -218,8 +224,8 @@ func TestAsyncAppend_CallWaitsForTwoSyncs(t *testing.T) {
 			calls.Go(func() {
 				began := time.Now()
 				_, err := n.Propose(t.Context(), enqueue(1+i, 10))
-				if took := time.Since(began); err != nil || took > limit+roundTrip {
-					t.Errorf("call %d: got %v after %v, want a result after about %v at most", i, err, took, limit)
+				if took := time.Since(began); err != nil || took > limit {
+					t.Errorf("call %d: got %v after %v, want a result within %v", i, err, took, limit)
 				}
 			})
 			time.Sleep(write / 5)
