@@ -13,16 +13,30 @@ func removedSiteRecord(name string, b *SiteBinding) *Record {
 	return &Record{Space: removedSiteSpace, Key: b.Cluster + "\x00" + name}
 }
 
-// openSite opens a site's only session, or updates it. A refusal has one of these codes:
+// CheckSite returns [OK], or the reason to refuse a site that presents binding:
 //
 //   - [CodeSessionGone]: the site was removed.
 //   - [CodeConflict]: the name belongs to another cluster.
 //   - [CodeStale]: another copy of the site's disk has connected.
-//   - [CodeOverlap]: the site is still connected; see [SiteBinding].Contested.
+func (s *State) CheckSite(name string, binding *SiteBinding) Code {
+	switch ses := s.sessionTable.sites[name]; {
+	case s.documentTable.byID[removedSiteRecord(name, binding).ID()] != nil:
+		return CodeSessionGone
+	case ses == nil:
+	case binding.Cluster != ses.Site.Cluster:
+		return CodeConflict
+	case binding.Epoch < ses.Site.Epoch, binding.Epoch == ses.Site.Epoch && binding.Token != ses.Site.Token:
+		return CodeStale
+	}
+	return OK
+}
+
+// openSite opens a site's only session, or updates it. A refusal has a code of
+// [State.CheckSite], or [CodeOverlap] if the site is still connected; see [SiteBinding].
 func (s *State) openSite(o *OpenSession) Result {
 	t, binding := s.sessionTable, *o.Site
-	if s.documentTable.byID[removedSiteRecord(o.Node, &binding).ID()] != nil {
-		return Result{Code: CodeSessionGone}
+	if code := s.CheckSite(o.Node, &binding); code != OK {
+		return Result{Code: code}
 	}
 
 	ses := t.sites[o.Node]
@@ -33,10 +47,6 @@ func (s *State) openSite(o *OpenSession) Result {
 		ses.Session = Session{ID: s.meta.Session, Node: o.Node, Worker: true, Opened: s.meta.Elapsed}
 		t.byID[ses.ID] = ses
 		t.sites[o.Node] = ses
-	case binding.Cluster != ses.Site.Cluster:
-		return Result{Code: CodeConflict}
-	case binding.Epoch < ses.Site.Epoch, binding.Epoch == ses.Site.Epoch && binding.Token != ses.Site.Token:
-		return Result{Code: CodeStale}
 	case binding.Contested:
 		ses.Site = new(*ses.Site)
 		ses.Site.Contested = true

@@ -75,7 +75,20 @@ func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
 	}
 
 	var current store.Session
-	h.node.Replica.View(func(st *store.State) { current, _ = st.Site(q.Node) })
+	var code store.Code
+	h.node.Replica.View(func(st *store.State) {
+		current, _ = st.Site(q.Node)
+		code = st.CheckSite(q.Node, q.Site)
+	})
+	if code != store.OK { // a refused site retries forever, so this must not reach the log
+		refusal := refusals[code]
+		if q.Refused {
+			r := &sitestatus.Refusal{Site: q.Node, Reason: string(refusal), Text: refusal.Error(), Session: current.ID}
+			_, _ = h.node.Sites.Update(ctx, &node.SiteUpdate{Refusal: r}) // the site repeats its request
+		}
+		return 0, refusal
+	}
+
 	if current.ID != 0 && !q.Attached {
 		connected, err := h.node.Peers.Connected(ctx, current.ID)
 		if err != nil {
@@ -91,16 +104,10 @@ func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
 	if err != nil {
 		return 0, nodeerr.CallError(err)
 	}
-	if res.Code == store.OK {
-		return res.N, nil
+	if res.Code != store.OK {
+		return 0, refusals[res.Code]
 	}
-
-	refusal := refusals[res.Code]
-	if q.Refused && refusal != Connected {
-		r := &sitestatus.Refusal{Site: q.Node, Reason: string(refusal), Text: refusal.Error(), Session: current.ID}
-		_, _ = h.node.Sites.Update(ctx, &node.SiteUpdate{Refusal: r}) // the site repeats its request
-	}
-	return 0, refusal
+	return res.N, nil
 }
 
 // Sync passes the status of the named site to the leader, and returns this node's copy of

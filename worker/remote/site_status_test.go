@@ -1,22 +1,29 @@
 package remote_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"go.opentelemetry.io/otel/sdk/metric"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/worker/remote"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
 // status returns the status of the hub's only site.
@@ -155,6 +162,66 @@ func TestLongSiteStatus_AddsNothingToHubLog(t *testing.T) {
 		f.wantProblems(f.hub, "site_schedule_failed berlin/a")
 		apitest.WantEqual(f.T, "log entries", extraEntries(), before)
 		apitest.WantEqual(f.T, "clock offset", f.status().ClockOffset.Round(time.Second), time.Hour)
+	})
+}
+
+func TestLongSiteStatus_RefusalsAddNothingToHubLog(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		other, dir := f.start(), f.TempDir()
+		f.startSite("berlin", dir)
+		f.startSite("paris", f.TempDir())
+		time.Sleep(fleetSyncTime)
+		f.startSite("berlin", apitest.CrashCopy(f.T, dir))
+		apitest.NoError(f.T, f.hub.RemoveSite(f.Context(), "paris"))
+		time.Sleep(fleetSyncTime)
+		f.wantProblems(f.hub, "site_refused berlin/cloned", "site_refused paris/removed")
+
+		extraEntries := func() uint64 { return f.hub.Health(f.Context()).Applied - other.Health(f.Context()).Applied }
+		before := extraEntries()
+		f.startSite("berlin", f.TempDir())
+		time.Sleep(time.Minute)
+		apitest.WantEqual(f.T, "log entries", extraEntries(), before)
+	})
+}
+
+func TestLongSiteStatus_FailedSyncDoesNotStopRuns(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var routed atomic.Bool
+		proxy := func(ctx context.Context, method string, req, res any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+			if method == pb.Sites_SyncSite_FullMethodName && !routed.Load() {
+				method += "Unknown"
+			}
+			return invoke(ctx, method, req, res, conn, opts...)
+		}
+		f.startHub()
+		dial := append(remotetest.Dial(f.net.Host("site")), grpc.WithChainUnaryInterceptor(proxy))
+		site := f.start(scheduler.WithDataDir(f.TempDir()), scheduler.WithHandler(echo, apitest.Echoes),
+			remote.WithHub(remote.Config{Name: "berlin", Addresses: []string{"passthrough:///hub:rpc"}, Dial: dial}))
+		time.Sleep(fleetSyncTime)
+		f.wantProblems(site, "hub_sync_failed")
+		apitest.Wait(f.T, apitest.Enqueue(f.T, f.hub, echo, "", atBerlin))
+
+		routed.Store(true)
+		time.Sleep(fleetSyncTime)
+		f.wantProblems(site)
+	})
+}
+
+func TestLongSiteStatus_MasksSecretsOfCommands(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		commands := new(taskinfo.Catalog)
+		commands.Set(map[string]taskinfo.Summary{"job": {MaskLine: strings.NewReplacer("paper", "***").Replace}})
+		f.startHub()
+		f.write("default.yaml", fleetFile("a"))
+		f.broken.Store(true)
+		f.startSite("berlin", f.TempDir(), apitest.Root.Commands(commands))
+		time.Sleep(20 * time.Minute)
+
+		shown := fmt.Sprint(*f.status(), f.hub.Health(f.Context()).Problems)
+		if strings.Contains(shown, "paper") || !strings.Contains(shown, "out of ***") {
+			f.Errorf("the hub shows %s, want a masked error", shown)
+		}
 	})
 }
 
