@@ -53,6 +53,7 @@ const (
 	RerunRecorded       RerunFlags = 1 << iota // the other flags, and the level 3 fields of [StepMore], are reliable
 	RerunKeepDependents                        // repeating the step does not repeat its dependents
 	RerunWithNeeds                             // the step starts over if a dependency was cleaned up
+	RerunRestarts                              // it has the key of First but not its progress, which a site may hold; level 5
 )
 
 // An Adoption records that a compensation step ([StepUndo]) now belongs to an

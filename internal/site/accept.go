@@ -71,7 +71,6 @@ func (c *connection) plan(ctx context.Context, a *assignment, held *store.HubLea
 	}
 	if held != nil && held.Fence == r.Fence {
 		plan.Lease = *held
-		plan.Source = c.sourceOf(r, held.Copy)
 		return plan, nil
 	}
 	plan.Lease.Error = rejection(r)
@@ -79,21 +78,25 @@ func (c *connection) plan(ctx context.Context, a *assignment, held *store.HubLea
 		return plan, nil
 	}
 
-	id, existing, err := c.findCopy(r)
-	plan.Lease.Copy = id
-	plan.Source = c.sourceOf(r, id)
+	target, err := c.chooseCopy(r)
+	plan.Lease.Copy = target.id
+	plan.Source = c.sourceOf(r, target)
+	switch {
+	case err != nil:
+	case target.existing == nil:
+		plan.New = c.newCopy(a, target.checkpoint)
+	case needsRetry(r, target.existing):
+		plan.Retry, err = c.Node.Workflows.CopyRetry(ctx, target.existing.ID)
+	}
+
+	// These errors are permanent, and must not keep the site from accepting other runs.
+	failed := store.AcceptedRun{Lease: store.HubLease{Run: r.ID, Fence: r.Fence}}
 	switch {
 	case errors.Is(err, store.ErrCorrupt): // reported as an unknown outcome
-		return plan, nil
-	case err != nil:
-	case existing == nil:
-		plan.New = c.newCopy(a)
-	case needsRetry(r, existing):
-		plan.Retry, err = c.Node.Workflows.CopyRetry(ctx, existing.ID)
-		if errors.Is(err, store.ErrConflict) {
-			reason := worker.CutError(fmt.Sprintf("site %q cannot retry the run: %v", c.Node.Site(), err))
-			return store.AcceptedRun{Lease: store.HubLease{Run: r.ID, Fence: r.Fence, Error: reason}}, nil
-		}
+		return failed, nil
+	case errors.Is(err, store.ErrConflict):
+		failed.Lease.Error = worker.CutError(fmt.Sprintf("site %q cannot retry the run: %v", c.Node.Site(), err))
+		return failed, nil
 	}
 	return plan, err
 }
@@ -120,18 +123,6 @@ func rejection(r *store.Run) string {
 
 // findCopy returns the ID of r's copy and, if it exists, the last run of its chain.
 func (c *connection) findCopy(r *store.Run) (store.RunID, *store.Run, error) {
-	// A retried workflow gives its step a new ID. A child workflow must keep its progress.
-	if r.Step != nil && !r.Step.First.IsZero() {
-		first, err := c.Node.Runs.FindLatest(r.Step.First)
-		switch {
-		case errors.Is(err, store.ErrNotFound):
-		case err != nil:
-			return r.Step.First, nil, err
-		case first.HubSource() != nil && (first.HubSource().Run == r.ID || resumable(first)):
-			return r.Step.First, first, nil
-		}
-	}
-
 	// The ID may belong to the site's own run, or to one that the hub has deleted.
 	sum := sha256.Sum256(fmt.Append(nil, r.ID, r.Created))
 	substitute := store.NewRunID(r.ID.Time(), [10]byte(sum[:]))
@@ -159,12 +150,6 @@ func (c *connection) isCopyOf(local, r *store.Run) bool {
 	return source != nil && (source.Created == r.Created || source.Hub != c.session.Hub)
 }
 
-// resumable reports whether r is an unsuccessful workflow whose steps are still in effect.
-func resumable(r *store.Run) bool {
-	steps := r.Steps()
-	return r.State != store.Succeeded && steps != nil && steps.Added > 0 && !steps.Undone
-}
-
 // needsRetry reports whether the hub has retried r since its copy ended unsuccessfully.
 func needsRetry(r, local *store.Run) bool {
 	source := local.HubSource()
@@ -174,14 +159,10 @@ func needsRetry(r, local *store.Run) bool {
 	return source.Run != r.ID || source.Revived < r.More.Revived
 }
 
-func (c *connection) sourceOf(r *store.Run, copyID store.RunID) store.Delegation {
+func (c *connection) sourceOf(r *store.Run, target copyTarget) store.Delegation {
 	source := store.Delegation{Run: r.ID, Hub: c.session.Hub, Created: r.Created, Revived: r.More.Revived}
-	key := r.ID
-	if r.Step != nil {
-		key = cmp.Or(r.Step.First, r.ID)
-	}
-	if key != copyID {
-		source.Key, source.KeyOf = key, copyID
+	if target.key != target.id {
+		source.Key, source.KeyOf = target.key, target.id
 	}
 	if r.More.Schedule != "" {
 		source.Schedule = r.More.Schedule
@@ -191,13 +172,13 @@ func (c *connection) sourceOf(r *store.Run, copyID store.RunID) store.Delegation
 }
 
 // newCopy omits what the hub has already applied: uniqueness, debouncing and labels.
-func (c *connection) newCopy(a *assignment) *store.Run {
+func (c *connection) newCopy(a *assignment, checkpoint []byte) *store.Run {
 	r := a.run
 	spec := r.Spec.Copy()
 	spec.Labels = runspec.ReplaceLabel(defaultLabels(c.Node, spec.Task), store.SiteLabel)
 	spec.Retain = max(spec.Retain, copyRetention)
 	spec.RetainFailed = max(spec.RetainFailed, spec.Retain)
 
-	more := &store.RunMore{Meta: r.More.Meta, Trace: r.More.Trace, Since: r.More.Since, Limit: r.More.Limit, Checkpoint: r.More.Checkpoint}
+	more := &store.RunMore{Meta: r.More.Meta, Trace: r.More.Trace, Since: r.More.Since, Limit: r.More.Limit, Checkpoint: checkpoint}
 	return &store.Run{Spec: spec, Input: r.Input, Key: r.Key, Due: a.delay, More: more}
 }

@@ -34,6 +34,16 @@ func (t *StepTracker) prepareRerunLocked(ctx context.Context, n *store.NewStep, 
 	case found.rerun.Reason == retryplan.DependencyCleanedUp && !n.Step.First.IsZero() && n.Step.Kind == store.StepTask && (r.State == store.Succeeded || r.Steps() != nil):
 		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry is redoing a step because a step it depends on was cleaned up and must run again; to keep the earlier result, set KeepDependents on the cleaned-up step", keyStep, n.Step.Name)
 	}
+
+	if !n.Step.First.IsZero() && !found.resumes(spec) {
+		supported, err := t.level.reaches(ctx, format.Sites.Level())
+		if err != nil {
+			return err
+		}
+		if supported {
+			n.Step.Rerun |= store.RerunRestarts
+		}
+	}
 	return t.inheritance.inheritOutcome(ctx, &n.Step, spec, found)
 }
 

@@ -111,7 +111,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/runlog", May: []string{"store"}},
 		{Path: "internal/site/sitestatus", May: []string{"store"}},
 		{Path: "internal/site", May: []string{
-			"internal/site/sitestatus", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/settle",
+			"internal/site/sitestatus", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/settle", "internal/workflow/retryplan",
 			"store", "worker", "internal/node", "internal/node/nodeerr", "internal/node/replica", "internal/runlog", "internal/runspec", "internal/session", "internal/workflow",
 		}},
 		{Path: "internal/session", May: []string{"store", "worker", "internal/dispatch"}},
