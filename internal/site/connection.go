@@ -21,6 +21,7 @@ type connection struct {
 	conn    session.Conn
 	session Session
 	sent    store.OpenSession // the profile that the hub has; owned by maintain
+	offered int               // the capacity that the hub has; owned by write
 	began   time.Time
 
 	assigned  *queue[assignment]
@@ -75,10 +76,8 @@ func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
 }
 
 func (c *connection) attach(held []*store.HubLease) error {
-	hello := &session.WorkerHandshakeRequest{Session: c.session.ID}
-	if !chansync.IsClosed(c.Node.Stopping()) {
-		hello.Capacity = c.Capacity
-	}
+	c.offered = c.capacity()
+	hello := &session.WorkerHandshakeRequest{Session: c.session.ID, Capacity: c.offered}
 	for _, l := range held {
 		hello.Held = append(hello.Held, session.Lease{Run: l.Run, Fence: l.Fence})
 	}
@@ -133,24 +132,38 @@ func (c *connection) observe(p *session.Pong) {
 	}
 }
 
-// write sends heartbeats, and withdraws the site's capacity when its node begins to stop.
+// capacity is zero while the node is stopping or overloaded. A site cannot reject a run
+// that has been assigned, so new ones must wait at the hub or go elsewhere.
+func (c *connection) capacity() int {
+	if chansync.IsClosed(c.Node.Stopping()) || c.Node.Overloaded() {
+		return 0
+	}
+	return c.Capacity
+}
+
+// write sends heartbeats and changes of the site's capacity.
 func (c *connection) write(ctx context.Context) error {
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for stopping := c.Node.Stopping(); ; {
-		var f session.Frame
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-stopping:
 			stopping = nil
-			f = new(session.WorkerCapacityUpdate)
 		case <-next.C:
 			next.Reset(pingInterval)
-			wall, _ := c.Node.Replica.Now()
-			f = &session.Ping{Sent: int64(time.Since(c.began)), Wall: wall, Pause: int64(pingInterval - time.Second)}
 		}
-		if err := c.conn.Send(f); err != nil {
+
+		if capacity := c.capacity(); capacity != c.offered {
+			c.offered = capacity
+			if err := c.conn.Send(&session.WorkerCapacityUpdate{Capacity: capacity}); err != nil {
+				return err
+			}
+		}
+		wall, _ := c.Node.Replica.Now()
+		ping := &session.Ping{Sent: int64(time.Since(c.began)), Wall: wall, Pause: int64(pingInterval - time.Second)}
+		if err := c.conn.Send(ping); err != nil {
 			return err
 		}
 	}
