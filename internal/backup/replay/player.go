@@ -188,6 +188,9 @@ func (p *TracePlayer) applyEntry(calls []recordedInputEvent) (applied bool, err 
 		return false, err
 	}
 	for i, c := range opened {
+		if results[i].Code != store.OK { // a refused site
+			continue
+		}
 		p.sessions[c.session] = results[i].N
 		p.attach(results[i].N, c.command.Open.Tasks, c.command.Open.Slots)
 	}
@@ -222,6 +225,14 @@ func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
 	case c.Run != nil && c.Run.AsOf != 0:
 		c.Run = new(*c.Run)
 		c.Run.AsOf = index
+	case c.Accept != nil:
+		c.Accept = &store.AcceptRuns{Runs: slices.Clone(c.Accept.Runs), AsOf: index, Reported: c.Accept.Reported}
+		for i := range c.Accept.Runs {
+			if a := &c.Accept.Runs[i]; a.Retry != nil {
+				a.Retry = new(*a.Retry)
+				a.Retry.AsOf = index
+			}
+		}
 	case c.Open != nil:
 		c.Open = new(*c.Open)
 		c.Open.Below = 0
@@ -286,10 +297,20 @@ func (w *simulatedWorker) Assign(grants []dispatch.LeaseGrant) {
 
 // Cancel implements [dispatch.Worker]. It is called for every ended lease,
 // including completed ones.
-func (w *simulatedWorker) Cancel(_ *store.Run, fence uint64) {
-	if a := w.player.attempts[fence]; a != nil {
-		a.setYielded(false)
-		delete(w.player.attempts, fence)
+func (w *simulatedWorker) Cancel(r *store.Run, fence uint64) {
+	p := w.player
+	a := p.attempts[fence]
+	if a == nil {
+		return
+	}
+	a.setYielded(false)
+	delete(p.attempts, fence)
+
+	// A canceled run may be waiting for its handler to return.
+	if !r.State.Final() && r.Becomes().Final() {
+		stopped := &store.Complete{Session: w.session, Reports: []store.Report{{Run: r.ID, Fence: fence, Outcome: store.OutcomeCanceled}}}
+		p.added++
+		heap.Push(&p.actions, &scheduledWorkerCommand{at: p.now, number: p.added, command: store.Command{Kind: store.KindComplete, Complete: stopped}})
 	}
 }
 
@@ -312,6 +333,9 @@ func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedCommandFromWork
 // workerCommand returns a recorded worker command, updated to use the fencing token
 // issued during the replay. ok is false if the attempt's lease has ended.
 func (p *TracePlayer) workerCommand(action *scheduledWorkerCommand) (c store.Command, ok bool) {
+	if action.fence == 0 {
+		return action.command, true
+	}
 	a := p.attempts[action.fence]
 	if a == nil {
 		return c, false
@@ -355,9 +379,9 @@ func (a *simulatedAttempt) setYielded(yielded bool) {
 
 // A scheduledWorkerCommand is a recorded worker command and the time to replay it.
 type scheduledWorkerCommand struct {
-	at      int64 // ns elapsed
-	number  int   // breaks ties
-	fence   uint64
+	at      int64  // ns elapsed
+	number  int    // breaks ties
+	fence   uint64 // 0 if the command needs no lease
 	command store.Command
 }
 
