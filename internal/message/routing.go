@@ -14,4 +14,5 @@ const (
 	RunAtSilentSite     = "the run is held by site %q, which is disconnected and keeps the run until it reports or is removed"
 	RunCancelAwaitsSite = "a request to cancel the run is waiting for the site's response"
 	RunAwaitsSilentSite = "every matching site is disconnected: %s"
+	RunLacksSiteLabel   = "only sites have a handler for this task, but the run does not require a site"
 )

@@ -32,6 +32,10 @@ func TestSite_ReceivesOnlyRunsThatRequireIt(t *testing.T) {
 		e, err := f.hub.Explain(f.Context(), f.ship(0))
 		f.ok(err)
 		apitest.WantEqual(f.T, "reason", e.Reason, "every matching site is disconnected: berlin")
+
+		e, err = f.hub.Explain(f.Context(), plain)
+		f.ok(err)
+		apitest.WantEqual(f.T, "reason", e.Reason, "only sites have a handler for this task, but the run does not require a site")
 	})
 }
 

@@ -110,6 +110,7 @@ export const patterns = [
   { id: 'QueueStalled', stored: false, pattern: /^queue (?<a>"(?:[^"\\]|\\.)*"|'.+?') is stalled: it has had free capacity for (?<b>\S+) but has not started due run (?<c>\S+)$/ },
   { id: 'StepsIncompatible', stored: false, pattern: /^run (?<a>\S+) is waiting for a worker whose workflow code matches its recorded steps: (?<b>(?:[^;]|;\S)+?)$/ },
   { id: 'DispatcherRebuilt', stored: false, pattern: /^the dispatcher was rebuilt after an internal error \(rebuilds: (?<a>-?\d+), last (?<b>\S+) ago\): (?<c>(?:[^;]|;\S)+?)$/ },
+  { id: 'RunLacksSiteLabel', stored: false, pattern: /^only sites have a handler for this task, but the run does not require a site$/ },
   { id: 'CanaryRedeclared', stored: true, pattern: /^reverted: the schedule's declaration was changed back to the active version$/ },
   { id: 'HintSecondsFirst', stored: false, pattern: /^this dialect starts with a seconds field; use 0 for the start of the minute$/ },
   { id: 'ResourceTooLarge', stored: false, pattern: /^run requires (?<a>-?\d+) of resource (?<b>(?:[^;]|;\S)+?), but no live worker for this task has more than (?<c>-?\d+)$/ },

@@ -39,6 +39,7 @@ export const messagesZh: Record<MessageID, string> = {
   RunAtSite: '此运行由站点 {a} 持有，各次尝试均在该站点执行',
   RunAtSilentSite: '此运行由站点 {a} 持有；该站点已断开连接，在其上报结果或被移除之前不会改派',
   RunCancelAwaitsSite: '取消请求正在等待站点响应',
+  RunLacksSiteLabel: '只有站点能处理此任务，但该运行未指定站点',
   RunAwaitsSilentSite: '所有匹配的站点均已断开连接：{a}',
   NoMatchingWorker: '此任务的在线 worker 均不满足所需的标签或资源：{a}',
   ResourceTooLarge: '运行需要 {a} 个单位的资源 {b}，但此任务的在线 worker 最多只有 {c}',
