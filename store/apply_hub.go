@@ -64,6 +64,9 @@ func (s *State) openSite(o *OpenSession) Result {
 	ses.Labels, ses.Resources = o.Labels, o.Resources
 	ses.Seen = s.meta.Elapsed
 	t.setDefaults(&update)
+	if len(ses.Defaults) == 0 { // as after a restart, so that replicas have equal digests
+		ses.Defaults = nil
+	}
 	return Result{N: ses.ID}
 }
 
