@@ -177,7 +177,7 @@ func (t *scheduleTable) Armed() iter.Seq[Armed] {
 			if entry.sc != nil {
 				continue
 			}
-			buf = append(buf[:0], entry.row[1:]...)
+			buf = entry.template.restore(buf, entry.row[1:])
 
 			n, fields, err := msgp.ReadMapHeaderBytes(buf)
 			var summary scheduleSummary

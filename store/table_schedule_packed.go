@@ -12,8 +12,8 @@ import (
 type scheduleEntry struct {
 	sc *Schedule // nil if packed
 
-	spec *Spec
-	row  string // a flag byte, then the encoded fields except ID and Spec
+	template *scheduleTemplate
+	row      string // a flag byte, then the differences from the template
 }
 
 // Schedule properties that can be read without decoding the schedule.
@@ -34,10 +34,10 @@ func (e *scheduleEntry) schedule(id string) *Schedule {
 		return e.sc
 	}
 	sc := new(Schedule)
-	if _, err := sc.UnmarshalMsg([]byte(e.row[1:])); err != nil {
+	if _, err := sc.UnmarshalMsg(e.template.restore(nil, e.row[1:])); err != nil {
 		panic("store: unpack schedule: " + err.Error()) // the row is a valid encoding
 	}
-	sc.ID, sc.Spec = id, e.spec
+	sc.ID, sc.Spec = id, e.template.spec
 	return sc
 }
 
@@ -45,7 +45,7 @@ func (e *scheduleEntry) tenant() string {
 	if e.sc != nil {
 		return e.sc.Spec.Tenant
 	}
-	return e.spec.Tenant
+	return e.template.spec.Tenant
 }
 
 // mayRearm reports whether the schedule's next tick may need recomputing after a
@@ -67,7 +67,15 @@ func (t *Trigger) hasWallClockBounds() bool {
 	return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0)
 }
 
-type scheduleEncoder struct{ buf, row []byte }
+type scheduleEncoder struct {
+	buf, row, fields []byte
+	templates        map[templateKey]*scheduleTemplate
+}
+
+type templateKey struct {
+	spec   *Spec
+	length int
+}
 
 func (e *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
 	e.buf = mustEncode(sc.MarshalMsg(e.buf[:0]))
@@ -86,8 +94,21 @@ func (e *scheduleEncoder) entry(spec *Spec, mayRearm, declared bool, n uint32, f
 	if declared {
 		e.row[0] |= flagDeclared
 	}
-	e.row = append(msgp.AppendMapHeader(e.row, n), fields...)
-	return &scheduleEntry{spec: spec, row: string(e.row)}
+	e.fields = append(msgp.AppendMapHeader(e.fields[:0], n), fields...)
+
+	key := templateKey{spec, len(e.fields)}
+	if template := e.templates[key]; template != nil {
+		e.row = template.appendDelta(e.row, e.fields)
+		if len(e.row) < len(e.fields)*3/4 {
+			return &scheduleEntry{template: template, row: string(e.row)}
+		}
+	}
+
+	if e.templates == nil || len(e.templates) >= maxSharedSpecs.Get() {
+		e.templates = make(map[templateKey]*scheduleTemplate)
+	}
+	e.templates[key] = &scheduleTemplate{spec, string(e.fields)}
+	return &scheduleEntry{template: e.templates[key], row: string(e.row[:1])}
 }
 
 // splitScheduleRow splits an encoded schedule into its ID, its run options and the
