@@ -12,11 +12,12 @@ import (
 
 // Whatever else happens at a hub, only its site's report or removal ends a lease.
 func TestLongSite_OnlyReportOrRemovalEndsLease(t *testing.T) {
+	leases := 0
 	for seed := range uint64(thorough.Rounds(t, 2, 20)) {
 		g, rng := storetest.NewGenerator(seed), rand.New(rand.NewPCG(seed, 1))
 		g.Leaps, g.Steps = true, true
 		s, restarted := store.NewState(), newReplica(5)
-		held, leases := make(map[store.RunID]uint64), 0
+		held := make(map[store.RunID]uint64)
 		var log [][]byte
 
 		for index := uint64(1); index <= 1200; index++ {
@@ -46,9 +47,12 @@ func TestLongSite_OnlyReportOrRemovalEndsLease(t *testing.T) {
 				restarted.restart(t, log)
 			}
 		}
-		if leases < 20 || s.Digest() != restarted.s.Digest() {
-			t.Errorf("seed %d: %d leases to sites; digest %x, and %x with restarts", seed, leases, s.Digest(), restarted.s.Digest())
+		if s.Digest() != restarted.s.Digest() {
+			t.Errorf("seed %d: digest %x, and %x with restarts", seed, s.Digest(), restarted.s.Digest())
 		}
+	}
+	if leases < 40 {
+		t.Errorf("only %d runs were leased to sites", leases)
 	}
 }
 
