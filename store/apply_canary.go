@@ -271,9 +271,10 @@ func (s *scheduledRunCreator) cancelRevertedRuns(sc *Schedule, state RunState) (
 func (h *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {
 	h.dirty.Versions[VersionKey{v.Number, v.Version}] = v
 	if h.runs.eviction != nil {
-		// A definition takes several times the memory that the limit on unflushed
-		// rows assumes. It is written twice: as the version and as the schedule.
-		h.dirty.payloadBytes += 2 * v.Msgsize()
+		// Until it is flushed, a definition is held as a version and as a schedule, each
+		// decoded, encoded and in database pages.
+		const unflushedFactor = 8
+		h.dirty.payloadBytes += unflushedFactor * v.Msgsize()
 	}
 	if v.Version > MaxVersions {
 		h.dirty.Versions[VersionKey{v.Number, v.Version - MaxVersions}] = nil
