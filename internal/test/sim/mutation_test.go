@@ -189,7 +189,7 @@ var mutants = []struct {
 		s.disable(err)`},
 	}},
 	{"replaced run is not canceled", singleNode, []patch{
-		{"store/apply_start.go", `r := s.runs.LiveRun(id); r != nil {`, `r := s.runs.LiveRun(id); r != nil && len(n.Live) == 0 {`},
+		{"store/apply_start.go", `s.finalizer.cancel(r, reason)`, `_ = r`},
 	}},
 	{"overlap queue is off by one", singleNode, []patch{
 		{"store/apply_overlap.go", `sc.queuedStarts() < int(sc.QueueMax)`, `sc.queuedStarts() <= int(sc.QueueMax)`},
