@@ -216,6 +216,7 @@ func TestExplain_QueuedRunReportsOverlapGate(t *testing.T) {
 // failThrice starts three runs of a schedule that fail, and returns them.
 func failThrice(t *testing.T, s *scheduler.Scheduler, overlap scheduler.OverlapPolicy) []scheduler.RunID {
 	t.Helper()
+	synctest.Wait() // or the first check for failing schedules races with the first run
 	apitest.MustSchedule(t, s, "s", scheduler.Cron("@yearly"), scheduler.Overlap(overlap))
 	var failed []scheduler.RunID
 	for range 3 {
