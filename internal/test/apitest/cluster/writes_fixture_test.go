@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/records"
+	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -187,6 +188,12 @@ func (f *fixture) record() {
 // task registers a task through a new worker session.
 func (f *fixture) task() {
 	f.must(apitest.Root.Node(f.leader).Replica.Call(f.T.Context(), openSession(f.name)))
+}
+
+func (f *fixture) site() {
+	open := openSession(f.name)
+	open.Open.Site = &store.SiteBinding{Cluster: f.name}
+	f.must(apitest.Root.Node(f.leader).Replica.Call(f.T.Context(), open))
 }
 
 // operation stores the record of a bulk operation in progress on another node.

@@ -118,6 +118,7 @@ var writes = map[string]write{
 	"Scheduler.SetCanary":      {(*fx).task, func(c ctx, f *fx) error { return f.follower.SetCanary(c, f.name, "v2", scheduler.Canary{Share: 0.5}) }},
 	"Scheduler.EndCanary":      {(*fx).task, byName((*scheduler.Scheduler).EndCanary)},
 	"Scheduler.RemoveNode":     {(*fx).nothing, func(c ctx, f *fx) error { return wantNotFound(f, f.follower.RemoveNode(c, f.name)) }},
+	"Scheduler.RemoveSite":     {(*fx).site, byName((*scheduler.Scheduler).RemoveSite)},
 	"Scheduler.Lock": {(*fx).nothing, func(c ctx, f *fx) error {
 		lock, err := f.follower.Lock(c, f.name)
 		if err == nil {
@@ -208,6 +209,7 @@ func allWrites() map[string]write {
 		"POST tenants/{name}/resume":    {(*fx).pendingRun, ""},
 		"PUT calendars/{name}":          {(*fx).calendar, `{"except": [{"days": ["2002-02-02"]}]}`},
 		"DELETE calendars/{name}":       {(*fx).calendar, ""},
+		"DELETE sites/{name}":           {(*fx).site, ""},
 	} {
 		all[route] = write{r.prepare, func(c ctx, f *fx) error { return f.request(c, route, "", r.body, nil) }}
 	}
