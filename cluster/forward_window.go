@@ -18,8 +18,8 @@ const (
 // forwardWindow limits the batches that a follower has in flight to the leader.
 //
 // On a slow disk, a call that waited for an earlier batch's reply would miss the
-// leader's next entry. The window therefore admits more than [Setup].Depth batches,
-// but spaces those out, or a burst of calls would fill it with batches of one.
+// leader's next entry. Unless [Setup].Depth is set, the window therefore admits more
+// batches, but spaces those out, or a burst of calls would fill it with batches of one.
 type forwardWindow struct {
 	inflight atomic.Int64
 	ended    chan struct{} // signaled when inflight falls
@@ -34,8 +34,8 @@ func (w *forwardWindow) end() {
 
 // awaitRoom blocks until another batch may be sent. The caller must hold
 // commandSenderPool.token.
-func (w *forwardWindow) awaitRoom(depth int) {
-	limit := int64(depth)
+func (w *forwardWindow) awaitRoom(cfg *Setup) {
+	limit := int64(cfg.Depth)
 	if w.inflight.Load() < limit {
 		return
 	}
@@ -46,7 +46,7 @@ func (w *forwardWindow) awaitRoom(depth int) {
 		select {
 		case <-w.ended:
 		case <-timer.C:
-			limit = maxForwardedBatches
+			limit = int64(cfg.maxForwarded)
 		}
 	}
 }

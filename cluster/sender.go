@@ -37,7 +37,7 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 				defer s.forwards.end()
 				awaitReply()
 			})
-			s.forwards.awaitRoom(b.node.cfg.Depth)
+			s.forwards.awaitRoom(&b.node.cfg)
 			s.token <- struct{}{}
 			continue
 		}

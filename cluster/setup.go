@@ -103,8 +103,8 @@ type Setup struct {
 	// share an entry with workers' results up to four times this size in total.
 	MaxBatchBytes int
 
-	// Depth is how many entries a leader may have in flight: 1 to 4, default 2. A
-	// follower forwards that many batches at once, and more while commits are slow.
+	// Depth is how many entries may be in flight: 1 to 4, default 2. If it is not set,
+	// a follower forwards more batches than that while commits are slow.
 	Depth int
 
 	// MaxWaiting limits the calls queued for batching (default 16,384). Further
@@ -185,7 +185,8 @@ type Setup struct {
 
 	Observe Observe
 
-	wrapLog func(LogStore) LogStore // fault injection for tests
+	maxForwarded int                     // see [forwardWindow]
+	wrapLog      func(LogStore) LogStore // fault injection for tests
 }
 
 // Observe holds telemetry hooks. They run on the node's goroutines without locks
@@ -212,6 +213,7 @@ func (c Setup) withDefaults() (Setup, error) {
 	c.Lease = cmp.Or(c.Lease, DefaultLease)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, DefaultMaxBatchBytes)
 	c.MaxLevel = cmp.Or(c.MaxLevel, store.FormatLevel)
+	c.maxForwarded = cmp.Or(c.Depth, maxForwardedBatches)
 	c.Depth = cmp.Or(c.Depth, DefaultDepth)
 	c.MaxWaiting = cmp.Or(c.MaxWaiting, DefaultMaxWaiting)
 	c.MaxUnflushed = cmp.Or(c.MaxUnflushed, DefaultMaxUnflushed)
