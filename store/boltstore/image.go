@@ -92,7 +92,6 @@ func iterateRows[T any](s *Store, index uint64, bucket string, decode func(key, 
 				if err := r.read(tx.Bucket([]byte(bucket))); err != nil || !r.done {
 					return err
 				}
-				releasePages(tx)
 
 				// The sum detects missing and stale rows, which row checksums cannot.
 				want := s.header.sums[bucket]
@@ -121,6 +120,8 @@ type rowReader[T any] struct {
 	sum    bucketChecksum // of the rows so far
 	after  []byte         // the last key; nil: none yet
 	done   bool
+
+	resident int // bytes read since the mapped pages were released
 }
 
 func (r *rowReader[T]) read(b *bbolt.Bucket) error {
@@ -143,8 +144,13 @@ func (r *rowReader[T]) read(b *bbolt.Bucket) error {
 		r.chunk = append(r.chunk, rec)
 		r.after = append(r.after[:0], k...)
 		bytesRead += len(row)
+		r.resident += len(row)
 	}
 
 	r.done = k == nil
+	if r.done || r.resident >= scanResidentBytes {
+		releasePages(b.Tx())
+		r.resident = 0
+	}
 	return nil
 }

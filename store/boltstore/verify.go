@@ -36,9 +36,9 @@ func (s *Store) Verify(ctx context.Context) error {
 	})
 }
 
-// verifyResidentBytes is how much a verification reads before it releases the
+// scanResidentBytes is how much a scan of a bucket reads before it releases the
 // memory-mapped database pages from RAM.
-const verifyResidentBytes = 16 << 20
+const scanResidentBytes = 16 << 20
 
 func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted func() error) error {
 	b := bucketAt(tx, path)
@@ -52,7 +52,7 @@ func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted fu
 			return err
 		}
 		got.add(key, row)
-		if resident += len(row); resident >= verifyResidentBytes {
+		if resident += len(row); resident >= scanResidentBytes {
 			releasePages(tx)
 			resident = 0
 		}
