@@ -27,4 +27,11 @@ const (
 // ID returns the storage key, which combines Space and Key.
 func (r *Record) ID() string { return r.Space + "\x00" + r.Key }
 
-func (r *Record) size() int { return len(r.Space) + len(r.Key) + len(r.Data) }
+// chargedSize returns the bytes that r counts toward [MaxRecords]. The state machine's own
+// records take none of the application's room.
+func (r *Record) chargedSize() int {
+	if r.Space == hubLeaseSpace || r.Space == removedSiteSpace {
+		return 0
+	}
+	return len(r.Space) + len(r.Key) + len(r.Data)
+}

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 type documentTable struct {
 	*stateMachineContext
 	byID  map[string]*Record // by [Record.ID]
-	bytes int                // total size of byID
+	bytes int                // total charged size of byID
 }
 
 func newDocumentTable(shared *stateMachineContext) *documentTable {
@@ -31,7 +33,7 @@ func (t *documentTable) put(p *PutRecord) Result {
 	old := t.byID[n.ID()]
 	version, size := uint64(0), 0
 	if old != nil {
-		version, size = old.Version, old.size()
+		version, size = old.Version, old.chargedSize()
 	}
 	if version != n.Version {
 		return Result{Code: CodeConflict, Text: "the record has changed", N: version}
@@ -41,7 +43,9 @@ func (t *documentTable) put(p *PutRecord) Result {
 		return Result{}
 	}
 
-	if len(n.Data) > MaxRecord || t.bytes-size+n.size() > MaxRecords {
+	full := t.bytes-size+n.chargedSize() > MaxRecords
+	exempt := n.Space == format.SiteRecordSpace && format.Sites.Open(t)
+	if len(n.Data) > MaxRecord || full && !exempt {
 		return Result{Code: CodeFull, Text: "records take too much room"}
 	}
 	t.meta.Record++
@@ -59,7 +63,7 @@ func (t *documentTable) store(r *Record) {
 func (t *documentTable) remove(space, key string) {
 	id := (&Record{Space: space, Key: key}).ID()
 	if old := t.byID[id]; old != nil {
-		t.bytes -= old.size()
+		t.bytes -= old.chargedSize()
 	}
 	delete(t.byID, id)
 	t.dirty.Records[id] = nil
@@ -67,7 +71,7 @@ func (t *documentTable) remove(space, key string) {
 
 func (t *documentTable) load(r *Record) {
 	t.byID[r.ID()] = r
-	t.bytes += r.size()
+	t.bytes += r.chargedSize()
 }
 
 // sortedRecords returns every [Record], sorted by ID. Unlike s.Records, it includes

@@ -238,3 +238,7 @@ const WorkflowLogPosition Gate = 3
 // SignalSender lets a workflow remember the idempotency keys of the signals that it sends.
 // Before, only the recipient did, and many senders could make it forget one.
 const SignalSender Gate = 3
+
+// SiteRecordSpace is the namespace of the few records that a site needs to connect to its
+// hub. From the level of [Sites], they can be written even if the record table is full.
+const SiteRecordSpace = "scheduler.site"

@@ -18,7 +18,7 @@ import (
 
 // The replicated record that holds a site's identity.
 const (
-	recordSpace = "scheduler.site"
+	recordSpace = format.SiteRecordSpace
 	identityKey = "identity"
 )
 

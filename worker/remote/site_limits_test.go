@@ -2,12 +2,15 @@ package remote_test
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/records"
+	"github.com/escapement-go/scheduler/store"
 )
 
 func TestSite_TakesNoRunsWhileDiskIsFull(t *testing.T) {
@@ -36,4 +39,25 @@ func TestLongSite_PayloadLimitsMayDiffer(t *testing.T) {
 			}
 		}, scheduler.WithMaxPayload(1000))
 	}
+}
+
+func TestLongSite_ReconnectsWithFullRecordTable(t *testing.T) {
+	withHub(t, func(f *hubFixture) {
+		notes := records.Open[string](f.site("berlin"), "n")
+		for key, size := 0, store.MaxRecord/2; size > 0; key++ {
+			if _, err := notes.Put(f.Context(), strconv.Itoa(key), strings.Repeat("x", size), 0); err != nil {
+				size /= 2
+			}
+		}
+
+		held := f.ship(reconnectTime)
+		note, err := notes.Get(f.Context(), "0")
+		f.ok(err)
+		f.ok(apitest.ErrOf(notes.Put(f.Context(), "0", note.Value, note.Version))) // the lease takes no room
+
+		f.cut("berlin")
+		time.Sleep(reconnectTime)
+		f.heal("berlin")
+		f.want(held, scheduler.Succeeded)
+	})
 }
