@@ -79,7 +79,7 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	})
 	if i < 0 {
 		i = len(x.groups)
-		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials})
+		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials, index: x})
 		if len(uses) > 0 && !x.slotsOnly {
 			x.groups[i].measure = dominantShare
 		}
@@ -150,6 +150,7 @@ type workerGroup struct {
 
 	partitions int
 	failures   *failureTracker
+	index      *workerIndex
 }
 
 // A priorityAgingGroup holds runs whose priority rises at the same rate as they wait.
@@ -265,20 +266,25 @@ func (l *runStartCandidate) lacking() (gate string, what health.Text) {
 	if len(l.group.workers) > 0 {
 		return "", what
 	}
-	n, able, labeled := l.at.requires, 0, []*workerState(nil)
-	if n != nil {
-		for _, w := range n.index.workers {
-			if !w.tasks[l.at.task] {
-				continue
-			}
-			if able++; w.capabilities.Labeled(n.labels) {
-				labeled = append(labeled, w)
-			}
+	n := cmp.Or(l.at.requires, &workerRequirements{})
+	able, sites, labeled := 0, 0, []*workerState(nil)
+	for _, w := range l.group.index.workers {
+		if !w.tasks[l.at.task] {
+			continue
+		}
+		able++
+		if w.capabilities.Site != nil {
+			sites++
+		}
+		if w.capabilities.Labeled(n.labels) {
+			labeled = append(labeled, w)
 		}
 	}
 
 	switch {
-	case able == 0:
+	case able > 0 && able == sites && len(n.labels) == 0:
+		return "labels", health.Plain(message.RunLacksSiteLabel)
+	case able == 0 || l.at.requires == nil:
 		return "handler", health.Detail(message.NoHandler, l.at.task)
 	case l.at.queue == store.Locks:
 		return "labels", health.Plain(message.LockRequesterLost)

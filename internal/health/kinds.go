@@ -242,4 +242,5 @@ var detailIDs = map[string]string{
 	message.LockRequesterLost:      "detail/lock_requester_lost",
 	message.ShardWorkerUnreachable: "detail/shard_worker_unreachable",
 	message.NoBroadcastSupport:     "detail/no_broadcast_support",
+	message.RunLacksSiteLabel:      "detail/run_lacks_site_label",
 }

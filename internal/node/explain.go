@@ -114,8 +114,6 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 		case g.Open:
 		case g.Name == "due":
 			r.explainDue(g, run)
-		case g.Name == "handler" && r.lacksSiteLabel(run):
-			g.Reason = message.RunLacksSiteLabel
 		case g.Name == "handler", g.Name == "labels":
 			g.Reason = cmp.Or(r.silentSitesReason(ctx, run), g.Reason)
 		}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -24,21 +23,6 @@ func (r *RunService) siteReason(ctx context.Context, run *store.Run) string {
 		reason += "; " + message.RunCancelAwaitsSite
 	}
 	return reason
-}
-
-// lacksSiteLabel reports whether run requires no label, although only sites handle its task.
-func (r *RunService) lacksSiteLabel(run *store.Run) bool {
-	handled := false
-	for ses := range cluster.Walk(r.replica.Raft(), (*store.State).Sessions) {
-		if ses.Ended || !slices.Contains(ses.Tasks, run.Spec.Task) {
-			continue
-		}
-		if ses.Site == nil {
-			return false
-		}
-		handled = true
-	}
-	return handled && len(run.Spec.Labels) == 0
 }
 
 // maxNamedSites limits the sites that an explanation lists.

@@ -36,6 +36,11 @@ func TestSite_ReceivesOnlyRunsThatRequireIt(t *testing.T) {
 		e, err = f.hub.Explain(f.Context(), plain)
 		f.ok(err)
 		apitest.WantEqual(f.T, "reason", e.Reason, "only sites have a handler for this task, but the run does not require a site")
+
+		time.Sleep(time.Minute)
+		if got := fmt.Sprint(f.hub.Health(f.Context()).Problems); !strings.Contains(got, e.Reason) {
+			f.Errorf("got problems %s, want one with the reason %q", got, e.Reason)
+		}
 	})
 }
 

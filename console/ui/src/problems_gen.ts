@@ -170,4 +170,5 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'detail/lock_requester_lost': 'LockRequesterLost',
   'detail/shard_worker_unreachable': 'ShardWorkerUnreachable',
   'detail/no_broadcast_support': 'NoBroadcastSupport',
+  'detail/run_lacks_site_label': 'RunLacksSiteLabel',
 };
