@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -82,6 +83,9 @@ func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([
 		run, err := awaitYielding(ctx, client, id)
 		for err == nil && !run.ContinuedAs.IsZero() {
 			run, err = awaitYielding(ctx, client, run.ContinuedAs)
+		}
+		if fromInput && errors.Is(err, ErrNotFound) && worker.Current(ctx).Run().HubSource() != nil {
+			err = Permanent(fmt.Errorf("a site cannot read a Future of its hub; pass the result with From: %w", err))
 		}
 		if err != nil {
 			return nil, err

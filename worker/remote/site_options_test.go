@@ -133,6 +133,20 @@ func TestSite_RefusesWhatWouldStayAtTheSite(t *testing.T) {
 	}, scheduler.WithTasks("ship"))
 }
 
+func TestSite_FutureOfHubFailsWithoutRetries(t *testing.T) {
+	join := scheduler.NewJob[scheduler.Future[scheduler.None]]("join", atBerlin)
+	withHub(t, func(f *hubFixture) {
+		f.site("berlin", scheduler.WithFunc(join, func(ctx context.Context, in scheduler.Future[scheduler.None]) error {
+			return apitest.ErrOf(in.Wait(ctx))
+		}))
+		if run := f.want(f.retryFlow(0), scheduler.Failed); !strings.Contains(run.Error, "Future") {
+			f.Errorf("got error %q, want one that names Future", run.Error)
+		}
+	}, withNoEffect, scheduler.WithFunc(hubFlow, func(ctx context.Context, _ int) error {
+		return apitest.ErrOf(join.Step(ctx, "join", noEffect.Step(ctx, "local", 0)).Wait(ctx))
+	}))
+}
+
 func (f *hubFixture) wantRefusal(name string, err error) {
 	f.Helper()
 	if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), name) {
