@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -111,6 +112,40 @@ func TestHeartbeatTimeout_SparesWaitingWorkflow(t *testing.T) {
 		})
 		f.enqueueWith(heartbeat, apitest.ExactBackoff(time.Second, 1))
 		f.wantResult("done")
+	})
+}
+
+// stallingCodec takes five seconds to decode the string "stall".
+type stallingCodec struct{}
+
+func (stallingCodec) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
+	return plain, nil
+}
+
+func (stallingCodec) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
+	if string(data) == `"stall"` {
+		time.Sleep(5 * time.Second)
+	}
+	return data, nil
+}
+
+func TestHeartbeatTimeout_SparesGoroutineThatAwaitsItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := scheduler.NewTask[int, string]("slow")
+		s := apitest.Start(t, scheduler.WithCodec(stallingCodec{}),
+			scheduler.WithHandler(slow, func(context.Context, int) (string, error) {
+				time.Sleep(time.Second / 2)
+				return "stall", nil
+			}),
+			scheduler.WithHandler(parent, func(ctx context.Context, _ string) (string, error) {
+				first, second := slow.Step(ctx, "first", 0), scheduler.Timer(ctx, "second", time.Second)
+				errs := make(chan error)
+				go func() { errs <- apitest.ErrOf(first.Wait(ctx)) }()
+				go func() { errs <- apitest.ErrOf(second.Wait(ctx)) }()
+				return "done", errors.Join(<-errs, <-errs, context.Cause(ctx))
+			}))
+		run := apitest.Enqueue(t, s, parent, "", heartbeat, apitest.ExactBackoff(time.Second, 1))
+		apitest.NoError(t, apitest.ErrOf(run.Wait(t.Context())))
 	})
 }
 

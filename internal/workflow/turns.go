@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -20,6 +21,8 @@ func newOutcome(id store.RunID) *store.Run {
 // awaitTurn blocks until the handler may act on the outcome in the finished step r. The
 // caller must return an error instead of that outcome.
 func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
+	defer workerbridge.PauseHeartbeat(t.attempt)()
+
 	t.mu.Lock()
 	nested := t.scopes.current(ctx) != nil
 	t.mu.Unlock()
