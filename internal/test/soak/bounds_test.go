@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -33,21 +32,21 @@ func shortLog() []scheduler.Option {
 	}
 }
 
-// fillBoundedTables fills the tables that grow up to a fixed size: the recent run IDs
-// and the two parts of the audit log. Under the light load of the soak they would take
-// hours to fill, and look like a leak.
-//
-// The recent run IDs still grow until the load has replaced them all: they take 16 more
-// bytes per log entry, and the load puts far fewer runs in an entry than this function.
-func fillBoundedTables(ctx context.Context, s *scheduler.Scheduler) error {
-	const recentRuns, auditRecords, callers = 1 << 18, 20_000, 100
+// fillParts is how many calls of fillBoundedTables it takes. One would outlast patience.
+const fillParts = 20
 
-	// Debounced calls are remembered like runs, but cost almost nothing.
+// fillBoundedTables fills part of the tables that grow up to a fixed size: the recent run
+// IDs and the two parts of the audit log. Under the light load of the soak they would take
+// hours to fill, and look like a leak.
+func fillBoundedTables(ctx context.Context, s *scheduler.Scheduler) error {
+	const recentRuns, auditRecords, callers = 1 << 18 / fillParts, 20_000 / fillParts, 100
+
+	// Debounced calls are remembered like runs, but cost almost nothing. The table is
+	// largest when each has its own log entry, so they are not batched.
 	call := job.With(plan{}, scheduler.Debounce("fill", time.Second))
-	calls := slices.Repeat([]scheduler.Call{call}, 1024)
-	for range recentRuns / len(calls) {
+	for range recentRuns {
 		err := eventually(ctx, func() error {
-			_, err := s.EnqueueEach(ctx, calls)
+			_, err := s.Enqueue(ctx, call)
 			return err
 		})
 		if err != nil {

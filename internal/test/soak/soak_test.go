@@ -58,7 +58,9 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	d := deploy(t, uint64(seed))
 	long := duration >= minTrendDuration
 	if long {
-		d.do(fillTables, nodeIDs[0])
+		for range fillParts {
+			d.do(fillTables, nodeIDs[0])
+		}
 	}
 	if duration >= minFaultsDuration {
 		d.startLoadAndLoseLeader()
