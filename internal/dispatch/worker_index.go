@@ -79,7 +79,7 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	})
 	if i < 0 {
 		i = len(x.groups)
-		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials, index: x})
+		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials})
 		if len(uses) > 0 && !x.slotsOnly {
 			x.groups[i].measure = dominantShare
 		}
@@ -150,7 +150,6 @@ type workerGroup struct {
 
 	partitions int
 	failures   *failureTracker
-	index      *workerIndex
 }
 
 // A priorityAgingGroup holds runs whose priority rises at the same rate as they wait.
@@ -266,25 +265,24 @@ func (l *runStartCandidate) lacking() (gate string, what health.Text) {
 	if len(l.group.workers) > 0 {
 		return "", what
 	}
-	n := cmp.Or(l.at.requires, &workerRequirements{})
-	able, sites, labeled := 0, 0, []*workerState(nil)
-	for _, w := range l.group.index.workers {
-		if !w.tasks[l.at.task] {
-			continue
-		}
-		able++
-		if w.capabilities.Site != nil {
-			sites++
-		}
-		if w.capabilities.Labeled(n.labels) {
-			labeled = append(labeled, w)
+	if l.lacksSiteLabel() {
+		return "labels", health.Plain(message.RunLacksSiteLabel)
+	}
+
+	n, able, labeled := l.at.requires, 0, []*workerState(nil)
+	if n != nil {
+		for _, w := range n.index.workers {
+			if !w.tasks[l.at.task] {
+				continue
+			}
+			if able++; w.capabilities.Labeled(n.labels) {
+				labeled = append(labeled, w)
+			}
 		}
 	}
 
 	switch {
-	case able > 0 && able == sites && len(n.labels) == 0:
-		return "labels", health.Plain(message.RunLacksSiteLabel)
-	case able == 0 || l.at.requires == nil:
+	case able == 0:
 		return "handler", health.Detail(message.NoHandler, l.at.task)
 	case l.at.queue == store.Locks:
 		return "labels", health.Plain(message.LockRequesterLost)
@@ -301,6 +299,29 @@ func (l *runStartCandidate) lacking() (gate string, what health.Text) {
 		}
 	}
 	return "resources", health.Detail(message.NoMatchingWorker, useText(n.uses))
+}
+
+// lacksSiteLabel reports whether the run requires no site, although only sites handle its
+// task. Disconnected workers and sites count too, since they may return.
+func (l *runStartCandidate) lacksSiteLabel() bool {
+	if n := l.at.requires; n != nil {
+		_, pinned := runspec.PinnedSession(n.labels)
+		if pinned || slices.ContainsFunc(n.labels, func(p store.Pair) bool { return p.Key == store.SiteLabel }) {
+			return false
+		}
+	}
+
+	handled := false
+	for _, ses := range l.group.failures.tracker.sessions {
+		if ses.Ended || !slices.Contains(ses.Tasks, l.at.task) {
+			continue
+		}
+		if ses.Site == nil {
+			return false
+		}
+		handled = true
+	}
+	return handled
 }
 
 func (n *workerRequirements) unmatchedReason(task string) health.Text {

@@ -37,6 +37,11 @@ func TestSite_ReceivesOnlyRunsThatRequireIt(t *testing.T) {
 		f.ok(err)
 		apitest.WantEqual(f.T, "reason", e.Reason, "only sites have a handler for this task, but the run does not require a site")
 
+		labeled, err := f.hub.Explain(f.Context(), apitest.Enqueue(f.T, f.hub, ship, 0, scheduler.Requires("role")).ID())
+		f.ok(err)
+		apitest.WantEqual(f.T, "reason with another label", labeled.Reason, e.Reason)
+
+		f.cut("paris")
 		time.Sleep(time.Minute)
 		if got := fmt.Sprint(f.hub.Health(f.Context()).Problems); !strings.Contains(got, e.Reason) {
 			f.Errorf("got problems %s, want one with the reason %q", got, e.Reason)
