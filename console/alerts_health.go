@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -43,6 +44,14 @@ var blameTitles = map[string]string{
 // siteTitles is like blameTitles, for the problems of sites.
 var siteTitles = map[string]string{health.SiteSilent.Kind(): "is silent", health.SiteScheduleFailed.Kind(): "failed"}
 
+func siteTitle(kind, subject string) string {
+	if title, ok := siteTitles[kind]; ok {
+		return "Site " + subject + " " + title
+	}
+	site, _, _ := strings.Cut(subject, "/") // the rest identifies the problem
+	return "Site " + site + " needs attention"
+}
+
 func newHealthAlert(node string, p health.Problem) Need {
 	n := Need{
 		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: maskProblem(p.Kind, p.Reason),
@@ -66,7 +75,7 @@ func newHealthAlert(node string, p health.Problem) Need {
 	case health.Run:
 		run = cmp.Or(run, name)
 	case health.Site:
-		n.Title = "Site " + name + " " + cmp.Or(siteTitles[p.Kind], "needs attention")
+		n.Title = siteTitle(p.Kind, name)
 	case health.Self, health.Peer, health.Cluster:
 	}
 	if id, err := scheduler.ParseRunID(run); err == nil {
