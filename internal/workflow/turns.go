@@ -21,7 +21,8 @@ func newOutcome(id store.RunID) *store.Run {
 // awaitTurn blocks until the handler may act on the outcome in the finished step r. The
 // caller must return an error instead of that outcome.
 func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
-	defer workerbridge.PauseHeartbeat(t.attempt)()
+	resume := workerbridge.PauseHeartbeat(t.attempt)
+	defer resume()
 
 	t.mu.Lock()
 	nested := t.scopes.current(ctx) != nil
