@@ -76,7 +76,7 @@ func frozenDeclarations(t *testing.T, current []string) []string {
 func gateDeclarations(t *testing.T) (all []declaration) {
 	t.Helper()
 	for _, object := range packageObjects(t, "../internal/format") {
-		if gate, ok := object.(*types.Const); ok {
+		if gate, ok := object.(*types.Const); ok && gate.Val().Kind() == constant.Int {
 			level, _ := constant.Int64Val(gate.Val())
 			all = append(all, declaration{fmt.Sprintf("gate %s at level %d", gate.Name(), level), int(level)})
 		}
