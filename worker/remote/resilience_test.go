@@ -131,6 +131,16 @@ func TestWorker_DeliversSpoolAfterRestart(t *testing.T) {
 			t.Errorf("result: got %d, want 7", got)
 		}
 		w.wantStartedOnce(f.ID(), starts)
+
+		// Opening the new session first would end the lease. The late result would then
+		// count only if no other worker had taken the run.
+		var kinds []string
+		for e, err := range w.s.Events(t.Context(), scheduler.EventFilter{Run: f.ID()}) {
+			apitest.NoError(t, err)
+			kinds = append(kinds, e.Kind)
+		}
+		apitest.WantEqual(t, "events", kinds, []string{"enqueued", "leased", "finished"})
+
 		if first.Name() != second.Name() {
 			t.Errorf("names: got %q and %q, want one", first.Name(), second.Name())
 		}
