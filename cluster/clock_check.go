@@ -56,6 +56,7 @@ func (c *clockSkewChecker) beforeLeading() (leads, verified bool) {
 const (
 	clockCheckInterval = time.Second      // between checks of an unverified wall clock
 	clockStablePeriod  = 10 * time.Minute // a clock that has not stepped for this long is trusted
+	clockSettleUptime  = time.Minute      // the part of that period that must follow the last restart
 )
 
 // settleLeap corrects the cluster's monotonic clock after a full cluster restart.
@@ -79,7 +80,9 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 		if now := n.clocks.wallMinusElapsed(); abs(now-ahead) > maxUnverifiedLeap {
 			stableSince, ahead = time.Now(), now
 		}
-		if leap != nil && n.clocks.leapRecorded() && (time.Since(stableSince) >= clockStablePeriod || c.verifyWallClock()) {
+		wall, elapsed := n.clocks.now()
+		stable := isClockStable(leap, store.Moment{Wall: wall, Elapsed: elapsed}, time.Since(stableSince))
+		if leap != nil && n.clocks.leapRecorded() && (stable || c.verifyWallClock()) {
 			n.clocks.settle(meta)
 		}
 		n.Kick() // record the leap or its correction
@@ -92,6 +95,26 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 			return
 		}
 	}
+}
+
+// isClockStable reports whether the wall clock has not stepped for clockStablePeriod.
+// observed is how long this leader has seen no step.
+//
+// The period may span restarts, or a node that restarts often would hold its deadlines
+// forever. An outage can hide a step of its own length, so all of them must be short.
+func isClockStable(leap *store.Leap, now store.Moment, observed time.Duration) bool {
+	if observed >= clockStablePeriod {
+		return true
+	}
+	if leap == nil || observed < clockSettleUptime {
+		return false
+	}
+
+	first := leap.Over[0]
+	before := store.Moment{Wall: leap.Wall, Elapsed: first.From}
+	stepped := abs(now.Ahead()-before.Ahead()) > maxUnverifiedLeap
+	longOutage := slices.ContainsFunc(leap.Over, func(s store.Span) bool { return s.To-s.From > int64(clockStablePeriod) })
+	return !stepped && !longOutage && now.Elapsed-first.To >= int64(clockStablePeriod)
 }
 
 // downtimeBaseline returns a copy of the metadata, whose timestamps are the starting

@@ -67,8 +67,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 		e.setBlocked("debounce", fmt.Sprintf(message.DebouncedBehind, run.DebouncedBehind()))
 		e.Gates[0].By = run.DebouncedBehind()
 	case waitsForSteps(run):
-		e.setBlocked("needs", r.dependencyReason(run)+r.unreadSignalReason(run))
-		e.Gates[0].Until = r.waitDeadline(run)
+		r.explainWait(e)
 	case run.AtSite():
 		e.Reason = r.siteReason(ctx, run)
 	case phase == store.Running:
@@ -92,6 +91,15 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 		e.Reason += "; " + reason
 	}
 	return e, err
+}
+
+func (r *RunService) explainWait(e *RunStateExplanation) {
+	reason, deadline := r.dependencyReason(e.Run)+r.unreadSignalReason(e.Run), r.waitDeadline(e.Run)
+	if r.replica.Meta().Leap.Passed(deadline) {
+		reason += "; " + message.ExpiryUnverified
+	}
+	e.setBlocked("needs", reason)
+	e.Gates[0].Until = deadline
 }
 
 func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation) error {
