@@ -16,4 +16,7 @@
 // it is set. To list what grew on node a in the second half:
 //
 //	go tool pprof -top -base a-060.heap a-110.heap
+//
+// Expect steps of 2 MiB as the cache of history frames fills and empties, and pooled
+// flush buffers of 1 MiB each.
 package soak
