@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -76,13 +77,14 @@ func New(cfg Config) *Dispatcher {
 	d.trials = trialPlanner{ready: &d.ready, tracker: &d.tracker, quorum: quorumGuard{enabled: cfg.Voters != nil}}
 	d.shards = broadcastShardTracker{tracker: &d.tracker, detachedAt: make(map[uint64]int64)}
 	d.tracker.heartbeats = make(map[uint64]*heartbeatHistory)
+	d.tracker.silent, d.tracker.revoked = make(map[uint64]int64), make(map[uint64]int64)
 	d.pruner.keep = cfg.Retention
 	d.reset()
 	return d
 }
 
-// reset clears all state except the workers. It reads none of that state, which may be
-// corrupt.
+// reset clears what is derived from the replicated state. It reads none of that, since it
+// may be corrupt.
 func (d *Dispatcher) reset() {
 	d.cutting, d.needsRebuild = false, false
 	d.shards.bySession, d.shards.nextCheck = make(map[uint64]map[store.RunID]bool), 0
@@ -100,9 +102,9 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
-	d.tracker.losses.lead(st, d.cfg.now().elapsed)
-	d.index.failures.byTask = nil
-	clear(d.tracker.heartbeats)
+	d.tracker.beginTerm(st, d.cfg.now().elapsed)
+	d.index.failures.byTask, d.trials.delayed = nil, nil
+	d.pruner.next = d.cfg.now().elapsed + pruneEvery
 	d.rebuildLocked(st, leading)
 	if leading {
 		d.shards.electedAt = d.cfg.now().elapsed
@@ -110,7 +112,10 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	}
 }
 
+// lead rebuilds the dispatcher from st. That can happen any number of times in a term, as when
+// a queue is changed, so only [Dispatcher.Lead] may restart a timeout.
 func (d *Dispatcher) lead(st *store.State, leading bool) {
+	leases := d.tracker.leases
 	d.tracker.sessions = nil
 	d.tracker.loadSessions(st)
 	d.reset()
@@ -127,7 +132,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.timers.lead(st, now)
 	d.limits.lead(now)
 	d.ready.strays = true
-	d.pruner.lead(now.elapsed)
+	d.pruner.by = d.pruner.next
 	for _, q := range st.Queues() {
 		d.ready.setQueue(st, &q.Queue)
 	}
@@ -152,12 +157,14 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 			d.timers.arm(st, r, now)
 		}
 	}
+	d.tracker.keepAges(leases)
 	d.tracker.followRevoked(st, now.elapsed)
 
 	// Leases applied between terms were never delivered.
 	for session := range d.tracker.workers {
 		d.tracker.assignHeld(st, session)
 	}
+	maps.DeleteFunc(d.tracker.silent, func(session uint64, _ int64) bool { return d.tracker.sessions[session] == nil })
 	for ses := range st.Sessions() {
 		d.tracker.trackSession(&ses, now.elapsed)
 		if ses.Ended {

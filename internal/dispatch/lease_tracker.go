@@ -63,17 +63,25 @@ type orphanedLease struct {
 	due     int64 // when it is revoked, elapsed ns
 }
 
-// reset clears all state except the workers.
+// beginTerm restarts every timeout, since a worker may have been in contact with another leader.
+func (r *leaseTracker) beginTerm(st *store.State, elapsed int64) {
+	r.losses.lead(st, elapsed)
+	clear(r.leases)
+	clear(r.heartbeats)
+	clear(r.silent)
+	clear(r.revoked)
+}
+
+// reset clears what is derived from the state. Workers and their timeouts remain.
 func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
 	r.deliveries.reset()
 	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
-	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*concurrencyKeyUsage)
+	r.heldKeys = make(map[store.RunID]*concurrencyKeyUsage)
 	r.resuming, r.limitsChanged = make(map[store.RunID]*resumeReservation), true
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
-	r.silent = make(map[uint64]int64)
 	for _, w := range r.workers {
 		w.held, w.early, w.used, w.claims, w.loadedBytes = 0, nil, nil, nil, 0
 		w.fragile = 0
@@ -138,6 +146,17 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	r.orphan(st, run, elapsed)
 }
 
+// keepAges restores the start times of the leases that were tracked before a rebuild. A
+// [preemptionVictim] starts anew, because a request to preempt may be outstanding.
+func (r *leaseTracker) keepAges(before map[store.RunID]leaseState) {
+	for id, l := range r.leases {
+		if old := before[id]; old.fence == l.fence {
+			l.since, l.adopted = old.since, old.adopted
+			r.leases[id] = l
+		}
+	}
+}
+
 // take returns a lease record for a running run that has no valid one, as after a
 // leader change. It counts the run toward its queue, tenant and concurrency key limits.
 func (r *leaseTracker) take(run *store.Run) leaseState {
@@ -167,6 +186,9 @@ func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 		return
 	}
 	due := elapsed
+	if a := r.losses.absent[run.Session]; a != nil {
+		due = a.since
+	}
 	if ses, ok := st.Session(run.Session); ok && !ses.Ended {
 		due += r.lostAfter(&ses)
 	} else if ok {

@@ -32,11 +32,6 @@ const (
 	keepDeleted = int64(time.Minute)
 )
 
-func (h *historyPruner) lead(elapsed int64) {
-	h.next = elapsed + pruneEvery
-	h.by = h.next
-}
-
 // due reports whether retention should be checked now, and schedules the next check.
 func (h *historyPruner) due(elapsed int64) bool {
 	if elapsed < h.next {

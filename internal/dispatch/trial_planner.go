@@ -69,7 +69,7 @@ const (
 
 func (p *trialPlanner) reset() {
 	p.leases = make(map[store.RunID]trialLease)
-	p.delayed, p.probed = nil, make(map[string]bool)
+	p.probed = make(map[string]bool)
 	p.awaitsVoter = nil
 	p.active, p.stale = true, true
 }
