@@ -47,8 +47,9 @@ func (o *observation) onTrial() bool {
 
 // repeats reports whether it was lost at about the same age as before.
 func (o *observation) repeats() bool {
-	before := o.record.Longest
-	return o.record.Losses > 0 && max(o.age-before, before-o.age) <= lossPrecision+before/10
+	near := func(before int64) bool { return max(o.age-before, before-o.age) <= lossPrecision+before/10 }
+	q := &o.record
+	return q.Losses > 0 && (near(q.Longest) || q.Shortest > 0 && near(q.Shortest))
 }
 
 // controlled reports whether the process survived longer without the suspect than any has
@@ -110,4 +111,14 @@ func nextPause(q *store.Quarantine, inconclusive bool, limit int64) int64 {
 		pause = max(pause, 2*q.Longest)
 	}
 	return min(pause, limit)
+}
+
+// bisectionPause returns the pause (ns) of a run once only the culprit in its group is in
+// doubt. It alternates, because trials at a fixed interval would end each attempt of a
+// neighbor at the same age, which [observation.repeats] holds against that neighbor.
+func bisectionPause(q *store.Quarantine) int64 {
+	if q.Trials%2 == 0 {
+		return crashHorizon(q) * 3 / 2
+	}
+	return crashHorizon(q)
 }

@@ -455,3 +455,41 @@ func TestLongCrash_HealthyRunsSucceed(t *testing.T) {
 		})
 	}
 }
+
+// Cleared neighbors are lost in every later trial, and must not rejoin the bisection.
+func TestLongCrash_BisectionEndsAmongLongRunsOfTheSameTask(t *testing.T) {
+	const neighbors = 32
+	for _, before := range []int{0, 13, neighbors} {
+		for _, takes := range []time.Duration{time.Second, 15 * time.Second} {
+			t.Run(fmt.Sprint(before, takes), func(t *testing.T) {
+				w := newCrashWorld(t, 1, 0)
+				w.resize(2 * neighbors)
+				w.healthy(before, "resize", 20*time.Minute)
+				w.add("resize", 25, takes, true)
+				w.healthy(neighbors-before, "resize", 20*time.Minute)
+				w.finish(time.Hour)
+				w.wantCrashesAtMost(15) // ten, and more if the neighbors are tested before the verdict
+			})
+		}
+	}
+}
+
+// The second fatal run is not a suspect yet, and crashes during the trials of healthy runs.
+func TestLongCrash_AnotherFatalRunDuringABisectionFailsNoHealthyRun(t *testing.T) {
+	const neighbors = 3
+	for _, before := range []int{0, neighbors} {
+		for _, delay := range []time.Duration{45 * time.Second, 70 * time.Second} {
+			for _, takes := range []time.Duration{10 * time.Second, 25 * time.Second} {
+				t.Run(fmt.Sprint(before, delay, takes), func(t *testing.T) {
+					w := newCrashWorld(t, 1, 0)
+					w.healthy(before, "resize", 10*time.Minute)
+					w.add("resize", 25, time.Second, true)
+					w.healthy(neighbors-before, "resize", 10*time.Minute)
+					w.run(delay)
+					w.add("import", 25, takes, true)
+					w.finish(time.Hour)
+				})
+			}
+		}
+	}
+}

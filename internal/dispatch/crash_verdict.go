@@ -111,6 +111,7 @@ func (p *processLoss) evaluateTrial(lose *store.LoseSession) (*store.Run, store.
 	tried := slices.DeleteFunc(slices.Clone(all), func(o *observation) bool { return !o.onTrial() })
 	triedRuns := slices.DeleteFunc(slices.Clone(tried), (*observation).ofTask)
 	reproduced := p.reproduces(tried)
+	narrowing := slices.ContainsFunc(triedRuns, p.narrows)
 
 	ambiguous := !reproduced
 	for _, o := range all {
@@ -118,11 +119,11 @@ func (p *processLoss) evaluateTrial(lose *store.LoseSession) (*store.Run, store.
 		case !reproduced || o.onTrial():
 			p.count(o, reproduced)
 		case o.ofTask():
-		case o.repeats(): // it may have crashed during another run's trial
+		case o.repeats() && !narrowing: // it may have crashed during another run's trial
 			ambiguous = true
 			p.count(o, false)
-		default:
-			o.record = store.Quarantine{Losses: 1, Longest: o.age}
+		default: // this loss may have preceded a crash of its own, so the longest age is kept
+			o.record = store.Quarantine{Losses: 1, Shortest: o.age, Longest: max(o.age, o.record.Longest)}
 		}
 	}
 	for _, o := range triedRuns {
@@ -166,6 +167,12 @@ func (p *processLoss) reproduces(tried []*observation) bool {
 		suspect = tried[i].run
 	}
 	return suspect != nil && !slices.ContainsFunc(tried, func(o *observation) bool { return o.run.Spec.Task != suspect.Spec.Task })
+}
+
+// narrows reports whether o's trial is a step in the bisection of a proven crash. Such a
+// trial cannot fail a run, and it accounts for neighbors that are lost at the same age again.
+func (p *processLoss) narrows(o *observation) bool {
+	return p.isGuilty(o) && o.repeats() && o.record.Alone+1 < trialsToConvict
 }
 
 func (p *processLoss) isGuilty(o *observation) bool {
@@ -217,7 +224,11 @@ func (p *processLoss) count(o *observation, reproduced bool) {
 		q.Control += o.control
 		q.Shortest, q.Longest = min(q.Shortest, o.age), max(q.Longest, o.age)
 		q.Guard = reproduced || p.coincidence(q) < likelyBelow
-		q.Pause = nextPause(q, reproduced && !p.isGuilty(o), p.maxPause(q))
+		guilty := p.isGuilty(o)
+		if reproduced && guilty && !o.ofTask() {
+			q.Pause = bisectionPause(q)
+		}
+		q.Pause = nextPause(q, reproduced && !guilty, p.maxPause(q))
 	}
 
 	if q.Suspect && !reproduced { // its own loss is not part of the background
@@ -254,12 +265,19 @@ func (p *processLoss) quarantine(o *observation) {
 	q.Shortest = o.age
 }
 
-// bisect assigns the halves of the runs to separate trials.
+// bisect assigns the halves of each group to separate trials. Groups whose trials overlapped
+// stay apart, so that the culprit's group shrinks with every crash.
 func bisect(runs []*observation) {
-	half := len(runs) / 2
-	for _, group := range [][]*observation{runs[:half], runs[half:]} {
-		for _, o := range group {
-			o.record.Group = group[0].run.Fence
+	groups := make(map[uint64][]*observation)
+	for _, o := range runs {
+		groups[o.record.Group] = append(groups[o.record.Group], o)
+	}
+	for _, group := range groups {
+		middle := len(group) / 2
+		for _, half := range [][]*observation{group[:middle], group[middle:]} {
+			for _, o := range half {
+				o.record.Group = half[0].run.Fence
+			}
 		}
 	}
 }
