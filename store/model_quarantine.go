@@ -19,7 +19,8 @@ type Quarantine struct {
 	Guard   bool   `msg:"d,omitempty"` // runs that fail with their process wait for the trial
 	Pause   int64  `msg:"p,omitempty"` // before the next trial
 
-	// The observations since it became a suspect.
+	// The observations since it became a suspect. Before that, Shortest and Longest hold the
+	// ages at which another loss would be suspicious.
 	Trials   uint32 `msg:"t,omitempty"` // that were lost
 	Alone    uint32 `msg:"o,omitempty"` // of Trials, those without another suspect
 	Shortest int64  `msg:"s,omitempty"` // time from the start of an attempt to its loss

@@ -112,13 +112,3 @@ func nextPause(q *store.Quarantine, inconclusive bool, limit int64) int64 {
 	}
 	return min(pause, limit)
 }
-
-// bisectionPause returns the pause (ns) of a run once only the culprit in its group is in
-// doubt. It alternates, because trials at a fixed interval would end each attempt of a
-// neighbor at the same age, which [observation.repeats] holds against that neighbor.
-func bisectionPause(q *store.Quarantine) int64 {
-	if q.Trials%2 == 0 {
-		return crashHorizon(q) * 3 / 2
-	}
-	return crashHorizon(q)
-}

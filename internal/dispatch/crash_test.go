@@ -493,3 +493,17 @@ func TestLongCrash_AnotherFatalRunDuringABisectionFailsNoHealthyRun(t *testing.T
 		}
 	}
 }
+
+func TestLongCrash_BisectionContinuesWhenRestartsSlowDown(t *testing.T) {
+	w := newCrashWorld(t, 0, 1)
+	w.add("resize", 25, time.Second, true)
+	w.healthy(31, "resize", 30*time.Minute)
+	for w.now() < time.Hour {
+		before := len(w.crashes)
+		if w.step(); len(w.crashes) > max(before, 4) {
+			w.hosts[0].restartAt = w.elapsed + int64(40*time.Second)
+		}
+	}
+	w.finish(time.Hour)
+	w.wantCrashesAtMost(15)
+}

@@ -224,11 +224,11 @@ func (p *processLoss) count(o *observation, reproduced bool) {
 		q.Control += o.control
 		q.Shortest, q.Longest = min(q.Shortest, o.age), max(q.Longest, o.age)
 		q.Guard = reproduced || p.coincidence(q) < likelyBelow
-		guilty := p.isGuilty(o)
-		if reproduced && guilty && !o.ofTask() {
-			q.Pause = bisectionPause(q)
+		inconclusive := reproduced
+		if p.isGuilty(o) { // bisection needs a control too, which a slow restart shortens
+			inconclusive = !o.controlled()
 		}
-		q.Pause = nextPause(q, reproduced && !guilty, p.maxPause(q))
+		q.Pause = nextPause(q, inconclusive, p.maxPause(q))
 	}
 
 	if q.Suspect && !reproduced { // its own loss is not part of the background
