@@ -71,6 +71,8 @@ type canaryRolloutState struct {
 	dirty    bool   // has failures that are not yet proposed
 	proposed []byte // record data in flight, or nil
 	losses   lossStreak
+
+	lostFences map[uint64]bool // counted as failures; a rebuild can end a lease twice
 }
 
 type canaryOrStable uint8

@@ -23,7 +23,7 @@ type lossStreak struct {
 // judgeLostCanary judges the attempt of run, whose worker is lost.
 func (r *leaseTracker) judgeLostCanary(st *store.State, run *store.Run, blame store.Blame) {
 	c := r.canaryOf(run.Spec.Task, run.Session)
-	if c == nil {
+	if c == nil || c.lostFences[run.Fence] {
 		return
 	}
 	ses, _ := st.Session(run.Session)
@@ -35,6 +35,10 @@ func (r *leaseTracker) judgeLostCanary(st *store.State, run *store.Run, blame st
 	r.extendLossStreak(c, run)
 	crashed := ses.Exit != nil && (ses.Exit.Cause == store.ExitCrash || ses.Exit.Cause == store.ExitOutOfMemory)
 	if blamed || crashed || c.losses.odds >= significantOdds {
+		if c.lostFences == nil {
+			c.lostFences = make(map[uint64]bool)
+		}
+		c.lostFences[run.Fence] = true
 		c.fail(1, "its process was lost")
 	}
 }

@@ -115,7 +115,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 // lead rebuilds the dispatcher from st. That can happen any number of times in a term, as when
 // a queue is changed, so only [Dispatcher.Lead] may restart a timeout.
 func (d *Dispatcher) lead(st *store.State, leading bool) {
-	leases := d.tracker.leases
+	leases, victims := d.tracker.leases, d.tracker.victims
 	d.tracker.sessions = nil
 	d.tracker.loadSessions(st)
 	d.reset()
@@ -157,7 +157,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 			d.timers.arm(st, r, now)
 		}
 	}
-	d.tracker.keepAges(leases)
+	d.tracker.keepAges(leases, victims)
 	d.tracker.followRevoked(st, now.elapsed)
 
 	// Leases applied between terms were never delivered.

@@ -146,13 +146,18 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	r.orphan(st, run, elapsed)
 }
 
-// keepAges restores the start times of the leases that were tracked before a rebuild. A
-// [preemptionVictim] starts anew, because a request to preempt may be outstanding.
-func (r *leaseTracker) keepAges(before map[store.RunID]leaseState) {
+// keepAges restores the start times of the leases and victims from before a rebuild. The age
+// of a victim that was asked to stop counts from that request, so that it has time to comply.
+func (r *leaseTracker) keepAges(leases map[store.RunID]leaseState, victims map[store.RunID]*preemptionVictim) {
 	for id, l := range r.leases {
-		if old := before[id]; old.fence == l.fence {
-			l.since, l.adopted = old.since, old.adopted
-			r.leases[id] = l
+		old := leases[id]
+		if old.fence != l.fence {
+			continue
+		}
+		l.since, l.adopted = old.since, old.adopted
+		r.leases[id] = l
+		if victim, was := r.victims[id], victims[id]; victim != nil && was != nil {
+			victim.since = max(was.since, was.requested)
 		}
 	}
 }
@@ -221,6 +226,7 @@ func (r *leaseTracker) attach(w *workerState) {
 		r.redeliver[w.session] = true
 	}
 	r.workers[w.session] = w
+	r.orphans = slices.DeleteFunc(r.orphans, func(o orphanedLease) bool { return o.session == w.session })
 	delete(r.silent, w.session)
 	delete(r.losses.absent, w.session)
 }
@@ -259,6 +265,7 @@ func (r *leaseTracker) sessionsChanged(st *store.State) (changed bool) {
 		r.dead[ses.ID] = true
 		if r.workers[ses.ID] != nil {
 			delete(r.workers, ses.ID)
+			delete(r.revoked, ses.ID) // followRevoked starts its timeout now
 			changed = true
 		}
 		now := r.cfg.now().elapsed

@@ -1,6 +1,8 @@
 package dispatch_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"testing"
 	"time"
 
@@ -59,6 +61,14 @@ func TestRebuild_LeaseOfALostWorkerEndsOnTime(t *testing.T) {
 
 func TestRebuild_CanceledAttemptOfALostWorkerEndsOnTime(t *testing.T) {
 	w := newFixture(t, 1)
+	w.cancelRunningOrderedRun()
+	w.d.Detach(w.session)
+	w.wantKeyReleasedAtTimeout(w.passRebuilding)
+}
+
+// cancelRunningOrderedRun leaves a handler that holds its key until it has stopped.
+func (w *fixture) cancelRunningOrderedRun() {
+	w.t.Helper()
 	w.batch(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: store.FormatLevel}})
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: 1, Ordered: true}})
 	id := w.id()
@@ -66,15 +76,17 @@ func TestRebuild_CanceledAttemptOfALostWorkerEndsOnTime(t *testing.T) {
 	w.pass(time.Second)
 	w.wantGranted(id)
 	w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id}})
-	w.d.Detach(w.session)
+}
 
-	w.passRebuilding(9 * time.Second)
+func (w *fixture) wantKeyReleasedAtTimeout(pass func(time.Duration)) {
+	w.t.Helper()
+	pass(9 * time.Second)
 	if !w.st.HasRevoked(w.session) {
-		t.Fatal("the key was released before the lease timeout")
+		w.t.Fatal("the key was released before the lease timeout")
 	}
-	w.passRebuilding(time.Second)
+	pass(time.Second)
 	if w.st.HasRevoked(w.session) {
-		t.Error("the key is still held after the lease timeout")
+		w.t.Error("the key is still held after the lease timeout")
 	}
 }
 
@@ -106,5 +118,42 @@ func TestRebuild_HistoryIsPruned(t *testing.T) {
 	w.passRebuilding(time.Minute)
 	if w.st.Meta().Dropped == 0 {
 		t.Error("history exceeds its limit")
+	}
+}
+
+func TestRebuild_CriticalRunPreemptsOnce(t *testing.T) {
+	w := newFixture(t, 1)
+	w.wantGranted(w.enqueue(spec(preemptible), 0))
+	w.enqueue(spec(urgent), 0)
+	w.passRebuilding(15 * time.Second)
+	if got := len(w.worker.preempted); got != 1 {
+		t.Errorf("%d requests to preempt, want 1", got)
+	}
+}
+
+func TestRebuild_CanaryCountsALossOnce(t *testing.T) {
+	lossesToStop := func(rebuilds int) (losses int) {
+		w := newFixture(t, 0)
+		w.machine("stable", nil)
+		w.setCanary(dispatch.CanaryRollout{Version: "2", Share: 1, Failures: 2})
+		for stored := new(dispatch.CanaryRollout); !stored.Over() && losses < 20; losses++ {
+			lost := w.machine(fmt.Sprint("new", losses), []store.Pair{{Key: "version", Value: "2"}})
+			id := w.enqueue(spec(), 0)
+			w.d.Detach(lost)
+			w.wall, w.elapsed = w.wall+10*second, w.elapsed+10*second
+			for range rebuilds {
+				w.prepare()
+				w.d.Dropped(w.st)
+			}
+			w.idle(time.Minute)
+			w.end(dispatch.LeaseGrant{Run: w.st.LiveRun(id)}, store.OutcomeSucceeded)
+			if err := json.Unmarshal(w.st.Record(dispatch.Canaries, "work").Data, stored); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return losses
+	}
+	if got, want := lossesToStop(3), lossesToStop(0); got != want {
+		t.Errorf("the canary stopped after %d losses, want %d", got, want)
 	}
 }

@@ -105,3 +105,25 @@ func TestDispatcher_ExclusiveRunsOutlastTheRemovalOfTheirNode(t *testing.T) {
 		})
 	}
 }
+
+func TestDispatcher_BriefReconnectRestartsTheLeaseTimeout(t *testing.T) {
+	w := newFixture(t, 0)
+	session, id := w.leaseToRemoteWorker(spec())
+	w.d.Detach(session)
+	w.pass(30 * time.Second)
+	w.d.Attach(session, &w.worker, []string{"work"}, 1)
+	w.d.Detach(session)
+	w.pass(time.Minute - time.Second)
+	w.wantCrashes(id, 0)
+	w.pass(time.Second)
+	w.wantCrashes(id, 1)
+}
+
+// The removed node may still be executing the canceled handler.
+func TestDispatcher_CanceledAttemptOutlastsTheRemovalOfItsNode(t *testing.T) {
+	w := newFixture(t, 1)
+	w.cancelRunningOrderedRun()
+	w.pass(time.Minute)
+	w.batch(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Remove: []string{"n"}}})
+	w.wantKeyReleasedAtTimeout(w.pass)
+}
