@@ -77,6 +77,7 @@ func simulateSites(t *testing.T, seed uint64, rounds int) {
 		w.heal()
 		found.await(w.pendingCancels)
 		close(w.release)
+		w.awaitQuarantines(&found)
 		found.await(w.unfinishedWork)
 		t.Logf("seed %d: %v", seed, w.check(&found))
 		if len(found) > 0 {
