@@ -105,8 +105,25 @@ func TestOpen_RejectsForeignBoltFile(t *testing.T) {
 	}
 }
 
+// addFreePages leaves size bytes of free pages in a closed database.
+func addFreePages(t *testing.T, dir string, size int) {
+	t.Helper()
+	name := []byte("filler")
+	editDatabase(t, dir, func(tx *bbolt.Tx) error {
+		bucket, err := tx.CreateBucket(name)
+		if err != nil {
+			return err
+		}
+		return bucket.Put(name, make([]byte, size))
+	})
+	editDatabase(t, dir, func(tx *bbolt.Tx) error { return tx.DeleteBucket(name) })
+}
+
 func TestCommit_CanBeRetriedAfterWriteError(t *testing.T) {
 	dir := t.TempDir()
+	noError(t, mustOpen(t, dir).Close())
+	// On 32 bits, a commit that grows the file would fail to remap it before it writes.
+	addFreePages(t, dir, 1<<20)
 	s := mustOpen(t, dir)
 	noError(t, s.Commit(flushOf(1, 1, 100, 100), []byte("one")))
 	was := readAll(t, s, nil)
