@@ -92,7 +92,9 @@ func TestRuns_ShowListsStepsAndAwaitedSignal(t *testing.T) {
 }
 
 func TestTypos_SucceedWithWarning(t *testing.T) {
-	type mail struct{ To string }
+	type mail struct {
+		To string `json:"to"`
+	}
 	send := scheduler.NewJob[mail]("send", scheduler.InQueue("media"))
 	withServer(t, func(sh *shell) {
 		quiet := func(line string) {
@@ -114,7 +116,7 @@ func TestTypos_SucceedWithWarning(t *testing.T) {
 		}
 
 		quiet(`runs enqueue send '{"to": "a"}'`)
-		sh.run(`runs enqueue send '{"to": 5}'`, 0, `Warning: .* cannot decode the input: field To is a JSON number, expected string`)
+		sh.run(`runs enqueue send '{"to": 5}'`, 0, `Warning: .* cannot decode the input: field to is a JSON number, expected string`)
 		sh.run(`runs enqueue send '{"ot": "a"}' --queue meida`, 0, `Warning: .* ignores these input fields: ot`, `Warning: queue "meida"`)
 		sh.run(`runs enqueue-many '[{"task": "send", "input": 1}, {"task": "send", "input": 2}]' --json`, 0, `"warnings": \[\s+\{\s+"kind": "input_rejected",\s+"text": .*\s+\}\s+\]`)
 

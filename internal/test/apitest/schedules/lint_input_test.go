@@ -26,7 +26,9 @@ func TestLint_ChecksInputsAgainstHandlerType(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 
-		type mail struct{ To string }
+		type mail struct {
+			To string `json:"to"`
+		}
 		s = apitest.Start(t, dir, scheduler.WithFunc(scheduler.NewJob[mail]("send"), func(context.Context, mail) error { return nil }))
 		findings, err := s.Lint(t.Context())
 		apitest.NoError(t, err)
@@ -37,7 +39,7 @@ func TestLint_ChecksInputsAgainstHandlerType(t *testing.T) {
 			}
 		}
 		apitest.WantLines(t, "findings", got,
-			`retyped: fault: input: the handler of task "send" cannot decode the input: field To is a JSON number, expected string`,
+			`retyped: fault: input: the handler of task "send" cannot decode the input: field to is a JSON number, expected string`,
 			`renamed: warning: input: the handler of task "send" ignores these input fields: recipient`,
 			`steps: warning: input: the handler of task "send" ignores these input fields: cc`)
 	})
