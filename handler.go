@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -29,7 +30,10 @@ type inputChecker struct {
 }
 
 func newInputChecker[In, Out any]() inputChecker {
-	return inputChecker{func(input []byte) error { return json.Unmarshal(input, new(In)) }, fastjson.Unknown[In], checkResult[Out]}
+	decodes := func(input []byte) error {
+		return jsonerr.WithTarget(json.Unmarshal(input, new(In)), reflect.TypeFor[In]())
+	}
+	return inputChecker{decodes, fastjson.Unknown[In], checkResult[Out]}
 }
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
@@ -44,6 +48,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		var in In
 		plain, err := decode(input, &in)
 		if err != nil {
+			err = jsonerr.WithTarget(err, reflect.TypeFor[In]())
 			return nil, worker.Unreadable(inputDecodeError[In](x.Unquoted(err)))
 		}
 		if !plain && warner.shouldCheck() {

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -131,7 +133,7 @@ func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
 
 func decodeResult[Out any](value []byte) (out Out, err error) {
 	if len(value) > 0 {
-		err = fastjson.Unmarshal(value, &out)
+		err = jsonerr.WithTarget(fastjson.Unmarshal(value, &out), reflect.TypeFor[Out]())
 	}
 	return out, err
 }

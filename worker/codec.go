@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
+	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -110,13 +109,11 @@ func (x *Execution) Unquoted(err error) error {
 	if x.pool.cfg.Codec == nil || err == nil {
 		return err
 	}
-	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	mismatch, ok := jsonerr.Redact(err)
 	if !ok {
 		return errors.New("error details redacted because they may reveal a payload protected by the codec")
 	}
-	bare := *wrong
-	bare.Value, _, _ = strings.Cut(wrong.Value, " ") // "number 5000"
-	return &bare
+	return mismatch
 }
 
 // contextWithValuesFrom combines one context's cancellation with another's values.

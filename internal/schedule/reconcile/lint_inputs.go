@@ -1,12 +1,11 @@
 package reconcile
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 )
@@ -74,13 +73,12 @@ func (c *Config) describeInput(task string, input []byte) (text string, rejected
 }
 
 func describeDecodeError(err error) string {
-	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	typeErr, ok := jsonerr.Redact(err)
 	if !ok {
 		return "a value is not valid for its type"
 	}
-	kind, _, _ := strings.Cut(typeErr.Value, " ") // the value may follow
 	if typeErr.Field == "" {
-		return fmt.Sprintf("got a JSON %s, expected %v", kind, typeErr.Type)
+		return fmt.Sprintf("got a JSON %s, expected %v", typeErr.Value, typeErr.Type)
 	}
-	return fmt.Sprintf("field %s is a JSON %s, expected %v", typeErr.Field, kind, typeErr.Type)
+	return fmt.Sprintf("field %s is a JSON %s, expected %v", typeErr.Field, typeErr.Value, typeErr.Type)
 }

@@ -39,7 +39,7 @@ var Escapement = ImportPolicy{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/backup/crypt", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/trailer", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/jsonerr", "internal/trailer", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
 		}},
 
 		// The node wires the components together.
@@ -100,7 +100,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/seglog"},
 		{Path: "internal/typederr", May: []string{"store"}},
 		{Path: "internal/workerbridge", May: []string{"store"}},
-		{Path: "worker", May: []string{"store", "internal/postmortem", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
+		{Path: "worker", May: []string{"store", "internal/jsonerr", "internal/postmortem", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "internal/format", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},
@@ -130,12 +130,13 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
-			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle",
+			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/jsonerr",
 		}},
 
 		// Shared utilities.
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
+		{Path: "internal/jsonerr"},
 		{Path: "internal/trailer"},
 		{Path: "internal/chansync"},
 		{Path: "internal/load", May: []string{"internal/memlimit"}},

@@ -201,6 +201,42 @@ func TestWithCodec_DecodeErrorOmitsPayload(t *testing.T) {
 	})
 }
 
+func TestWithCodec_DecodeErrorOmitsMapKeys(t *testing.T) {
+	type (
+		before struct{ Salaries map[string]float64 }
+		after  struct{ Salaries map[string]int }
+	)
+	workflow := scheduler.NewJob[before]("workflow")
+	var output apitest.LogBuffer
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithCodec(reverseCodec{}), output.Capture(slog.LevelInfo),
+			scheduler.WithFunc(scheduler.NewJob[after]("pay"), func(context.Context, after) error { return nil }),
+			scheduler.WithFunc(workflow, func(ctx context.Context, in before) error {
+				x := scheduler.Current(ctx)
+				if x.Attempt() > 1 {
+					x.Resume(new(after))
+					_, err := scheduler.Step(ctx, "load", func(context.Context) (after, error) { return after{}, nil })
+					return err
+				}
+				_, err := scheduler.Step(ctx, "load", func(context.Context) (before, error) { return in, nil })
+				return errors.Join(err, x.Checkpoint(in), errors.New("transient failure"))
+			}))
+		payload := before{map[string]float64{"a@example.com": 0.5}}
+		input := apitest.Enqueue(t, s, scheduler.NewJob[before]("pay"), payload)
+		result := apitest.Enqueue(t, s, workflow, payload)
+		time.Sleep(time.Minute)
+		for _, id := range []scheduler.RunID{input.ID(), result.ID()} {
+			if r := apitest.Get(t, s, id); !strings.Contains(r.Error, "Salaries") || strings.Contains(r.Error, "example") {
+				t.Errorf("task %s: error = %q, want the field but not the key", r.Task, r.Error)
+			}
+		}
+		apitest.Shutdown(t, s)
+		if text := output.String(); !strings.Contains(text, "cannot decode checkpoint") || strings.Contains(text, "example") {
+			t.Errorf("log = %s, want decode errors without the key", text)
+		}
+	})
+}
+
 func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
 	var output apitest.LogBuffer
 	synctest.Test(t, func(t *testing.T) {

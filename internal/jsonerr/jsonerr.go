@@ -1,0 +1,92 @@
+// Package jsonerr removes a document's data from the errors of decoding it.
+package jsonerr
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// A targetError is a decoding error with the type of the destination.
+type targetError struct {
+	error
+	target reflect.Type
+}
+
+func (e targetError) Unwrap() error { return e.error }
+
+// WithTarget records the type that failed to decode, which lets [Redact] tell field names
+// from map keys. It returns nil if err is nil.
+func WithTarget(err error, target reflect.Type) error {
+	if err == nil {
+		return nil
+	}
+	return targetError{err, target}
+}
+
+// Redact returns the type mismatch in err without values and map keys. It returns false
+// for any other error, whose text may quote the document.
+func Redact(err error) (*json.UnmarshalTypeError, bool) {
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	if !ok {
+		return nil, false
+	}
+
+	// Copy only known fields: Go 1.27 adds the cause, which may quote a value.
+	kind, _, _ := strings.Cut(mismatch.Value, " ") // "number 5000"
+	redacted := &json.UnmarshalTypeError{Value: kind, Type: mismatch.Type, Offset: mismatch.Offset}
+	if !pathsIncludeKeys() {
+		redacted.Field = mismatch.Field
+	} else if e, ok := errors.AsType[targetError](err); ok {
+		redacted.Field = declaredPath(e.target, mismatch.Field)
+	}
+	if redacted.Field != "" {
+		redacted.Struct = mismatch.Struct
+	}
+	return redacted, true
+}
+
+// pathsIncludeKeys reports whether encoding/json puts map keys in the path of an error,
+// as it does by default since Go 1.27.
+var pathsIncludeKeys = sync.OnceValue(func() bool {
+	err := json.Unmarshal([]byte(`{"key": ""}`), new(map[string]int))
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	return !ok || mismatch.Field != ""
+})
+
+// declaredPath returns the struct fields on a dotted path into t. It stops at a map,
+// because a key may contain dots.
+func declaredPath(t reflect.Type, path string) string {
+	var names []string
+	for segment := range strings.SplitSeq(path, ".") {
+		for t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		if t.Kind() == reflect.Slice || t.Kind() == reflect.Array {
+			t = t.Elem() // the segment is an index
+			continue
+		}
+		if t.Kind() != reflect.Struct {
+			break
+		}
+
+		fields := reflect.VisibleFields(t)
+		at := slices.IndexFunc(fields, func(f reflect.StructField) bool {
+			return f.IsExported() && strings.EqualFold(jsonName(f), segment)
+		})
+		if at < 0 {
+			break
+		}
+		names, t = append(names, jsonName(fields[at])), fields[at].Type
+	}
+	return strings.Join(names, ".")
+}
+
+func jsonName(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return cmp.Or(name, f.Name)
+}
