@@ -14,9 +14,9 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
-	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/trailer"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -24,16 +24,15 @@ import (
 
 // An inputChecker compares inputs and resolved results with the types of a handler.
 type inputChecker struct {
+	inputType     reflect.Type
 	decodes       func(input []byte) error
 	unknownFields func(input []byte) []string
 	checkResult   func(result []byte) error
 }
 
 func newInputChecker[In, Out any]() inputChecker {
-	decodes := func(input []byte) error {
-		return jsonerr.WithTarget(json.Unmarshal(input, new(In)), reflect.TypeFor[In]())
-	}
-	return inputChecker{decodes, fastjson.Unknown[In], checkResult[Out]}
+	decodes := func(input []byte) error { return json.Unmarshal(input, new(In)) }
+	return inputChecker{reflect.TypeFor[In](), decodes, fastjson.Unknown[In], checkResult[Out]}
 }
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
@@ -48,8 +47,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		var in In
 		plain, err := decode(input, &in)
 		if err != nil {
-			err = jsonerr.WithTarget(err, reflect.TypeFor[In]())
-			return nil, worker.Unreadable(inputDecodeError[In](x.Unquoted(err)))
+			return nil, worker.Unreadable(inputDecodeError[In](redactDecodeError[In](x, err)))
 		}
 		if !plain && warner.shouldCheck() {
 			warner.warn(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
@@ -133,18 +131,6 @@ func callHandler[In, Out any](ctx context.Context, x *worker.Execution, watcher 
 	return out, err
 }
 
-func inputDecodeError[In any](err error) error {
-	in := reflect.TypeFor[In]()
-	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
-	switch {
-	case !ok:
-		return fmt.Errorf("decode input: %w; expected %v (did the input type change?)", err, in)
-	case typeErr.Field == "":
-		return fmt.Errorf("decode input: got a JSON %s, expected %v (did the input type change?)", typeErr.Value, in)
-	}
-	return fmt.Errorf("decode input: field %s is a JSON %s, but %v expects %v (did the input type change?)", typeErr.Field, typeErr.Value, in, typeErr.Type)
-}
-
 // unknownFieldWarner warns, once per process, about input fields that the task's type does
 // not declare. They usually indicate a renamed field.
 type unknownFieldWarner struct {
@@ -167,6 +153,9 @@ const (
 
 func (w *unknownFieldWarner) warn(x *worker.Execution, in reflect.Type, names []string) {
 	if len(names) > 0 && !w.warned.Swap(true) {
+		if workerbridge.HasCodec(x) { // the names may be the keys of a former map
+			names = []string{"redacted"}
+		}
 		x.Logger().Warn("ignoring unknown input fields; was a field renamed?",
 			keyFields, names, keyType, in.String())
 	}

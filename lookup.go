@@ -87,7 +87,7 @@ func Watch[T any](ctx context.Context, c Client, id RunID) iter.Seq2[T, error] {
 			var state T
 			if err == nil {
 				state, err = decodeResult[T](value)
-				err = undecodableState(ctx, err)
+				err = undecodableState[T](ctx, err)
 			}
 			if err != nil {
 				var zero T
@@ -101,13 +101,11 @@ func Watch[T any](ctx context.Context, c Client, id RunID) iter.Seq2[T, error] {
 	}
 }
 
-func undecodableState(ctx context.Context, err error) error {
+func undecodableState[T any](ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	if x := worker.Current(ctx); x != nil {
-		err = x.Unquoted(err)
-	}
+	err = redactDecodeError[T](worker.Current(ctx), err)
 	return fmt.Errorf("decode published state: %w", err)
 }
 

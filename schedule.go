@@ -233,7 +233,8 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 			if base == nil {
 				return nil
 			}
-			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: c.inputs[name].decodes, UnknownFields: c.inputs[name].unknownFields}
+			in := c.inputs[name]
+			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, UnknownFields: in.unknownFields, InputType: in.inputType}
 		},
 		HasTask: func(task string) bool {
 			return c.handlerSource(task).Handlers[task] != nil || slices.Contains(c.Tasks, task)

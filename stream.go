@@ -196,6 +196,7 @@ func (s Stream[T]) read(ctx context.Context, c Client, run RunID, offset int64) 
 				return
 			}
 			if _, err := decode(plain, &item.Value); err != nil {
+				err = redactDecodeError[T](worker.Current(ctx), err)
 				fail(fmt.Errorf("decode item %d: %w: %w", raw.Offset, ErrInvalid, err))
 				return
 			}

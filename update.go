@@ -306,8 +306,6 @@ func decodeReply[Out any](ctx context.Context, c Client, step Run) (out Out, err
 	if err == nil {
 		return out, nil
 	}
-	if x := worker.Current(ctx); x != nil {
-		err = x.Unquoted(err)
-	}
+	err = redactDecodeError[Out](worker.Current(ctx), err)
 	return out, fmt.Errorf("decode reply: %w", err)
 }

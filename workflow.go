@@ -212,7 +212,7 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 	}
 	if outcome.Replayed {
 		if out, err = decodeResult[T](outcome.Value); err != nil && outcome.Err == nil {
-			return out, fl.abortUndecodable(name, err)
+			return out, abortUndecodable[T](fl, name, err)
 		}
 	}
 	return out, outcome.Err

@@ -288,8 +288,8 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 // workflow step's recorded result. Another version may succeed, so the run is
 // retried without using up an attempt. On the handler's goroutine, the call exits the
 // handler immediately. On other goroutines, it returns the error.
-func (f *workflowAttempt) abortUndecodable(step string, err error) error {
-	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, f.attempt.Unquoted(err)))
+func abortUndecodable[T any](f *workflowAttempt, step string, err error) error {
+	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, redactDecodeError[T](f.attempt, err)))
 }
 
 // A continueAsNewError carries a [Task.ContinueAsNew] request out of a handler.

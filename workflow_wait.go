@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
-	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -71,7 +69,7 @@ func waitForStep[Out any](ctx context.Context, f *workflowAttempt, id RunID) (ou
 		return out, f.Check(ctx, err)
 	}
 	if out, err = decodeResult[Out](value); err != nil {
-		return out, f.abortUndecodable(r.Step.Name, err)
+		return out, abortUndecodable[Out](f, r.Step.Name, err)
 	}
 	if r.Step.IsUpdateWait() {
 		out = bindRequest(out, r)
@@ -133,7 +131,7 @@ func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
 
 func decodeResult[Out any](value []byte) (out Out, err error) {
 	if len(value) > 0 {
-		err = jsonerr.WithTarget(fastjson.Unmarshal(value, &out), reflect.TypeFor[Out]())
+		err = fastjson.Unmarshal(value, &out)
 	}
 	return out, err
 }
@@ -143,9 +141,7 @@ func decodeRunResult[Out any](ctx context.Context, id RunID, value []byte) (Out,
 	if err == nil {
 		return out, nil
 	}
-	if x := worker.Current(ctx); x != nil {
-		err = x.Unquoted(err)
-	}
+	err = redactDecodeError[Out](worker.Current(ctx), err)
 	return out, opError(err, "wait for run %v: decode result", id)
 }
 

@@ -9,6 +9,7 @@ import (
 var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	PauseHeartbeat: (*Execution).pauseHeartbeat,
 	AwaitAbandoned: (*Execution).awaitAbandoned,
+	HasCodec:       (*Execution).hasCodec,
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
 
 	AppendItem:       (*Execution).appendItem,

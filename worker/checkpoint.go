@@ -11,7 +11,6 @@ import (
 	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -124,7 +123,7 @@ func (x *Execution) Resume(v any) bool {
 	}
 	data, err := Open((*handlerContext)(x), x.pool.cfg.Codec, x.run, saved)
 	if err == nil {
-		err = x.Unquoted(jsonerr.WithTarget(json.Unmarshal(data, v), reflect.TypeOf(v)))
+		err = x.redact(json.Unmarshal(data, v), reflect.TypeOf(v))
 	}
 	x.mu.Lock()
 	x.startsOver = err != nil

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/store"
@@ -105,16 +106,17 @@ func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 // Unquoted returns the decoding error err without any payload data that it quotes, since
 // run errors and logs are stored in plain text. If no codec protects payloads, it
 // returns err unchanged.
-func (x *Execution) Unquoted(err error) error {
-	if x.pool.cfg.Codec == nil || err == nil {
+func (x *Execution) Unquoted(err error) error { return x.redact(err, nil) }
+
+// redact is [Execution.Unquoted] for a destination of a known type.
+func (x *Execution) redact(err error, target reflect.Type) error {
+	if !x.hasCodec() {
 		return err
 	}
-	mismatch, ok := jsonerr.Redact(err)
-	if !ok {
-		return errors.New("error details redacted because they may reveal a payload protected by the codec")
-	}
-	return mismatch
+	return jsonerr.Redact(err, target)
 }
+
+func (x *Execution) hasCodec() bool { return x.pool.cfg.Codec != nil }
 
 // contextWithValuesFrom combines one context's cancellation with another's values.
 type contextWithValuesFrom struct {

@@ -11,29 +11,18 @@ import (
 	"sync"
 )
 
-// A targetError is a decoding error with the type of the destination.
-type targetError struct {
-	error
-	target reflect.Type
-}
+var errRedacted = errors.New("error details redacted because they may reveal a payload protected by the codec")
 
-func (e targetError) Unwrap() error { return e.error }
-
-// WithTarget records the type that failed to decode, which lets [Redact] tell field names
-// from map keys. It returns nil if err is nil.
-func WithTarget(err error, target reflect.Type) error {
+// Redact returns the decoding error err without values and map keys. A type mismatch stays a
+// *[json.UnmarshalTypeError]; any other error is replaced. target is the type of the
+// destination, which tells field names from map keys, or nil if it is unknown.
+func Redact(err error, target reflect.Type) error {
 	if err == nil {
 		return nil
 	}
-	return targetError{err, target}
-}
-
-// Redact returns the type mismatch in err without values and map keys. It returns false
-// for any other error, whose text may quote the document.
-func Redact(err error) (*json.UnmarshalTypeError, bool) {
 	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
-		return nil, false
+		return errRedacted
 	}
 
 	// Copy only known fields: Go 1.27 adds the cause, which may quote a value.
@@ -41,13 +30,13 @@ func Redact(err error) (*json.UnmarshalTypeError, bool) {
 	redacted := &json.UnmarshalTypeError{Value: kind, Type: mismatch.Type, Offset: mismatch.Offset}
 	if !pathsIncludeKeys() {
 		redacted.Field = mismatch.Field
-	} else if e, ok := errors.AsType[targetError](err); ok {
-		redacted.Field = declaredPath(e.target, mismatch.Field)
+	} else if target != nil {
+		redacted.Field = declaredPath(target, mismatch.Field)
 	}
 	if redacted.Field != "" {
 		redacted.Struct = mismatch.Struct
 	}
-	return redacted, true
+	return redacted
 }
 
 // pathsIncludeKeys reports whether encoding/json puts map keys in the path of an error,

@@ -2,6 +2,7 @@ package jsonerr
 
 import (
 	"encoding/json"
+	"errors"
 	"reflect"
 	"strings"
 	"testing"
@@ -29,10 +30,10 @@ func TestRedact_OmitsKeysAndValues(t *testing.T) {
 		`"secret"`:                           "",
 	} {
 		err := json.Unmarshal([]byte(document), new(payroll))
-		if got, ok := Redact(err); !ok || strings.Contains(got.Error(), "secret") {
+		if got := Redact(err, nil); strings.Contains(got.Error(), "secret") {
 			t.Errorf("%s without a target: got %v", document, got)
 		}
-		got, ok := Redact(WithTarget(err, reflect.TypeFor[payroll]()))
+		got, ok := errors.AsType[*json.UnmarshalTypeError](Redact(err, reflect.TypeFor[payroll]()))
 		if !ok || got.Field != field || strings.Contains(got.Error(), "secret") {
 			t.Errorf("%s: got %v, want only the field %q", document, got, field)
 		}
@@ -43,7 +44,7 @@ func TestRedact_OmitsKeysAndValues(t *testing.T) {
 func TestRedact_OmitsUnparsableText(t *testing.T) {
 	for _, document := range []string{`{"Total": "secret"}`, `{"Rate": "secret"}`} {
 		err := json.Unmarshal([]byte(document), new(payroll))
-		if got, ok := Redact(err); err == nil || ok && strings.Contains(got.Error(), "secret") {
+		if got := Redact(err, nil); got == nil || strings.Contains(got.Error(), "secret") {
 			t.Errorf("%s: %v was redacted to %v", document, err, got)
 		}
 	}

@@ -17,6 +17,7 @@ type Operations[E any] struct {
 	PauseHeartbeat func(E) (resume func())
 	AwaitAbandoned func(E, context.Context, <-chan struct{}, func(error)) bool
 	Now            func(E) time.Time
+	HasCodec       func(E) bool
 
 	AppendItem       func(E, context.Context, store.StreamItem, []byte) error
 	FlushStreams     func(E, context.Context) error
@@ -56,6 +57,9 @@ func AwaitAbandoned[E any](ctx context.Context, x E, released <-chan struct{}, i
 
 // Now returns the time on the wall clock of the pool that executes attempt x.
 func Now[E any](x E) time.Time { return operations[E]().Now(x) }
+
+// HasCodec reports whether a codec protects the payloads of x.
+func HasCodec[E any](x E) bool { return operations[E]().HasCodec(x) }
 
 // AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
 // plain is the item's value before the codec.

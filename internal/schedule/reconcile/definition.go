@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"time"
 
@@ -156,6 +157,7 @@ type TaskDefaults struct {
 	CheckInput func(input []byte) error // fails if the handler cannot decode input
 
 	UnknownFields func(input []byte) []string // those that the handler ignores; may be nil
+	InputType     reflect.Type                // of the handler; may be nil
 }
 
 // Author returns the default author of schedule changes: c.App and c.Generation, as in

@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -62,7 +64,7 @@ func (c *Config) describeInput(task string, input []byte) (text string, rejected
 
 	defaults := c.taskDefaults(task)
 	if err := defaults.CheckInput(input); err != nil {
-		return fmt.Sprintf(message.InputRejected, task, describeDecodeError(err)), true
+		return fmt.Sprintf(message.InputRejected, task, describeDecodeError(jsonerr.Redact(err, defaults.InputType))), true
 	}
 	if defaults.UnknownFields != nil {
 		if names := defaults.UnknownFields(input); len(names) > 0 {
@@ -73,7 +75,7 @@ func (c *Config) describeInput(task string, input []byte) (text string, rejected
 }
 
 func describeDecodeError(err error) string {
-	typeErr, ok := jsonerr.Redact(err)
+	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
 		return "a value is not valid for its type"
 	}

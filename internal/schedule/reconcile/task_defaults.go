@@ -31,7 +31,7 @@ func (c *Config) taskDefaults(name string) *TaskDefaults {
 	}
 	if c.registered != nil && (local == nil || c.adHoc) {
 		if d := c.registered(name); d != nil {
-			t = &TaskDefaults{Spec: *runspec.TemplateOf(d).Spec, Meta: d.Meta, CheckInput: t.CheckInput, UnknownFields: t.UnknownFields}
+			t = &TaskDefaults{Spec: *runspec.TemplateOf(d).Spec, Meta: d.Meta, CheckInput: t.CheckInput, UnknownFields: t.UnknownFields, InputType: t.InputType}
 		}
 	}
 	return t

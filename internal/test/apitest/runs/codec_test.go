@@ -237,6 +237,45 @@ func TestWithCodec_DecodeErrorOmitsMapKeys(t *testing.T) {
 	})
 }
 
+func TestWithCodec_MismatchedMapStaysOutOfLog(t *testing.T) {
+	type salaries = map[string]float64
+	produce, consume := scheduler.NewJob[salaries]("produce"), scheduler.NewJob[scheduler.RunID]("consume")
+	var output apitest.LogBuffer
+	synctest.Test(t, func(t *testing.T) {
+		var s *scheduler.Scheduler
+		s = apitest.Start(t, scheduler.WithCodec(reverseCodec{}), output.Capture(slog.LevelInfo),
+			scheduler.WithFunc(scheduler.NewJob[struct{ Total int }]("struct"), func(context.Context, struct{ Total int }) error { return nil }),
+			scheduler.WithFunc(scheduler.NewJob[map[string]int]("map"), func(context.Context, map[string]int) error { return nil }),
+			scheduler.WithFunc(produce, func(ctx context.Context, in salaries) error {
+				return scheduler.NewStream[salaries]("pay").Append(ctx, in)
+			}),
+			scheduler.WithFunc(consume, func(ctx context.Context, id scheduler.RunID) error {
+				for _, err := range scheduler.NewStream[map[string]int]("pay").Read(ctx, s, id, 0) {
+					if err != nil {
+						return err
+					}
+				}
+				return nil
+			}))
+		payload := salaries{"a@example.com": 5000.5}
+		apitest.Enqueue(t, s, scheduler.NewJob[salaries]("struct"), payload)
+		apitest.Enqueue(t, s, scheduler.NewJob[salaries]("map"), payload)
+		apitest.Enqueue(t, s, consume, apitest.Enqueue(t, s, produce, payload).ID())
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+
+		text := output.String()
+		for _, want := range []string{"unknown input fields", "a value is a JSON number, but map[string]int expects int", "decode item 0"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("log lacks %q:\n%s", want, text)
+			}
+		}
+		if strings.Contains(text, "example") || strings.Contains(text, "5000.5") {
+			t.Errorf("log quotes the payload:\n%s", text)
+		}
+	})
+}
+
 func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
 	var output apitest.LogBuffer
 	synctest.Test(t, func(t *testing.T) {
