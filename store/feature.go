@@ -19,7 +19,7 @@ const (
 	Level2 = 2 // frozen in release 0.3.0
 	Level3 = 3 // frozen in release 0.4.0
 	Level4 = 4 // frozen in release 0.5.0
-	Level5 = 5
+	Level5 = 5 // frozen in release 0.6.0
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].
