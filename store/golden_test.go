@@ -248,8 +248,8 @@ func checkGoldens(t *testing.T, level int, records map[string]record) {
 	}
 }
 
-func TestFormat5_BatchHasEveryCommand(t *testing.T) {
-	b, err := store.DecodeBatch(goldenFile(t, store.Level5, "batch", nil))
+func TestFormat6_BatchHasEveryCommand(t *testing.T) {
+	b, err := store.DecodeBatch(goldenFile(t, store.Level6, "batch", nil))
 	if err != nil {
 		t.Fatal(err)
 	}

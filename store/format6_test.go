@@ -1,0 +1,32 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format6Records extends the level-5 records with every field and command that
+// level 6 adds. Commands are appended in the order of their kinds.
+func format6Records() map[string]record {
+	records := format5Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level6, store.Level6
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level6
+
+	return records
+}
+
+func TestFormat6_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level6, format6Records()) }
+
+// A cluster that is held at level 5 must accept everything that release accepted.
+func TestFormat6_KeepsLevel5CommandsAtLevel5(t *testing.T) {
+	for _, c := range format5Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level5 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
