@@ -122,7 +122,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for i := range p.Schedules {
 		if p.Schedules[i].ID == id {
-			sc = publicSchedule(p.Schedules[i].Schedule, wall, elapsed)
+			sc = publicSchedule(s, p.Schedules[i].Schedule, wall, elapsed)
 		}
 	}
 	return sc, slices.DeleteFunc(all, func(f Finding) bool { return f.Schedule != id }), nil

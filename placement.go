@@ -21,17 +21,7 @@ import (
 // If no worker matches, the run waits, and [Scheduler.Explain] and
 // [Scheduler.Health] report why.
 func Requires(label string, anyOf ...string) RunOption {
-	return runOption(func(s *runSettings) {
-		s.check(runspec.CheckLabel(label))
-		for _, value := range anyOf {
-			s.check(runspec.CheckName("value of label "+label, value))
-		}
-		values := anyOf
-		if len(values) == 0 {
-			values = []string{""} // matches any value
-		}
-		s.spec.Labels = runspec.ReplaceLabel(s.spec.Labels, label, values...)
-	})
+	return runOption(func(s *runSettings) { s.check(runspec.SetRequires(&s.spec, label, anyOf)) })
 }
 
 // Uses reserves n units of a worker resource ([WithResource]), such as GPUs or
@@ -43,19 +33,10 @@ func Requires(label string, anyOf ...string) RunOption {
 // is called again later. A suspended handler holds no resources.
 func Uses(resource string, n int) RunOption {
 	return runOption(func(s *runSettings) {
-		s.check(runspec.CheckName("resource", resource))
-		if n < 0 || n > math.MaxInt32 {
-			s.check(fmt.Errorf("amount %d of resource %s must be between 0 and 2147483647: %w", n, resource, ErrInvalid))
-			return
-		}
-		used := slices.DeleteFunc(slices.Clone(s.spec.Uses), func(u store.Use) bool { return u.Name == resource })
-		if n > 0 {
-			used = append(used, store.Use{Name: resource, N: uint32(n)})
-		} else {
+		s.check(runspec.SetUses(&s.spec, resource, n))
+		if n == 0 {
 			s.own |= store.OwnUses
 		}
-		slices.SortFunc(used, func(a, b store.Use) int { return cmp.Compare(a.Name, b.Name) })
-		s.spec.Uses = used
 	})
 }
 

@@ -75,13 +75,34 @@ func (s *runSettings) apply(opts []RunOption) {
 	s.check(err)
 }
 
+// parsedOptions returns an option that applies options in their text form.
 func parsedOptions(values runspec.OptionValues) RunOption {
 	return runOption(func(s *runSettings) {
-		current := runspec.RunTemplate{Spec: &s.spec, Meta: s.meta}
-		t, _, err := values.Apply(&current, current)
+		current := runspec.RunTemplate{Spec: &s.spec, Meta: s.meta, Unique: s.unique, DebounceMaxDelay: int64(s.debounceMax)}
+		if s.debounce != nil {
+			current.DebounceKey, current.DebounceDelay = s.debounce.Key, s.debounce.Delay
+		}
+		t, _, err := values.Apply(nil, current)
 		s.check(err)
-		s.spec, s.meta = *t.Spec, t.Meta
+		s.setTemplate(t)
+
+		// These options also reject reserved names.
+		if queue, _ := values["queue"].(string); queue != "" {
+			InQueue(queue).applyRun(s)
+		}
+		if tenant, _ := values["tenant"].(string); tenant != "" {
+			ForTenant(tenant).applyRun(s)
+		}
 	})
+}
+
+func (s *runSettings) setTemplate(t runspec.RunTemplate) {
+	s.spec, s.meta = *t.Spec, t.Meta
+	s.unique = t.Unique
+	s.debounceMax = time.Duration(t.DebounceMaxDelay)
+	if t.DebounceKey != "" {
+		s.debounce = &store.Debounce{Key: t.DebounceKey, Delay: t.DebounceDelay}
+	}
 }
 
 // due returns when the run is due. If [At] was used, the result is [store.Wall] and

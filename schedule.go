@@ -303,10 +303,13 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 // DefineSchedule patches or creates a schedule from a JSON object in the format of
 // [WithScheduleFile] entries and [Schedule.Definition].
 //
-// Omitted fields are unchanged, and null resets a field to its default. A new
-// trigger keeps the old trigger's compatible options, such as the zone. A new schedule
-// requires a task and a trigger. iCalendar data must be inline. A note set with [By]
-// overrides the note field.
+// Omitted fields are unchanged, and null resets a field to its default, which for a run
+// option is the task's. A new task brings its own defaults: the schedule keeps only the
+// options that differ from those of the old task. A new trigger keeps the old trigger's
+// compatible options, such as the zone, and is rejected if it cannot keep the calendars.
+//
+// A new schedule requires a task and a trigger. iCalendar data must be inline. A note
+// set with [By] overrides the note field.
 //
 // A nonzero version makes the update conditional: it returns [ErrConflict] if the
 // schedule has another version and [ErrNotFound] if it does not exist. In all other
@@ -346,20 +349,21 @@ type Schedule struct {
 	// declaration overwrites runtime edits.
 	Declared bool `json:"declared,omitzero"`
 
-	record *store.Schedule // read-only
+	record   *store.Schedule       // read-only
+	defaults []*store.TaskDefaults // of its tasks; read-only
 }
 
 // Definition returns the active version as a JSON object in schedule file format,
 // or nil if s was not read from a [Scheduler].
 //
 // [Scheduler.DefineSchedule] can recreate the schedule from it in any cluster.
-// Default values are omitted, so applying it to an existing schedule does not reset
-// those fields.
+// Default values are omitted unless they override the task's, so applying it to an
+// existing schedule does not reset those fields.
 func (s Schedule) Definition() json.RawMessage {
 	if s.record == nil {
 		return nil
 	}
-	return reconcile.Fields(s.record)
+	return reconcile.Fields(s.record, s.defaults...)
 }
 
 // Schedules yields the schedules with the given IDs, or all if none is given,
@@ -377,7 +381,7 @@ func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Sche
 				yield(Schedule{}, opError(err, "schedules"))
 				return
 			}
-			if !yield(publicSchedule(sc, wall, elapsed), nil) {
+			if !yield(publicSchedule(s, sc, wall, elapsed), nil) {
 				return
 			}
 		}
@@ -397,12 +401,13 @@ func loadZoneOrUTC(name string) *time.Location {
 	return loc
 }
 
-func publicSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
+// publicSchedule must not be called while the state is locked.
+func publicSchedule(s *Scheduler, sc *store.Schedule, wall, elapsed int64) Schedule {
 	loc := loadZoneOrUTC(sc.Spec.Zone)
 	v := Schedule{
 		ID: sc.ID, Version: int(sc.Version), Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant, Trigger: publicTrigger(sc),
 		Paused: sc.Paused, Live: runIDs(sc.Live), Waiting: len(sc.Waiting), Created: timeFromNanos(sc.CreatedAt), Changed: timeFromNanos(sc.ChangedAt),
-		Declared: sc.Declared != 0, record: sc,
+		Declared: sc.Declared != 0, record: sc, defaults: componentsOf(s).reconciler.DefaultsOf(sc),
 	}
 
 	if sc.Canary != nil {

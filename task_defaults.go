@@ -43,16 +43,11 @@ func (s *runSettings) asDefaults() *store.TaskDefaults {
 func taskWithDefaults(name string, d *store.TaskDefaults) Task[json.RawMessage, json.RawMessage] {
 	s := newSettings(name)
 	if d != nil {
-		s.spec, s.meta, s.unique = *runspec.TemplateOf(d).Spec, d.Meta, d.Unique
+		s.setTemplate(runspec.TemplateOf(d))
 		if d.Clock == store.Wall {
 			s.at = time.Unix(0, d.Due)
 		} else {
 			s.delay = time.Duration(d.Due)
-		}
-		if b := d.Debounce; b != nil {
-			if s.debounceMax = time.Duration(b.MaxDelay); b.Key != "" {
-				s.debounce = &store.Debounce{Key: b.Key, Delay: b.Delay}
-			}
 		}
 		s.check(s.checkDebounce(s.debounce))
 	}

@@ -284,7 +284,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 		for _, need := range s.Needs {
 			o.step.Needs = append(o.step.Needs, store.RunID(declared[need].id))
 		}
-		call := Call{settings: &runSettings{spec: *s.Spec, meta: s.Meta, own: store.Inherits | store.OwnFileFields}, input: s.Input}
+		call := Call{settings: &runSettings{spec: *s.Spec, meta: s.Meta, own: s.ByName()}, input: s.Input}
 		if s.From != "" {
 			call = call.from(declared[s.From].id, o)
 		}

@@ -94,28 +94,13 @@ type enqueueRequest struct {
 	Input   json.RawMessage `json:"input,omitempty"`
 	Payload json.RawMessage `json:"payload,omitempty"` // alias of input
 
-	At        time.Time         `json:"at,omitzero"`            // earliest start time; default now
-	In        string            `json:"in,omitempty"`           // delay, such as 90s; excludes at
-	Timeout   string            `json:"timeout,omitempty"`      // time limit per attempt, such as 30s, or none
-	ExpireIn  string            `json:"expire_after,omitempty"` // expire the run if it has not started within this duration
-	Queue     string            `json:"queue,omitempty"`        // overrides the task's queue
-	Tenant    string            `json:"tenant,omitempty"`       // overrides the task's tenant
-	Key       string            `json:"key,omitempty"`          // key for the queue's ordering and per-key limits
-	Priority  string            `json:"priority,omitempty"`     // low, normal, high, critical
-	Attempts  int               `json:"attempts,omitempty"`     // maximum attempts, including the first
-	Unique    string            `json:"unique,omitempty"`       // allows one unfinished run of the task per key
-	UniqueFor string            `json:"unique_for,omitempty"`   // minimum time to hold the unique key
-	Meta      map[string]string `json:"meta,omitempty"`         // searchable key-value pairs
-	ID        scheduler.RunID   `json:"id,omitzero"`            // a UUIDv7; takes precedence over Idempotency-Key
+	At time.Time       `json:"at,omitzero"`  // earliest start time; default now
+	In string          `json:"in,omitempty"` // delay, such as 90s; excludes at
+	ID scheduler.RunID `json:"id,omitzero"`  // a UUIDv7; takes precedence over Idempotency-Key
 
-	Requires    map[string][]string `json:"requires,omitempty"`    // worker labels and their accepted values; a label without values accepts any
-	Preemptible bool                `json:"preemptible,omitempty"` // a critical run may interrupt this one and take its slot
+	typedOptions
 
-	Debounce         string `json:"debounce,omitempty"`           // merge requests with this key into one run with the last input
-	DebounceDelay    string `json:"debounce_delay,omitempty"`     // time from the last debounced request to the run; default 0s
-	DebounceMaxDelay string `json:"debounce_max_delay,omitempty"` // maximum time from the first debounced request to the run
-
-	fields Fields                                           // the whole JSON object, for [tableOptions]
+	fields Fields                                           // the whole JSON object, for the other run options
 	task   scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 

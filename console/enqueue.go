@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -168,64 +167,6 @@ func (req *enqueueRequest) input() json.RawMessage {
 		return req.Payload
 	}
 	return json.RawMessage("null")
-}
-
-func (req *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
-	for _, d := range []struct {
-		field, text string
-		option      func(time.Duration) scheduler.RunOption
-		limit       bool // it accepts noLimit, which parseTableOptions handles
-	}{
-		{"in", req.In, scheduler.In, false},
-		{"timeout", req.Timeout, scheduler.Timeout, true},
-		{"expire_after", req.ExpireIn, scheduler.ExpireAfter, true},
-		{"unique_for", req.UniqueFor, scheduler.UniqueFor, true},
-		{"debounce_delay", req.DebounceDelay, func(d time.Duration) scheduler.RunOption { return scheduler.Debounce(req.Debounce, d) }, false},
-		{"debounce_max_delay", req.DebounceMaxDelay, scheduler.DebounceMaxDelay, false},
-	} {
-		if d.text == "" || d.limit && d.text == noLimit {
-			continue
-		}
-		v, err := parseDuration(d.field, d.text)
-		if err != nil {
-			return nil, err
-		}
-		opts = append(opts, d.option(v))
-	}
-	if req.Priority != "" {
-		var class scheduler.PriorityClass
-		if err := class.UnmarshalText([]byte(req.Priority)); err != nil {
-			return nil, invalid("priority: %w", err)
-		}
-		opts = append(opts, scheduler.Priority(class))
-	}
-
-	add := func(isSet bool, o scheduler.RunOption) {
-		if isSet {
-			opts = append(opts, o)
-		}
-	}
-	add(!req.At.IsZero(), scheduler.At(req.At))
-	add(req.Queue != "", scheduler.InQueue(req.Queue))
-	add(req.Tenant != "", scheduler.ForTenant(req.Tenant))
-	add(req.Key != "", scheduler.Key(req.Key))
-	add(req.Attempts > 0, scheduler.Retry(scheduler.Backoff{Attempts: uint32(req.Attempts)}))
-	add(req.Unique != "", scheduler.Unique(req.Unique))
-	add(req.Debounce != "" && req.DebounceDelay == "", scheduler.Debounce(req.Debounce, 0))
-	add(!req.ID.IsZero(), scheduler.WithID(req.ID))
-	add(req.Preemptible, scheduler.Preemptible())
-	for label, values := range req.Requires {
-		opts = append(opts, scheduler.Requires(label, values...))
-	}
-	for key, value := range req.Meta {
-		opts = append(opts, scheduler.Meta(key, value))
-	}
-
-	values, err := req.parseTableOptions("")
-	if len(values) > 0 {
-		opts = append(opts, internals.RunOption(values).(scheduler.RunOption))
-	}
-	return opts, err
 }
 
 func (h *enqueueHTTPHandler) runSchedule(q *apiRequest, in schedulePathParams) (Run, error) {

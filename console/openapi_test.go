@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
@@ -368,8 +369,8 @@ func (d *document) registerSchema(t reflect.Type) string {
 	properties, required := object{}, []string{}
 	d.fields(t, properties, &required)
 	if t == reflect.TypeFor[enqueueRequest]() {
-		for _, f := range tableOptions {
-			properties[f.Name] = f.Schema()
+		for _, f := range runspec.FieldsFor(runspec.OnRun) {
+			properties[f.Name] = submissionSchema(f, properties[f.Name] != nil)
 		}
 	}
 	schema["properties"] = properties
@@ -377,6 +378,23 @@ func (d *document) registerSchema(t reflect.Type) string {
 		schema["required"] = required
 	}
 	return name
+}
+
+// submissionSchema returns the schema of a run option. Those of typedOptions were released
+// without constraints, and adding one would change the types of generated clients.
+func submissionSchema(f runspec.RunOptionField, typed bool) object {
+	schema := f.Schema()
+	if !typed {
+		return schema
+	}
+	if f.Kind == runspec.KindChoice {
+		schema["type"] = "string"
+		schema["description"] = f.Description + " One of " + strings.Join(f.Choices, ", ") + "."
+	}
+	for _, keyword := range []string{"enum", "minimum", "pattern"} {
+		delete(schema, keyword)
+	}
+	return schema
 }
 
 // fields adds embedded fields first, so that outer ones shadow them.

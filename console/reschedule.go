@@ -20,7 +20,7 @@ type rescheduleRequest struct {
 
 // asEnqueue converts r to an enqueue request, to reuse its parsing and validation.
 func (r *rescheduleRequest) asEnqueue() *enqueueRequest {
-	return &enqueueRequest{At: r.At, In: r.In, Priority: r.Priority, Queue: r.Queue}
+	return &enqueueRequest{At: r.At, In: r.In, typedOptions: typedOptions{Priority: r.Priority, Queue: r.Queue}}
 }
 
 func (in *rescheduleInput) validate() error {

@@ -115,6 +115,11 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 	if err != nil {
 		return Schedule{}, err
 	}
+	if prev.Version != 0 && target.Task != prev.Task {
+		if err := h.authorizeNewDefaults(q, target, body); err != nil {
+			return Schedule{}, err
+		}
+	}
 	version := 0
 	if q.http.Header.Get("If-Match") != "" {
 		version = prev.Version
@@ -140,6 +145,22 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 	out, err := h.reload(q, prev.ID, locateFieldError(err, body))
 	out.Warnings = warnings.list
 	return out, err
+}
+
+// authorizeNewDefaults authorizes the queue and tenant that a schedule takes from its new
+// task, unless they are those of the authorized target.
+func (h *scheduleWriteHTTPHandler) authorizeNewDefaults(q *apiRequest, authorized Target, body []byte) error {
+	d, _, err := internals.Reconciler(h.sched).Draft(authorized.Schedule, 0, body)
+	if err != nil {
+		return locateFieldError(internals.Error(err, "define schedule %q", authorized.Schedule), body)
+	}
+
+	target := authorized
+	target.Queue, target.Tenant = d.Schedule.Spec.Queue, d.Schedule.Spec.Tenant
+	if target == authorized {
+		return nil
+	}
+	return q.authorizeWithSteps(ChangeSchedule, target, nil)
 }
 
 func (h *scheduleWriteHTTPHandler) pause(q *apiRequest, in schedulePathParams) (Schedule, error) {

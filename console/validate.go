@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -40,15 +39,8 @@ func (req *enqueueRequest) validate(prefix string) error {
 		return invalidField(prefix+"in", "cannot be combined with at")
 	case req.Debounce == "" && req.DebounceDelay != "":
 		return invalidField(prefix+"debounce_delay", "requires debounce")
-	case req.Attempts < 0 || int64(req.Attempts) > math.MaxUint32:
-		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), req.Attempts)
 	}
-	for label, values := range req.Requires {
-		if values == nil { // a client's unset variable must not match every value
-			return invalidField(prefix+"requires", "has null for label %.64q; list its values, or send [] for any", label)
-		}
-	}
-	_, err := req.parseTableOptions(prefix)
+	_, err := req.parseOptions(prefix)
 	return cmp.Or(err, checkUnmasked(prefix+"input", req.Input), checkUnmasked(prefix+"payload", req.Payload))
 }
 

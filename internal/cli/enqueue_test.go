@@ -84,6 +84,6 @@ func TestRuns_EnqueueWithPlacement(t *testing.T) {
 		sh.run(enqueue+"--preemptible --at-most-once", 2, `AtMostOnce conflicts with Preemptible`)
 		sh.run(`runs enqueue-many [{"task":"echo","input":"a","requires":{"site":[]}}]`, 0)
 		sh.run(`runs enqueue-many [{"task":"echo","requires":{"site":null}}]`, 2, `null for label "site"`)
-		sh.run(`runs enqueue-many [{"task":"echo","requires":{"site":"berlin"}}]`, 2, `requires`)
+		sh.run(`runs enqueue-many [{"task":"echo","requires":{"site":{"is":"berlin"}}}]`, 2, `requires`)
 	}, scheduler.WithLabel("site", "berlin"))
 }

@@ -164,6 +164,8 @@ func details(omit ...string) tableRenderer {
 					rows = append(rows, []string{path + ":", string(value)})
 				case name == "error" && string(jsonField(object, "panicked")) == "true":
 					rows = append(rows, stackRows(path+":", fieldText(name, value))...)
+				case strings.HasSuffix(prefix, "requires.") && string(value) == "[]":
+					rows = append(rows, []string{path + ":", "(any)"})
 				case bytes.HasPrefix(value, []byte("{")):
 					visit(path+".", value)
 				case bytes.HasPrefix(value, []byte("[{")):

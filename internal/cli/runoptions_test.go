@@ -2,47 +2,32 @@ package cli_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
-// Flags come from the OpenAPI document and are sent over HTTP, so this test covers
-// both. The console lists the same options object that "runs show" prints.
-func TestLongRunOptions_AreAcceptedAndReported(t *testing.T) {
+// The console lists the same options object that "runs show" prints.
+func TestRunOptions_AreReported(t *testing.T) {
 	withServer(t, func(sh *shell) {
-		for _, f := range runspec.AllFields {
-			text := fmt.Sprint(f.Schema()["examples"].([]any)[0])
-			want := text
-			if d, err := time.ParseDuration(text); err == nil {
-				want = d.String()
-			} else if f.Name == "meta" {
-				text, want = "team=mail", `{"team":"mail"}`
-			}
-			flag := " --" + strings.ReplaceAll(f.Name, "_", "-") + "=" + text
-			inJSON := `"` + f.Name + `":"?` + regexp.QuoteMeta(want)
-			inText := `\b` + f.Name + `: +` + regexp.QuoteMeta(want)
+		id := sh.run(`runs enqueue echo "a" --attempts unlimited --requires zone=eu --requires ssd --uses gpu=2 --preemptible --start-within 3s`, 0)
+		sh.run("runs show "+id, 0, `attempts: +unlimited`, `requires.zone: +eu`, `requires.ssd: +\(any\)`, `uses.gpu: +2`, `preemptible: +true`, `start_within: +5s`)
 
-			id := sh.run(`runs enqueue echo "a" --in 1m --unique `+f.Name+flag, 0)
-			sh.run("runs show "+id, 0, inText)
-			for source, run := range readRun(sh, id) {
-				if data, err := json.Marshal(run); err != nil || !regexp.MustCompile(inJSON).Match(data) {
-					sh.Errorf("%s = %s, %v; want a match for %s", source, data, err, inJSON)
-				}
-			}
-
-			if slices.ContainsFunc(runspec.Fields, func(other runspec.RunOptionField) bool { return other.Name == f.Name }) {
-				sh.run("schedules set "+f.Name+` --task echo --input "a" --every 24h`+flag, 0)
-				sh.run("runs show "+sh.run("schedules run "+f.Name, 0), 0, inText)
+		const want = "map[attempts:unlimited preemptible:true requires:map[ssd:[] zone:[eu]] start_within:5s uses:map[gpu:2]]"
+		for source, run := range readRun(sh, id) {
+			if got := fmt.Sprint(run.Options); got != want {
+				sh.Errorf("%s reports %s, want %s", source, got, want)
 			}
 		}
+	})
+}
+
+func TestRunOptions_KeepReleasedSpellings(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.run(`runs enqueue-many [{"task":"echo","Timeout":"9s","expire_after":"","attempts":4294967295,"preemptible":false}] --json`, 0,
+			`"timeout": "9s"`, `"attempts": "unlimited"`)
 	})
 }
 

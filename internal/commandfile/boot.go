@@ -63,7 +63,7 @@ type Boot struct {
 func (f *File) Boot(id string, labels map[string]string) *Boot {
 	b := &Boot{id: id}
 	for i := range f.Commands {
-		if c := (converter{Command: &f.Commands[i]}); c.AtBoot && c.accepts(labels) {
+		if c := &f.Commands[i]; c.AtBoot && c.accepts(labels) {
 			b.tasks = append(b.tasks, exec.Command(string(c.Task), c.defaults()...))
 		}
 	}
@@ -74,8 +74,9 @@ func (f *File) Boot(id string, labels map[string]string) *Boot {
 }
 
 func (c *Command) accepts(labels map[string]string) bool {
-	for label, choices := range c.Requires {
-		if value, ok := labels[string(label)]; !ok || len(choices) > 0 && !slices.Contains(choices, Text(value)) {
+	requires, _ := c.options["requires"].(map[string][]string)
+	for label, choices := range requires {
+		if value, ok := labels[label]; !ok || len(choices) > 0 && !slices.Contains(choices, value) {
 			return false
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
@@ -30,15 +31,8 @@ type Command struct {
 	Description Text       `yaml:"description,omitempty"`
 	MailTo      Recipients `yaml:"mail_to,omitempty"`
 
-	// Defaults for the task's runs.
-	Queue       Text  `yaml:"queue,omitempty"`
-	Timeout     Text  `yaml:"timeout,omitempty"`
-	Attempts    Count `yaml:"attempts,omitempty"`
-	AtMostOnce  bool  `yaml:"at_most_once,omitempty"`
-	Preemptible bool  `yaml:"preemptible,omitempty"`
-
-	Requires map[Text]Choices `yaml:"requires,omitempty"` // by label
-	Uses     map[Text]Count   `yaml:"uses,omitempty"`     // by resource
+	// Defaults holds the defaults for the task's runs, by the names of run options.
+	Defaults map[string]OptionValue `yaml:",inline"`
 
 	MaxRunning Count `yaml:"max_running,omitempty"` // see [Limiter]
 	AtBoot     bool  `yaml:"at_boot,omitempty"`     // see [File.Boot]
@@ -50,7 +44,8 @@ type Command struct {
 	Container *Container `yaml:"container,omitempty"`
 	HTTP      *Request   `yaml:"http,omitempty"`
 
-	line int
+	line    int
+	options runspec.OptionValues // Defaults, parsed
 }
 
 // A Program holds the fields of a [Command] that describe a process.
@@ -125,18 +120,6 @@ func (c *Count) UnmarshalYAML(n *yaml.Node) error {
 	return nil
 }
 
-// Choices are the accepted values of a label. None means any value.
-type Choices []Text
-
-// UnmarshalYAML implements [yaml.Unmarshaler]. It accepts a list or a single value.
-func (c *Choices) UnmarshalYAML(n *yaml.Node) error {
-	if n.Kind == yaml.ScalarNode {
-		*c = Choices{Text(n.Value)}
-		return nil
-	}
-	return n.Decode((*[]Text)(c))
-}
-
 // Marshal returns f in YAML.
 func (f *File) Marshal() ([]byte, error) {
 	var out bytes.Buffer
@@ -205,6 +188,9 @@ func Parse(text []byte) (*File, error) {
 	}
 	for i := range min(len(f.Commands), len(entries.Commands)) {
 		f.Commands[i].line = entries.Commands[i].Line
+		if err := f.Commands[i].parseDefaults(); err != nil {
+			return nil, errors.New(textparse.AddYAMLHints(text, err.Error()))
+		}
 	}
 	if err := f.expandVariables(); err != nil {
 		return nil, err

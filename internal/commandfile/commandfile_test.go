@@ -114,9 +114,9 @@ func TestParse_RejectsMistakes(t *testing.T) {
 		"{task: a, shell: !ls x}":                                `line 2: the YAML tag "!ls"`,
 		"{task: a, shell: ls, shell: rm}":                        `"shell" already defined`,
 		"{task: ü,\r\n shell: ! grep x}":                         "line 3: YAML drops a leading !",
-		"{task: a, shell: ls, attempts: 0}":                      `line 2: want a whole number of at least 1, got "0"`,
-		"{task: a, shell: ls, attempts: 1.5}":                    "want a whole number",
-		"{task: a, shell: ls, attempts: 4294967297}":             "attempts must be at most",
+		"{task: a, shell: ls, attempts: 0}":                      `line 2: task "a": attempts: must be positive`,
+		"{task: a, shell: ls, attempts: 1.5}":                    `attempts: "1.5" is not a number`,
+		"{task: a, shell: ls, attempts: 4294967297}":             "is not a number from 0 to 2147483647",
 		"{task: a, shell: ls, memory_bytes: 512M}":               "want a whole number",
 		"{task: a, path: ls, args: -l}":                          "want a list",
 		"{task: a, shell: ls, login: maybe}":                     "want true or false",
@@ -125,6 +125,11 @@ func TestParse_RejectsMistakes(t *testing.T) {
 		`{task: a, shell: ls, mail_to: ["a@b.c\nBcc: d@e.f"]}`:   "want an email address",
 		"{task: a, shell: ls, mail_to: {a: b}}":                  "want text",
 		"{task: a, shell: ls, secrets: {B: {env: C, value: d}}}": "secret B needs either",
+		"{task: a, shell: ls, priority: urgent}":                 `line 2: task "a": priority "urgent"`,
+		"{task: a, shell: ls, requires: [a]}":                    "requires: value must be a mapping",
+		"{task: a, shell: ls, timeout: 0s}":                      "timeout: must be positive",
+		"{task: a, shell: ls, cost: 1, cost: 2}":                 `"cost" already defined`,
+		"{task: a, shell: ls, debounce_delay: 1s}":               "debounce_delay requires debounce",
 		"{shell: ls}":                                  "task is required",
 		"{task: a}":                                    `line 2: task "a": one of shell, path`,
 		"{task: a, shell: ls, args: [b]}":              "shell cannot be combined with args",
@@ -141,11 +146,22 @@ func TestParse_RejectsMistakes(t *testing.T) {
 	}
 }
 
+func TestOptions_ReadSharedDefaults(t *testing.T) {
+	opts, err := load(`commands:
+  - &first {task: a, http: {url: "http://localhost"}, attempts: 010, backoff: &wait 10m, queue: "", requires: {role: db}}
+  - {<<: *first, task: b, backoff: 5m, timeout: *wait}
+`)
+	apitest.NoError(t, err)
+	s := apitest.StartRealTime(t, append(opts, apitest.Quiet)...)
+
+	run := apitest.Enqueue(t, s, scheduler.NewJob[any]("b"), nil) // no worker has the label
+	apitest.WantEqual(t, "options", fmt.Sprint(apitest.Get(t, s, run.ID()).Options), "map[attempts:10 backoff:5m0s requires:map[role:[db]] timeout:10m0s]")
+}
+
 func TestParse_ReadsJSON(t *testing.T) {
 	f, err := commandfile.Parse([]byte(`{"commands": [{"task": "a", "shell": "! \/bin\/echo \ud83d\ude00", "attempts": "010", "timeout": "none"}]}`))
 	apitest.NoError(t, err)
 	apitest.WantEqual(t, "shell", f.Commands[0].Shell, "! /bin/echo 😀")
-	apitest.WantEqual(t, "attempts", f.Commands[0].Attempts, 10)
 	_, err = f.Options(os.Getenv)
 	apitest.NoError(t, err)
 

@@ -66,6 +66,7 @@ func (c *converter) require(ok bool, format string, args ...any) {
 func (c *converter) option() scheduler.Option {
 	c.require(c.Task != "", "task is required")
 	c.require(!c.AtBoot || len(c.Params) == 0, "at_boot cannot be combined with params")
+	c.require(!c.AtBoot || c.options["debounce"] == nil, "at_boot cannot be combined with debounce")
 	c.small("max_running", c.MaxRunning)
 	if c.HTTP != nil {
 		c.require(c.Container == nil && reflect.ValueOf(c.Program).IsZero(), "http cannot be combined with the fields of a program or container")
@@ -81,35 +82,6 @@ func (c *converter) option() scheduler.Option {
 	}
 	c.require(c.Shell != "" || c.Path != "", "one of shell, path, container and http is required")
 	return c.programOption(task)
-}
-
-func (c *converter) defaults() (opts []scheduler.RunOption) {
-	if c.Queue != "" {
-		opts = append(opts, scheduler.InQueue(string(c.Queue)))
-	}
-	switch c.Timeout {
-	case "":
-	case "none": // as in a schedule file
-		opts = append(opts, scheduler.Timeout(scheduler.NoTimeout))
-	default:
-		opts = append(opts, scheduler.Timeout(c.duration("timeout", c.Timeout)))
-	}
-	if c.Attempts > 0 {
-		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: uint32(c.small("attempts", c.Attempts))}))
-	}
-	if c.AtMostOnce {
-		opts = append(opts, scheduler.AtMostOnce())
-	}
-	if c.Preemptible {
-		opts = append(opts, scheduler.Preemptible())
-	}
-	for label, values := range c.Requires {
-		opts = append(opts, scheduler.Requires(string(label), stringList(values)...))
-	}
-	for resource, n := range c.Uses {
-		opts = append(opts, scheduler.Uses(string(resource), c.small("uses", n)))
-	}
-	return opts
 }
 
 func (c *converter) small(field string, n Count) int {

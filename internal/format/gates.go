@@ -223,6 +223,10 @@ const StreamDigests Gate = 4
 // steps that it skips and the graph that it fails. Before, only the message was stored.
 const TypedErrors Gate = 3
 
+// OptionTable allows requires, uses, preemptible and start_within on a schedule's steps, and
+// means that all nodes merge retry fields one by one. Before, a node could not read such steps.
+const OptionTable Gate = 6
+
 // HeartbeatTimeout allows the run option of that name, with which a worker fails an
 // attempt that reports no progress. Before, only a fixed timeout could end a hung attempt.
 const HeartbeatTimeout Gate = 3

@@ -230,7 +230,7 @@ func memberType(t reflect.Type, key string) reflect.Type {
 			return f.Type
 		}
 	}
-	if e, ok := reflect.TypeAssert[ExtraFieldsUnmarshaler](reflect.New(t)); ok && e.AcceptsField(key) {
+	if e, ok := reflect.TypeAssert[ExtraFieldsUnmarshaler](reflect.New(t)); ok && promoted == nil && e.AcceptsField(key) {
 		return rawType
 	}
 	return promoted

@@ -26,6 +26,7 @@ func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 // cannot be set to false for a task that is declared as at-most-once.
 func atMostOnceCodec() runOptionCodec {
 	c := boolCodec(func(t *RunTemplate) *bool { return &t.AtMostOnce })
+	c.off = nil
 	c.apply = func(t, defaults *RunTemplate, value any) error {
 		if value == false && defaults.AtMostOnce {
 			return &OptionConflictError{"at_most_once: false", "AtMostOnce", "the task is declared as at-most-once"}

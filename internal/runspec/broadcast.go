@@ -104,8 +104,10 @@ func labelValue(labels []store.Pair, key string) string {
 
 func broadcastCodec() runOptionCodec {
 	return runOptionCodec{
-		schema: map[string]any{"enum": broadcastPolicies},
-		parse:  func(d OptionValueDecoder) any { return d.Text() },
+		Kind:    KindChoice,
+		Choices: broadcastPolicies,
+		schema:  map[string]any{"enum": broadcastPolicies},
+		parse:   func(d OptionValueDecoder) any { return d.Text() },
 		apply: func(t, _ *RunTemplate, value any) error {
 			if policy, _ := value.(string); policy != "" {
 				return SetBroadcast(t.Spec, policy)
@@ -117,5 +119,6 @@ func broadcastCodec() runOptionCodec {
 			policy := BroadcastPolicy(t.Spec)
 			return policy, policy != ""
 		},
+		equal: func(a, b *RunTemplate) bool { return BroadcastPolicy(a.Spec) == BroadcastPolicy(b.Spec) },
 	}
 }

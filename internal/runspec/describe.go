@@ -22,7 +22,7 @@ func Describe(spec *store.Spec) (options map[string]any) {
 	t := &RunTemplate{Spec: spec}
 	for i := range describedFields {
 		f := &describedFields[i]
-		if f.equal != nil && f.equal(t, &builtInDefaults) {
+		if f.equal(t, &builtInDefaults) {
 			continue
 		}
 		if value, ok := f.render(t); ok {
@@ -59,39 +59,18 @@ func DescribeDefaults(d *store.TaskDefaults) map[string]any {
 	}
 	t, options := TemplateOf(d), make(map[string]any)
 	for _, f := range AllFields {
-		builtIn, _ := f.render(&builtInDefaults)
-		if value, ok := f.render(&t); ok && (f.Name == "meta" || value != builtIn) {
+		if value, ok := f.render(&t); ok && !f.equal(&t, &builtInDefaults) {
 			options[f.Name] = asDecodedJSON(value)
 		}
 	}
 
-	requires, uses := make(map[string][]string), make(map[string]uint32)
-	for _, l := range t.Labels {
-		if requires[l.Key] = append(requires[l.Key], l.Value); l.Value == "" {
-			requires[l.Key] = []string{}
-		}
-	}
-	for _, u := range t.Uses {
-		uses[u.Name] = u.N
-	}
-	add := func(isSet bool, name string, value any) {
-		if isSet {
-			options[name] = asDecodedJSON(value)
-		}
-	}
-	add(len(requires) > 0, "requires", requires)
-	add(len(uses) > 0, "uses", uses)
-	add(t.Preemptible, "preemptible", true)
-	add(t.Within > 0, "start_within", time.Duration(t.Within).String())
-
-	// Only Go tasks have these defaults. They are named as in an HTTP enqueue request.
-	add(d.Unique != "", "unique", d.Unique)
-	add(d.Due != 0 && d.Clock == store.Elapsed, "in", time.Duration(d.Due).String())
-	add(d.Due != 0 && d.Clock == store.Wall, "at", time.Unix(0, d.Due).UTC())
-	if b := d.Debounce; b != nil {
-		add(b.Key != "", "debounce", b.Key)
-		add(b.Delay > 0, "debounce_delay", time.Duration(b.Delay).String())
-		add(b.MaxDelay > 0, "debounce_max_delay", time.Duration(b.MaxDelay).String())
+	// Only Go tasks have a default due time. It is named as in an HTTP enqueue request.
+	switch {
+	case d.Due == 0:
+	case d.Clock == store.Wall:
+		options["at"] = asDecodedJSON(time.Unix(0, d.Due).UTC())
+	default:
+		options["in"] = time.Duration(d.Due).String()
 	}
 	return options
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -36,12 +37,16 @@ func TestFields_SetRenderAndReset(t *testing.T) {
 				return got
 			}
 			defaults := mustApply(nil, struct{}{})
-			set := mustApply(nil, map[string]any{f.Name: f.Schema()["examples"].([]any)[0]})
+			set := mustApply(nil, map[string]any{f.Name: f.Example})
 
 			if reflect.DeepEqual(set, defaults) {
 				t.Error("the example has no effect")
 			}
-			if got := mustApply(nil, set); !reflect.DeepEqual(got, set) {
+			rendered, err := set.MarshalOver(defaults)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := mustApply(nil, rendered); !reflect.DeepEqual(got, set) {
 				t.Errorf("after round trip = %+v, want %+v", got.Spec, set.Spec)
 			}
 			if got := mustApply(&set, map[string]any{f.Name: nil}); !reflect.DeepEqual(got, defaults) {
@@ -65,10 +70,14 @@ func TestFields_RequireTheirFormatLevel(t *testing.T) {
 	level1 := []string{ // frozen
 		"queue", "tenant", "key", "priority", "timeout", "total_timeout", "expire_after", "exclusive",
 		"attempts", "backoff", "max_backoff", "backoff_factor", "backoff_jitter", "meta", "unique_for",
+		"requires", "uses", "preemptible", "start_within",
 	}
 	for _, f := range runspec.AllFields {
+		if f.Name == "unique" || strings.HasPrefix(f.Name, "debounce") {
+			continue // a field of the run, not of its spec
+		}
 		t.Run(f.Name, func(t *testing.T) {
-			example, encodeErr := json.Marshal(f.Schema()["examples"].([]any)[0])
+			example, encodeErr := json.Marshal(f.Example)
 			value, parseErr := schedfile.ParseOption(f, example)
 			set, _, err := runspec.OptionValues{f.Name: value}.Apply(nil, runspec.RunTemplate{Spec: new(runspec.Default("task"))})
 			if err := errors.Join(encodeErr, parseErr, err); err != nil {
@@ -82,5 +91,29 @@ func TestFields_RequireTheirFormatLevel(t *testing.T) {
 				t.Errorf("the command requires level %d and its spec level %d; check specFeatures in package store", level, specLevel)
 			}
 		})
+	}
+}
+
+// A field without a row would be lost whenever a schedule is copied or restored.
+func TestFields_CoverSpec(t *testing.T) {
+	builtIn := runspec.RunTemplate{Spec: new(runspec.Default("task")), DebounceKey: "key"}
+	covered := map[string]bool{"Task": true, "Zone": true} // not options
+	for _, f := range runspec.AllFields {
+		example, encodeErr := json.Marshal(f.Example)
+		value, parseErr := schedfile.ParseOption(f, example)
+		set, _, err := runspec.OptionValues{f.Name: value}.Apply(nil, builtIn)
+		if err := errors.Join(encodeErr, parseErr, err); err != nil {
+			t.Fatal(err)
+		}
+		for field, got := range reflect.ValueOf(*set.Spec).Fields() {
+			if field.IsExported() && !reflect.DeepEqual(got.Interface(), reflect.ValueOf(*builtIn.Spec).FieldByIndex(field.Index).Interface()) {
+				covered[field.Name] = true
+			}
+		}
+	}
+	for field := range reflect.TypeFor[store.Spec]().Fields() {
+		if field.IsExported() && !covered[field.Name] {
+			t.Errorf("no row of AllFields sets Spec.%s", field.Name)
+		}
 	}
 }

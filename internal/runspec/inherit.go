@@ -2,7 +2,6 @@ package runspec
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -12,14 +11,22 @@ import (
 const (
 	OwnHeartbeatTimeout store.ByName = 1 << (15 - iota)
 	OwnPauseOnFailure
+	OwnPreemptible
 )
 
 // TemplateOf returns the run options in d, as a copy that may be modified.
 func TemplateOf(d *store.TaskDefaults) RunTemplate {
+	t := RunTemplate{Meta: d.Meta, Unique: d.Unique}
 	if d.Spec == nil {
-		return RunTemplate{Spec: new(Default(d.Task)), Meta: d.Meta}
+		t.Spec = new(Default(d.Task))
+	} else {
+		t.Spec = d.Spec.Copy()
 	}
-	return RunTemplate{Spec: d.Spec.Copy(), Meta: d.Meta}
+	if b := d.Debounce; b != nil {
+		t.DebounceKey = b.Key
+		t.DebounceDelay, t.DebounceMaxDelay = b.Delay, b.MaxDelay
+	}
+	return t
 }
 
 // Inherit completes the options of a run that names its task, as if they had been
@@ -28,13 +35,18 @@ func TemplateOf(d *store.TaskDefaults) RunTemplate {
 func Inherit(own *store.Spec, set store.ByName, d *store.TaskDefaults) (*store.Spec, error) {
 	t, from, builtIn := RunTemplate{Spec: own.Copy()}, TemplateOf(d), builtInDefaults
 
-	if set&store.OwnFileFields == 0 {
-		for i := range AllFields {
-			if inherit := AllFields[i].inherit; inherit != nil {
-				inherit(&t, &from)
-			}
+	for i := range AllFields {
+		f := &AllFields[i]
+		complete := store.OwnFileFields
+		if f.isPlacement {
+			complete = f.ownFlag
 		}
+		if f.inherit != nil && set&complete == 0 {
+			f.inherit(&t, &from)
+		}
+	}
 
+	if set&store.OwnFileFields == 0 {
 		if set&OwnHeartbeatTimeout != 0 {
 			t.HeartbeatTimeout = own.HeartbeatTimeout
 		}
@@ -57,12 +69,7 @@ func Inherit(own *store.Spec, set store.ByName, d *store.TaskDefaults) (*store.S
 		t.Tenant = own.Tenant
 	}
 
-	t.AtMostOnce, t.Preemptible = t.AtMostOnce || from.AtMostOnce, t.Preemptible || from.Preemptible
-	t.Within = cmp.Or(t.Within, from.Within)
-	t.Labels = mergeSorted(own.Labels, from.Labels, func(l store.Pair) string { return l.Key })
-	if set&store.OwnUses == 0 {
-		t.Uses = mergeSorted(own.Uses, from.Uses, func(u store.Use) string { return u.Name })
-	}
+	t.AtMostOnce = t.AtMostOnce || from.AtMostOnce
 
 	var attempts uint32
 	if set&store.OwnAttempts != 0 {
@@ -99,16 +106,4 @@ func InheritEnqueue(n *store.NewRun, d *store.TaskDefaults) {
 			n.Clock, n.Due = d.Clock, d.Due
 		}
 	}
-}
-
-// mergeSorted returns own and the elements of defaults whose key own lacks, sorted by key.
-func mergeSorted[T any](own, defaults []T, key func(T) string) []T {
-	all := slices.Clone(own)
-	for _, d := range defaults {
-		if !slices.ContainsFunc(own, func(o T) bool { return key(o) == key(d) }) {
-			all = append(all, d)
-		}
-	}
-	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(key(a), key(b)) })
-	return all
 }

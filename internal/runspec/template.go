@@ -1,15 +1,15 @@
 // Package runspec defines the defaults, validation and text form of run options.
 // It is shared by the scheduler, schedule files and remote clients.
 //
-// The [AllFields] table drives parsing, validation, rendering and the JSON Schema
-// for the options of runs, schedules and their steps.
+// The [AllFields] table drives parsing, validation, rendering and the JSON Schema in
+// every interface. They share one merge rule, [OptionValues.Apply]: an option that the
+// user did not set comes from the task.
 package runspec
 
 import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -23,49 +23,15 @@ func Default(task string) store.Spec {
 	return store.Spec{Task: task, Queue: DefaultQueue, Priority: store.Normal, Retry: retry}
 }
 
-// A RunTemplate describes the runs that a schedule or workflow step creates.
+// A RunTemplate holds the options of a task, a run, a schedule or a workflow step.
 type RunTemplate struct {
 	*store.Spec
 	Input []byte // JSON
 	Meta  []store.Pair
-}
 
-// OptionValues maps the names of run options to their parsed values. An option that is
-// set to null maps to nil. See [RunOptionField.Parse].
-type OptionValues map[string]any
-
-// Apply sets the options in v on a copy of old and returns the copy. If old is nil, it
-// starts from defaults. On an error, field names the invalid option.
-func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTemplate, field string, err error) {
-	if t = defaults; old != nil {
-		t = *old
-	}
-	t.Spec = t.Copy()
-
-	// A new template inherits the task's retry policy only as a whole. If it sets
-	// any retry field, the others take the global defaults.
-	if old == nil {
-		t.Retry = store.Retry{}
-	}
-	for _, f := range AllFields {
-		if value, ok := v[f.Name]; ok {
-			if err := f.apply(&t, &defaults, value); err != nil {
-				return t, f.Name, err
-			}
-		}
-	}
-
-	r := t.Retry
-	if old == nil && r == (store.Retry{}) {
-		r = defaults.Retry
-	}
-	t.Retry, err = Backoff{time.Duration(r.Initial), time.Duration(r.Max), r.Factor, r.Jitter, r.Attempts}.Retry()
-	if err != nil {
-		return t, "backoff", err
-	}
-	attempts, _ := v["attempts"].(uint32)
-	field, err = Resolve(t.Spec, attempts)
-	return t, field, err
+	// These options apply only to enqueued runs.
+	Unique, DebounceKey             string
+	DebounceDelay, DebounceMaxDelay int64 // ns
 }
 
 var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptionField) bool { return f.rule == nil })
@@ -82,9 +48,53 @@ func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 	return "", nil
 }
 
-// MarshalJSON renders the task, the input and the options in [Fields] order. The
-// format must not change: a schedule's hash covers this JSON for each workflow step.
-func (t RunTemplate) MarshalJSON() ([]byte, error) {
+// MarshalOver renders the task, the input and the options as a schedule's fields that
+// recreate t for a task with the given defaults.
+func (t RunTemplate) MarshalOver(defaults RunTemplate) (json.RawMessage, error) {
+	return t.marshal(func(f *RunOptionField) (any, bool) { return f.override(&t, &defaults) })
+}
+
+// MarshalStep returns the stored form of a step that was built from the options set and
+// its task's defaults. The format must not change: a schedule's hash covers it.
+func (t RunTemplate) MarshalStep(set OptionValues, defaults RunTemplate) (json.RawMessage, error) {
+	return t.marshal(func(f *RunOptionField) (any, bool) {
+		switch {
+		case !f.isPlacement:
+			return f.render(&t)
+		case set[f.Name] != nil:
+			return f.override(&t, &defaults)
+		}
+		return nil, false
+	})
+}
+
+// StepOverrides returns the fields that the stored form of the step t omits, but without
+// which a copy would take another value from the task's defaults.
+func (t RunTemplate) StepOverrides(defaults RunTemplate) map[string]any {
+	fields := make(map[string]any)
+	for i := range Fields {
+		f := &Fields[i]
+		_, stored := f.render(&t)
+		if value, ok := f.override(&t, &defaults); ok && !stored && !f.isPlacement {
+			fields[f.Name] = value
+		}
+	}
+	return fields
+}
+
+// override is like render, but also spells out a value that turns a task's default off.
+func (f *runOptionCodec) override(t, defaults *RunTemplate) (value any, present bool) {
+	if f.renderOver != nil {
+		return f.renderOver(t, defaults)
+	}
+	if value, ok := f.render(t); ok {
+		return value, true
+	}
+	return f.off, f.off != nil && !f.equal(t, defaults)
+}
+
+// marshal encodes the task, the input and the options in [Fields] order.
+func (t RunTemplate) marshal(render func(*RunOptionField) (any, bool)) ([]byte, error) {
 	b, err := json.Marshal(struct {
 		Task  string          `json:"task,omitempty"`
 		Input json.RawMessage `json:"input,omitempty"`
@@ -94,8 +104,9 @@ func (t RunTemplate) MarshalJSON() ([]byte, error) {
 	}
 
 	b = b[:len(b)-1] // reopen the object
-	for _, f := range Fields {
-		value, ok := f.render(&t)
+	for i := range Fields {
+		f := &Fields[i]
+		value, ok := render(f)
 		if !ok {
 			continue
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
-	"github.com/escapement-go/scheduler/internal/textparse"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -57,7 +56,7 @@ func (r runsServer) enqueueNamed(ctx context.Context, q *pb.EnqueueRequest) (*pb
 }
 
 func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun) (scheduler.Call, error) {
-	opts, err := parseRunOptions(run.Options)
+	opts, err := parseRunOptions(run.Options, runspec.OnRun)
 	switch {
 	case err != nil:
 		return scheduler.Call{}, err
@@ -91,7 +90,7 @@ func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun) (scheduler.Cal
 }
 
 // parseRunOptions parses a JSON object of run options; see OpenRequest.defaults.
-func parseRunOptions(text string) (opts []scheduler.RunOption, err error) {
+func parseRunOptions(text string, place runspec.Place) (opts []scheduler.RunOption, err error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(cmp.Or(text, "{}")), &fields); err != nil {
 		return nil, fmt.Errorf("options must be a JSON object: %v: %w", err, scheduler.ErrInvalid)
@@ -99,71 +98,22 @@ func parseRunOptions(text string) (opts []scheduler.RunOption, err error) {
 
 	values := make(runspec.OptionValues)
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		var more []scheduler.RunOption
-		i := slices.IndexFunc(runspec.AllFields, func(f runspec.RunOptionField) bool { return f.Name == name })
+		f, known := runspec.Lookup(name)
 		switch {
 		case string(fields[name]) == "null":
-		case i >= 0:
-			values[name], err = schedfile.ParseOption(runspec.AllFields[i], fields[name])
+		case known:
+			values[name], err = schedfile.ParseOption(f, fields[name])
+			err = cmp.Or(f.Check(place), err)
 		default:
-			more, err = parsePlacement(name, fields[name])
+			err = errors.New("unknown option")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("option %.64q: %v: %w", name, err, scheduler.ErrInvalid)
 		}
-		opts = append(opts, more...)
 	}
 
 	if len(values) > 0 {
 		opts = append(opts, root.RunOption(values).(scheduler.RunOption))
 	}
-	// These options also reject reserved names.
-	if queue, _ := values["queue"].(string); queue != "" {
-		opts = append(opts, scheduler.InQueue(queue))
-	}
-	if tenant, _ := values["tenant"].(string); tenant != "" {
-		opts = append(opts, scheduler.ForTenant(tenant))
-	}
 	return opts, nil
-}
-
-// parsePlacement parses one of the run options that schedule files lack.
-func parsePlacement(name string, data []byte) (opts []scheduler.RunOption, err error) {
-	switch name {
-	case "requires":
-		var labels map[string][]string
-		if json.Unmarshal(data, &labels) != nil {
-			return nil, errors.New(`want an object such as {"zone": ["eu", "us"]}`)
-		}
-		for label, values := range labels {
-			opts = append(opts, scheduler.Requires(label, values...))
-		}
-	case "uses":
-		var amounts map[string]int
-		if json.Unmarshal(data, &amounts) != nil {
-			return nil, errors.New(`want an object such as {"gpu": 1}`)
-		}
-		for resource, n := range amounts {
-			opts = append(opts, scheduler.Uses(resource, n))
-		}
-	case "preemptible":
-		var on bool
-		if json.Unmarshal(data, &on) != nil {
-			return nil, errors.New("value must be true or false")
-		}
-		if on {
-			opts = append(opts, scheduler.Preemptible())
-		}
-	case "start_within":
-		var text string
-		if json.Unmarshal(data, &text) != nil {
-			return nil, errors.New(`want a duration such as "10s"`)
-		}
-		var d time.Duration
-		d, err = textparse.Duration(text)
-		opts = append(opts, scheduler.StartWithin(d))
-	default:
-		return nil, errors.New("unknown option")
-	}
-	return opts, err
 }

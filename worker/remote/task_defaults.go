@@ -113,7 +113,7 @@ func (s *service) readDefaults(asJSON map[string]string, records []byte, handled
 	}
 	set := &store.SetDefaults{Tasks: sent.Tasks}
 	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
-		opts, err := parseRunOptions(asJSON[task])
+		opts, err := parseRunOptions(asJSON[task], runspec.OnTask)
 		var d *store.TaskDefaults
 		if err == nil {
 			d, err = root.Defaults(task, opts)

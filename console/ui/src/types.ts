@@ -248,12 +248,15 @@ export type Fields = {
   overlap?: string;
   pause_on_failure?: string;
   paused?: boolean;
+  preemptible?: boolean;
   priority?: "low" | "normal" | "high" | "critical";
   queue?: string;
+  requires?: Record<string, Array<string> | string>;
   retain?: string;
   retain_failed?: string;
   shared_trace?: boolean;
   start?: string;
+  start_within?: string;
   steps?: Array<StepFields>;
   strict_retry?: boolean;
   task?: string;
@@ -261,6 +264,7 @@ export type Fields = {
   timeout?: string;
   times?: Array<string>;
   total_timeout?: string;
+  uses?: Record<string, number>;
   working_days?: Fields['except'];
   zone?: string;
 };
@@ -302,12 +306,15 @@ export type FieldsPatch = {
   overlap?: unknown;
   pause_on_failure?: unknown;
   paused?: unknown;
+  preemptible?: unknown;
   priority?: unknown;
   queue?: unknown;
+  requires?: unknown;
   retain?: unknown;
   retain_failed?: unknown;
   shared_trace?: unknown;
   start?: unknown;
+  start_within?: unknown;
   steps?: unknown;
   strict_retry?: unknown;
   task?: unknown;
@@ -315,6 +322,7 @@ export type FieldsPatch = {
   timeout?: unknown;
   times?: unknown;
   total_timeout?: unknown;
+  uses?: unknown;
   working_days?: unknown;
   zone?: unknown;
 };
@@ -982,24 +990,28 @@ export type StepFields = {
   needs?: Array<string>;
   optional?: boolean;
   pause_on_failure?: Fields['pause_on_failure'];
+  preemptible?: Fields['preemptible'];
   priority?: Fields['priority'];
   queue?: Fields['queue'];
   repeat_with_needs?: boolean;
+  requires?: Fields['requires'];
   retain?: Fields['retain'];
   retain_failed?: Fields['retain_failed'];
   shared_trace?: Fields['shared_trace'];
+  start_within?: Fields['start_within'];
   strict_retry?: Fields['strict_retry'];
   task: Fields['task'];
   tenant?: Fields['tenant'];
   timeout?: Fields['timeout'];
   total_timeout?: Fields['total_timeout'];
   undo?: boolean;
+  uses?: Fields['uses'];
 };
 
 export type Submission = {
   at?: string;
   at_most_once?: boolean;
-  attempts?: number;
+  attempts?: number | string;
   backoff?: string;
   backoff_factor?: number;
   backoff_jitter?: number;
@@ -1023,10 +1035,11 @@ export type Submission = {
   preemptible?: boolean;
   priority?: string;
   queue?: string;
-  requires?: Record<string, Array<string>>;
+  requires?: Record<string, Array<string> | string>;
   retain?: string;
   retain_failed?: string;
   shared_trace?: boolean;
+  start_within?: string;
   strict_retry?: boolean;
   task?: string;
   tenant?: string;
@@ -1035,6 +1048,7 @@ export type Submission = {
   unique?: string;
   unique_for?: string;
   unique_per_tenant?: boolean;
+  uses?: Record<string, number>;
 };
 
 export type Submissions = {

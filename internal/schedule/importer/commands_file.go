@@ -11,7 +11,7 @@ func (im *Importer) CommandsFile() ([]byte, error) {
 	for _, job := range im.Jobs {
 		p := &job.program
 		c := commandfile.Command{
-			Task: commandfile.Text(job.Task), AtMostOnce: job.AtMostOnce, Secrets: make(map[commandfile.Text]commandfile.Secret),
+			Task: commandfile.Text(job.Task), Secrets: make(map[commandfile.Text]commandfile.Secret),
 			Description: commandfile.Text(job.description), MailTo: job.mailTo,
 			MaxRunning: commandfile.Count(job.maxRunning), AtBoot: job.atBoot && !job.Paused,
 			Program: commandfile.Program{
@@ -20,10 +20,11 @@ func (im *Importer) CommandsFile() ([]byte, error) {
 			},
 		}
 		if job.taskOptions {
-			c.AtMostOnce, c.Timeout = true, "none"
+			c.SetDefault("timeout", "none")
 		}
-		if c.AtMostOnce {
-			c.Attempts = 1
+		if job.taskOptions || job.AtMostOnce {
+			c.SetDefault("attempts", "1")
+			c.SetDefault("at_most_once", "true")
 		}
 		if p.image == "" {
 			c.Shell, c.Login = commandfile.Text(p.args[1]), true

@@ -49,8 +49,12 @@ func TestImport_ChangesNamesOnlyIfReadable(t *testing.T) {
 
 func TestImport_ReadableLeavesRunOptionsToCommand(t *testing.T) {
 	im := &importer.Importer{Readable: true}
-	if c := importCommands(t, im, "@daily ./job")[0]; !c.AtMostOnce || c.Attempts != 1 || c.Timeout != "none" {
-		t.Errorf("got %+v, want at most one attempt without a timeout", c)
+	importCommands(t, im, "@daily ./job")
+	commands, _ := im.CommandsFile()
+	for _, want := range []string{"at_most_once: true\n", "attempts: 1\n", "timeout: none\n"} {
+		if !strings.Contains(string(commands), want) {
+			t.Errorf("got\n%s\nwant %s", commands, want)
+		}
 	}
 
 	schedules, _ := im.ScheduleFile()

@@ -32,6 +32,8 @@ type ScheduleDefinition struct {
 	ByName store.ByName
 	// rebuild returns the definition with the current defaults of its tasks. It may be nil.
 	rebuild func() (*ScheduleDefinition, error)
+	// legacy returns the definition as release 0.6.0 built it from a file. It may be nil.
+	legacy func() (*ScheduleDefinition, error)
 }
 
 // Check validates d on its own, without the scheduler's configuration or state.
@@ -144,10 +146,11 @@ type Config struct {
 	HasTask func(task string) bool
 	NoTasks bool
 
-	registered func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
-	adHoc      bool                                  // see [Config.forAdHoc]
-	ofWorker   bool                                  // a remote worker sent the declarations
-	unprunable map[string]bool                       // by schedule ID; see NewHubRequest
+	registered  func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
+	adHoc       bool                                  // see [Config.forAdHoc]
+	legacyMerge bool                                  // see [runspec.OptionValues.LegacyDefaults]
+	ofWorker    bool                                  // a remote worker sent the declarations
+	unprunable  map[string]bool                       // by schedule ID; see NewHubRequest
 }
 
 // TaskDefaults holds a task's default run options and its input validator.
@@ -158,6 +161,10 @@ type TaskDefaults struct {
 
 	UnknownFields func(input []byte) []string // those that the handler ignores; may be nil
 	InputType     reflect.Type                // of the handler; may be nil
+}
+
+func (t *TaskDefaults) template() runspec.RunTemplate {
+	return runspec.RunTemplate{Spec: &t.Spec, Meta: t.Meta}
 }
 
 // Author returns the default author of schedule changes: c.App and c.Generation, as in

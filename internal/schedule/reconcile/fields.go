@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,8 +123,9 @@ type calendarExclusionFields struct {
 
 // Fields renders a schedule as a JSON schedule file entry. It spells out values
 // whose defaults vary between applications, such as the time zone, so that
-// [Config.Change] recreates the same schedule in any of them.
-func Fields(sc *store.Schedule) json.RawMessage {
+// [Config.Change] recreates the same schedule in any of them. defaults are those of
+// its tasks, from [Reconciler.DefaultsOf].
+func Fields(sc *store.Schedule, defaults ...*store.TaskDefaults) json.RawMessage {
 	f := scheduleTimingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
 	policy := schedulePolicyJSON{
@@ -143,6 +145,7 @@ func Fields(sc *store.Schedule) json.RawMessage {
 	var steps workflowInput
 	if run.Task == StepsTask && json.Unmarshal(sc.Input, &steps) == nil {
 		run.Task, run.Input = "", nil
+		steps.addOverrides(sc.Input, defaults)
 	}
 
 	if sc.Overlap != store.OverlapSkip {
@@ -151,11 +154,41 @@ func Fields(sc *store.Schedule) json.RawMessage {
 	if sc.CatchUp != store.CatchUpLatest {
 		policy.CatchUp = sc.CatchUp.String()
 	}
-	data, err := marshalMerged(f, run, steps, policy)
-	if err != nil { // stored values are always encodable
+	options, optionsErr := run.MarshalOver(findDefaults(defaults, sc.Spec.Task))
+	data, err := marshalMerged(f, options, steps, policy)
+	if err := cmp.Or(optionsErr, err); err != nil { // stored values are always encodable
 		panic(fmt.Sprintf("reconcile: encode schedule %q: %v", sc.ID, err))
 	}
 	return data
+}
+
+// DefaultsOf returns the defaults of the tasks that sc runs, omitting empty ones.
+func (r *Reconciler) DefaultsOf(sc *store.Schedule) (defaults []*store.TaskDefaults) {
+	add := func(task string) {
+		if d := r.node.Replica.TaskDefaults(task); d != nil && !d.Empty() && !slices.Contains(defaults, d) {
+			defaults = append(defaults, d)
+		}
+	}
+	if sc.Spec.Task != StepsTask {
+		add(sc.Spec.Task)
+		return defaults
+	}
+
+	var input struct{ Steps []struct{ Task string } }
+	_ = json.Unmarshal(sc.Input, &input) // invalid steps run no task
+	for _, s := range input.Steps {
+		add(s.Task)
+	}
+	return defaults
+}
+
+func findDefaults(all []*store.TaskDefaults, task string) runspec.RunTemplate {
+	for _, d := range all {
+		if d.Task == task {
+			return runspec.TemplateOf(d)
+		}
+	}
+	return runspec.TemplateOf(&store.TaskDefaults{Task: task})
 }
 
 // marshalMerged encodes several JSON objects as one, preserving field order.

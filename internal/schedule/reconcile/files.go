@@ -153,6 +153,7 @@ func (c *Config) buildEntry(e *schedfile.Schedule, ics icsFileImportFunc) (*Sche
 	d, err := c.buildDefinition(&schedulePatch{Schedule: &entry, ics: ics})
 	if err == nil {
 		d.rebuild = func() (*ScheduleDefinition, error) { return c.buildEntry(e, ics) }
+		d.legacy = func() (*ScheduleDefinition, error) { return c.withLegacyMerge().buildEntry(e, ics) }
 	}
 	return d, err
 }

@@ -13,58 +13,90 @@ import (
 )
 
 // A declaration whose hash changes counts as edited, so an upgrade would overwrite
-// manual changes. This test creates and patches random schedules, and compares
-// their hashes and rendered fields with those of release d5bda56b. Do not update
-// the digest or add options to the inputs.
-func TestLongChange_HashesMatchRelease(t *testing.T) {
-	const want = "b8c54258ee90b895440d0e972b94b62945e5729a6d0320d1742928fa05c0a884"
-	rng := rand.New(rand.NewPCG(1, 2))
-	randomOptions := func() string {
-		var b strings.Builder
-		for _, option := range []string{
-			`queue "" "a<é"`, `tenant "" "acme"`, `key "" "k"`, `priority "" "low" "critical"`, `timeout "0s" "90s" "none"`,
-			`total_timeout "0s" "6h"`, `expire_after "0s" "1.5s"`, `exclusive true false`, `attempts 0 3 "unlimited"`,
-			`backoff "0s" "2h"`, `max_backoff "0s" "1ms"`, `backoff_factor 1 2 1e300`, `backoff_jitter 0 0.5 1`,
-			`meta {} {"z":"&","team":""}`, `input 1 {"b":"<","a":12345678901234567890}`,
-		} {
-			if words := strings.Fields(option + " null"); rng.IntN(3) == 0 {
-				fmt.Fprintf(&b, ",%q:%s", words[0], words[1+rng.IntN(len(words)-1)])
-			}
-		}
-		return b.String()
+// manual changes. These tests build random schedules, and compare their hashes with those
+// of release 0.6.0. Do not update the digests or add options to the inputs.
+
+// Each option is followed by its values.
+var (
+	stableOptions = []string{
+		`queue "" "a<é" null`, `tenant "" "acme" null`, `key "" "k" null`, `priority "" "low" "critical" null`,
+		`timeout "0s" "90s" "none" null`, `total_timeout "0s" "6h" "none" null`, `expire_after "0s" "1.5s" null`,
+		`heartbeat_timeout "0s" "1m" null`, `strict_retry true false`, `cost 0 5 null`, `broadcast "skip_if_lost" null`,
+		`meta {} {"z":"&","team":""} null`, `input 1 {"b":"<","a":12345678901234567890} null`,
 	}
-	cfg := reconcile.Config{MaxPayload: 1 << 20, Task: func(name string) *reconcile.TaskDefaults {
-		if name != "local" {
+	// With these, release 0.6.0 ignored some defaults of the task.
+	allOptions = append([]string{
+		`exclusive true false null`, `attempts 0 3 "unlimited" null`, `backoff "0s" "2h" null`, `max_backoff "0s" "1ms" null`,
+		`backoff_factor 1 2 1e300 null`, `backoff_jitter 0 0.5 1 null`,
+	}, stableOptions...)
+)
+
+func TestLongChange_HashesMatchRelease(t *testing.T) {
+	cfg := &reconcile.Config{MaxPayload: 1 << 20, Task: func(name string) *reconcile.TaskDefaults {
+		if name == "plain" || name == reconcile.StepsTask {
 			return nil
 		}
-		return &reconcile.TaskDefaults{
+		d := &reconcile.TaskDefaults{
 			Spec: store.Spec{
 				Task: name, Queue: "q", Tenant: "t", Key: "y", Priority: store.High, Timeout: 1, EndAfter: 2, ExpireAfter: 3, Exclusive: true,
+				StrictRetry: true, HeartbeatTimeout: 5, Cost: 2,
 				Retry: store.Retry{Initial: 4, Max: int64(time.Minute), Factor: 3, Jitter: 0.25, Attempts: 7},
 			},
 			Meta:       []store.Pair{{Key: "team", Value: "data"}},
 			CheckInput: func([]byte) error { return nil },
 		}
+		if name == "placed" {
+			d.Spec.Labels, d.Spec.Uses = []store.Pair{{Key: "role", Value: "db"}}, []store.Use{{Name: "gpu", N: 1}}
+			d.Spec.Preemptible, d.Spec.Within = true, 1000
+		}
+		return d
 	}}
 
-	digest := sha256.New()
-	var old *store.Schedule
-	for i := range 1500 {
-		if i%3 == 0 {
-			old = nil
-		}
-		run := fmt.Sprintf(`"task":%q%s`, []string{"local", "remote"}[rng.IntN(2)], randomOptions())
-		if rng.IntN(3) == 0 {
-			run = `"overlap":"allow","steps":[{"name":"a",` + run + `},{"name":"b","task":"local","from":"a","undo":true}]`
-		}
-		d, err := cfg.Change("id", old, []byte(`{"cron":"@daily",`+run+`}`))
-		if err != nil {
-			t.Fatalf("Change(%s): %v", run, err)
-		}
-		old = &d.Schedule
-		digest.Write(fmt.Appendf(nil, "%x %s\n", store.Sum(old, nil), reconcile.Fields(old)))
+	for _, tc := range []struct {
+		name, task string
+		cfg        *reconcile.Config
+		options    []string
+		versions   int // of each schedule
+		want       string
+	}{
+		{"no defaults", "plain", cfg, allOptions, 3, "7724ca984905e349a997ce5e"},
+		{"defaults", "tuned", cfg, stableOptions, 3, "60e0f15cf6c00afa1900baf6"},
+		{"placement", "placed", cfg, stableOptions, 3, "447a1c3ffa7f989256083821"},
+		{"before a correction", "placed", reconcile.WithLegacyMerge(cfg), allOptions, 1, "205a32d58032d17615796973"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			rng, digest := rand.New(rand.NewPCG(1, 2)), sha256.New()
+			for i := range 300 {
+				var old *store.Schedule
+				for range tc.versions {
+					run := fmt.Sprintf(`"task":%q%s`, tc.task, drawOptions(rng, tc.options))
+					if i%3 == 0 {
+						run = `"overlap":"allow","steps":[{"name":"b","task":"placed","from":"a","undo":true},{"name":"a",` + run + `}]`
+					}
+					d, err := tc.cfg.Change("id", old, []byte(`{"cron":"@daily",`+run+`}`))
+					if err != nil {
+						t.Fatalf("Change(%s): %v", run, err)
+					}
+					old = &d.Schedule
+					digest.Write(fmt.Appendf(nil, "%x\n", store.Sum(old, nil)))
+					if old.Spec.Task != "placed" { // that release did not render placement
+						digest.Write(reconcile.Fields(old))
+					}
+				}
+			}
+			if got := fmt.Sprintf("%.12x", digest.Sum(nil)); got != tc.want {
+				t.Errorf("digest = %s, want %s", got, tc.want)
+			}
+		})
 	}
-	if got := fmt.Sprintf("%x", digest.Sum(nil)); got != want {
-		t.Errorf("digest = %s, want %s", got, want)
+}
+
+func drawOptions(rng *rand.Rand, options []string) string {
+	var b strings.Builder
+	for _, option := range options {
+		if words := strings.Fields(option); rng.IntN(3) == 0 {
+			fmt.Fprintf(&b, ",%q:%s", words[0], words[1+rng.IntN(len(words)-1)])
+		}
 	}
+	return b.String()
 }

@@ -47,11 +47,14 @@ func (c *Config) buildDefinition(p *schedulePatch) (*ScheduleDefinition, error) 
 	if err != nil {
 		return nil, err
 	}
+	defaults := c.taskDefaults(task)
 	var base *runspec.RunTemplate
 	if p.old != nil {
-		base = &runspec.RunTemplate{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
+		if base, err = c.keptOptions(p, sc, defaults); err != nil {
+			return nil, err
+		}
 	}
-	run, err := resolveRun(&p.RunOptionFields, task, c.taskDefaults(task), base)
+	run, err := c.resolveRun(&p.RunOptionFields, task, defaults, base)
 	if err := cmp.Or(err, p.applyPolicies(sc)); err != nil {
 		return nil, err
 	}
@@ -79,7 +82,7 @@ func (c *Config) resolveTask(d *ScheduleDefinition, p *schedulePatch) (task stri
 			}
 			return "", err
 		}
-		p.Input, err = d.steps.encode(p.Steps)
+		p.Input, err = d.steps.encode()
 		p.Positions["input"] = p.At("steps")
 		return StepsTask, p.FieldError("steps", err)
 	}
@@ -94,13 +97,37 @@ func (c *Config) resolveTask(d *ScheduleDefinition, p *schedulePatch) (task stri
 	return task, nil
 }
 
+// keptOptions returns the options of the existing schedule sc that p starts from. If p
+// changes the task, the new task's defaults replace those of the old one.
+func (c *Config) keptOptions(p *schedulePatch, sc *store.Schedule, task *TaskDefaults) (*runspec.RunTemplate, error) {
+	kept := templateOf(sc)
+	if task.Spec.Task == sc.Spec.Task {
+		return &kept, nil
+	}
+
+	kept = kept.Rebase(c.taskDefaults(sc.Spec.Task).template(), task.template())
+	if p.Has("requires") {
+		return &kept, nil
+	}
+	// A label that was chosen for the old task must not send the new one to other machines.
+	return &kept, p.FieldError("requires", runspec.CheckRequiresWithin(kept.Spec, &task.Spec))
+}
+
+func templateOf(sc *store.Schedule) runspec.RunTemplate {
+	return runspec.RunTemplate{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
+}
+
 // resolveRun builds the template for a schedule's or step's runs from the fields in f.
 // Omitted fields come from old or, if old is nil, from the task's defaults.
-func resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefaults, old *runspec.RunTemplate) (runspec.RunTemplate, error) {
+func (c *Config) resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefaults, old *runspec.RunTemplate) (runspec.RunTemplate, error) {
 	if err := runspec.CheckName("task name", task); err != nil {
 		return runspec.RunTemplate{}, f.FieldError("task", err)
 	}
-	t, field, err := f.Options.Apply(old, runspec.RunTemplate{Spec: &defaults.Spec, Meta: defaults.Meta})
+	inherited := defaults.template()
+	if c.legacyMerge {
+		inherited.Spec = new(f.Options.LegacyDefaults(defaults.Spec))
+	}
+	t, field, err := f.Options.Apply(old, inherited)
 	if err != nil {
 		return t, f.FieldError(field, err)
 	}
@@ -239,12 +266,14 @@ func (p *schedulePatch) triggerError(field string, err error) error {
 }
 
 // inheritTriggerOptions copies options such as the zone and jitter from old to its
-// replacement t, if t's kind of trigger supports them.
+// replacement t, if t's kind of trigger supports them. It always copies the calendars,
+// since dropping them would let the schedule fire on a holiday.
 func inheritTriggerOptions(t, old *store.Trigger) {
 	t.Jitter, t.From, t.Until = old.Jitter, old.From, old.Until
-	wallClock := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
+	t.Except = old.Except
+	wallClock := followsWallClock(t)
 	if wallClock {
-		t.Zone, t.DST, t.Except = old.Zone, old.DST, old.Except
+		t.Zone, t.DST = old.Zone, old.DST
 	}
 	if wallClock || t.Jitter > 0 {
 		t.HashKey = old.HashKey
@@ -254,20 +283,28 @@ func inheritTriggerOptions(t, old *store.Trigger) {
 	}
 }
 
+func followsWallClock(t *store.Trigger) bool {
+	return t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
+}
+
 // applyExclusions applies the patch's "except" and "working_days" fields to t. Both
 // are stored in t.Except.
 func (p *schedulePatch) applyExclusions(t *store.Trigger) error {
 	except, working := SplitWorkingDays(t.Except)
-	except, exceptErr := p.convertExclusions("except", p.Except, except)
-	working, workingErr := p.convertExclusions("working_days", p.WorkingDays, working)
+	except, exceptErr := p.convertExclusions("except", p.Except, except, followsWallClock(t))
+	working, workingErr := p.convertExclusions("working_days", p.WorkingDays, working, t.Kind == store.TriggerCron)
 	t.Except = slices.Concat(except, AsWorkingDays(working))
 	return cmp.Or(exceptErr, workingErr)
 }
 
 // convertExclusions converts the entries of the named field, "except" or "working_days",
-// to their stored form. It returns old if the patch omits that field.
-func (p *schedulePatch) convertExclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
+// to their stored form. It returns old if the patch omits that field, which requires
+// that the trigger supports it.
+func (p *schedulePatch) convertExclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion, supported bool) (list []store.Exclusion, err error) {
 	if !p.Has(field) {
+		if len(old) > 0 && !supported {
+			return nil, p.FieldError(field, fmt.Errorf("the new trigger cannot keep the calendars in %q: use a cron expression, or unset the field to remove them: %w", field, store.ErrInvalid))
+		}
 		return old, nil
 	}
 	for i := range entries {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -87,6 +88,11 @@ func (r *Reconciler) checkStepsSupported(ctx context.Context, d *ScheduleDefinit
 	}
 	declare := store.Command{Steps: new(store.AddSteps)}
 	for _, s := range d.steps.All {
+		if option, _ := s.options.Placement(); option != "" {
+			if err := r.node.Replica.RequireLevel(ctx, format.OptionTable.Level(), "the step option "+option); err != nil {
+				return err
+			}
+		}
 		declare.Steps.Specs = append(declare.Steps.Specs, s.Spec.Copy().Encode())
 	}
 	level, feature := declare.RequiredLevel()

@@ -213,7 +213,7 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
 	recorded := r.recordedPause(d.Schedule.ID)
 	attempt.Schedule.Paused = r.startsPaused(&d.Schedule)
-	err = r.Put(ctx, &attempt)
+	err = r.putDeclared(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		attempt.Canary = nil
 		err = r.Put(ctx, &attempt)

@@ -35,7 +35,21 @@ type WorkflowStep struct {
 
 	KeepDependents, RepeatWithNeeds bool
 
-	task schedfile.Pos // position of the task field
+	index    int                  // in the file's list
+	task     schedfile.Pos        // position of the task field
+	options  runspec.OptionValues // as written
+	defaults *TaskDefaults
+}
+
+// ByName returns the flags with which a run of s takes from its task the options that
+// the step does not store.
+func (s *WorkflowStep) ByName() store.ByName {
+	_, own := s.options.Placement()
+	return store.Inherits | store.OwnFileFields | own
+}
+
+func (s *WorkflowStep) template() runspec.RunTemplate {
+	return runspec.RunTemplate{Spec: s.Spec, Meta: s.Meta}
 }
 
 // ReadSteps decodes the input of [StepsTask].
@@ -55,7 +69,7 @@ func (c *Config) buildWorkflow(e *schedfile.Schedule) (*WorkflowDefinition, erro
 	out := new(WorkflowDefinition)
 	known := make(map[string]*WorkflowStep, len(e.Steps))
 	graph := dag.New() // preserves file order where possible
-	for _, parsed := range e.Steps {
+	for i, parsed := range e.Steps {
 		s, err := c.buildStep(parsed)
 		if err != nil {
 			return nil, err
@@ -63,6 +77,7 @@ func (c *Config) buildWorkflow(e *schedfile.Schedule) (*WorkflowDefinition, erro
 		if known[s.Name] != nil {
 			return nil, parsed.FieldError("name", fmt.Errorf("step %q: %w", s.Name, store.ErrDuplicate))
 		}
+		s.index = i
 		graph.Add(s.Name)
 		if known[s.Name] = s; s.When == store.StepNow {
 			out.Result = s.Name
@@ -126,11 +141,12 @@ func (c *Config) buildStep(parsed *schedfile.WorkflowStep) (*WorkflowStep, error
 	if s.From != "" {
 		known = &TaskDefaults{Spec: known.Spec, Meta: known.Meta, CheckInput: acceptAnyInput} // the input is unknown until run time
 	}
-	run, err := resolveRun(&parsed.RunOptionFields, parsed.Task, known, nil)
+	run, err := c.resolveRun(&parsed.RunOptionFields, parsed.Task, known, nil)
 	if err != nil {
 		return nil, err
 	}
 	s.Spec, s.Input, s.Meta = run.Spec, run.Input, run.Meta
+	s.options, s.defaults = parsed.Options, known
 	return s, nil
 }
 
@@ -152,30 +168,43 @@ type workflowInput struct {
 	Steps []json.RawMessage `json:"steps,omitempty"`
 }
 
+// addOverrides spells out the options with which each step turns off a default of its
+// task. stored is the encoding of in.
+func (in *workflowInput) addOverrides(stored []byte, defaults []*store.TaskDefaults) {
+	if len(defaults) == 0 {
+		return
+	}
+	def, err := ReadSteps(stored)
+	if err != nil {
+		return // a Go caller supplied the input, and its runs report the error
+	}
+	for _, s := range def.All {
+		overrides := s.template().StepOverrides(findDefaults(defaults, s.Spec.Task))
+		in.Steps[s.index], _ = marshalMerged(in.Steps[s.index], overrides) // both are valid JSON
+	}
+}
+
 // encode returns the steps as JSON, in the order the schedule file lists them. The
 // result is the input of [StepsTask], the built-in task that runs them.
-func (def *WorkflowDefinition) encode(parsed []*schedfile.WorkflowStep) ([]byte, error) {
-	all := make(map[string]*WorkflowStep, len(def.All))
-	for i := range def.All {
-		all[def.All[i].Name] = &def.All[i]
-	}
-	var input workflowInput
-	for _, w := range parsed {
-		step := all[w.Name]
+func (def *WorkflowDefinition) encode() ([]byte, error) {
+	input := workflowInput{Steps: make([]json.RawMessage, len(def.All))}
+	for _, step := range def.All {
 		f := stepJSONFields{
 			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional,
 			KeepDependents: step.KeepDependents, RepeatWithNeeds: step.RepeatWithNeeds,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,
 		}
-		run := runspec.RunTemplate{Spec: step.Spec, Meta: step.Meta}
+		run := step.template()
 		if string(step.Input) != "null" {
 			run.Input = step.Input
 		}
-		data, err := marshalMerged(f, run)
+		options, err := run.MarshalStep(step.options, step.defaults.template())
 		if err != nil {
 			return nil, err
 		}
-		input.Steps = append(input.Steps, data)
+		if input.Steps[step.index], err = marshalMerged(f, options); err != nil {
+			return nil, err
+		}
 	}
 	return json.Marshal(input)
 }

@@ -184,7 +184,7 @@ func (r *Reconciler) refresh(ctx context.Context, s *followedSchedule) {
 	put.Declared = declarationSum(stored, &put.Schedule, d.Canary)
 	if stored != nil && stored.Declared == s.sum && put.Declared != s.sum {
 		put.Only = stored.Version
-		switch err := r.Put(ctx, &put); {
+		switch err := r.putDeclared(ctx, &put); {
 		case errors.Is(err, store.ErrInvalid):
 			r.log.Warn("schedule conflicts with the new defaults of its task; keeping its options", keyScheduleID, id, keyError, err)
 			return

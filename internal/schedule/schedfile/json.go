@@ -145,7 +145,14 @@ func ParseOption(f runspec.RunOptionField, data []byte) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	value := f.Parse(yamlNodeDecoder{p, root})
+	return ParseOptionNode(f, root)
+}
+
+// ParseOptionNode is like [ParseOption] for a node of a YAML document that has passed
+// a [yamllimit.Checker].
+func ParseOptionNode(f runspec.RunOptionField, n *yaml.Node) (any, error) {
+	p := &parser{name: f.Name}
+	value := f.Parse(yamlNodeDecoder{p, n})
 	if len(p.errs) > 0 {
 		return nil, errors.Unwrap(p.errs[0]) // omit the position
 	}

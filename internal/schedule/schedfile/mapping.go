@@ -90,10 +90,10 @@ func nullable(parsers map[string]func(*yaml.Node)) map[string]func(*yaml.Node) {
 	return parsers
 }
 
-func (p *parser) parseStringMap(n *yaml.Node) map[string]string {
-	all := make(map[string]string)
+func parseMap[T any](p *parser, n *yaml.Node, parseValue func(*yaml.Node) T) map[string]T {
+	all := make(map[string]T)
 	for _, e := range p.mappingEntries(n, p.duplicateKey) {
-		all[e.key.Value] = p.parseString(e.value)
+		all[e.key.Value] = parseValue(e.value)
 	}
 	return all
 }

@@ -3,6 +3,7 @@ package schedfile
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"strings"
 	"time"
@@ -63,8 +64,15 @@ func (p *parser) parseRunFields(n *yaml.Node, run *RunOptionFields, others map[s
 		"task":  func(n *yaml.Node) { run.Task = p.parseString(n) },
 		"input": func(n *yaml.Node) { run.Input = p.encodePayload(n) },
 	}
-	for _, f := range runspec.Fields {
-		parsers[f.Name] = func(n *yaml.Node) { run.Options[f.Name] = f.Parse(yamlNodeDecoder{p, n}) }
+	for i := range runspec.AllFields {
+		f := &runspec.AllFields[i]
+		parsers[f.Name] = func(n *yaml.Node) {
+			if err := f.Check(runspec.OnSchedule); err != nil {
+				p.fail(n, err)
+				return
+			}
+			run.Options[f.Name] = f.Parse(yamlNodeDecoder{p, n})
+		}
 	}
 	maps.Copy(parsers, others)
 
@@ -138,4 +146,21 @@ func (d yamlNodeDecoder) Bool() bool                       { return d.p.parseBoo
 func (d yamlNodeDecoder) Count() int                       { return d.p.parseCount(d.n) }
 func (d yamlNodeDecoder) Duration() time.Duration          { return d.p.parseDuration(d.n) }
 func (d yamlNodeDecoder) Number(low, high float64) float64 { return d.p.parseNumber(d.n, low, high) }
-func (d yamlNodeDecoder) StringMap() map[string]string     { return d.p.parseStringMap(d.n) }
+func (d yamlNodeDecoder) StringMap() map[string]string     { return parseMap(d.p, d.n, d.p.parseString) }
+
+func (d yamlNodeDecoder) CountMap() map[string]int { return parseMap(d.p, d.n, d.p.parseCount) }
+
+func (d yamlNodeDecoder) ListMap() map[string][]string {
+	lists := make(map[string][]string)
+	for _, e := range d.p.mappingEntries(d.n, d.p.duplicateKey) {
+		switch {
+		case resolveAlias(e.value).Kind == yaml.SequenceNode:
+			lists[e.key.Value] = parseList(d.p, e.value, d.p.parseString)
+		case isNull(e.value): // an unset variable must not match every value
+			d.p.fail(e.value, fmt.Errorf("got null for label %.64q; list its values, or write [] for any", e.key.Value))
+		default:
+			lists[e.key.Value] = []string{d.p.parseString(e.value)}
+		}
+	}
+	return lists
+}

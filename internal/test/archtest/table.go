@@ -199,7 +199,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
 		{Path: "internal/settle"},
-		{Path: "internal/commandfile", May: []string{".", "internal/bridge", "worker/exec", "internal/schedule/yamllimit"}},
+		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamllimit"}},
 		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.

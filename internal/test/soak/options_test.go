@@ -42,6 +42,9 @@ var tableValues = map[string][]any{
 	"queue":            {}, // chosen by the caller
 	"tenant":           {"acme", "globex", "initech"},
 	"key":              {"k1", "k2", "k3"},
+
+	// drawRun draws these, to match the workers and each other.
+	"requires": {}, "uses": {}, "unique": {}, "debounce": {}, "debounce_delay": {}, "debounce_max_delay": {},
 }
 
 func pick[T any](rnd *rand.Rand, values ...T) T { return values[rnd.IntN(len(values))] }

@@ -34,7 +34,7 @@ var runValues = map[string][]any{
 	"unique_for":        {"2s", "20s"},
 }
 
-// goOptions lists the run options that have no text form, by their constructors.
+// goOptions lists the run options that are set through their constructors.
 var goOptions = map[string]struct {
 	values []any
 	option func(value any) scheduler.RunOption
@@ -53,6 +53,9 @@ var goOptions = map[string]struct {
 		func(v any) scheduler.RunOption { return scheduler.Debounce(v.(debounce).key, v.(debounce).delay) },
 	},
 }
+
+// setInGo lists the rows of [runspec.AllFields] that goOptions covers.
+var setInGo = []string{"requires", "uses", "preemptible", "start_within", "unique", "debounce", "debounce_delay", "debounce_max_delay"}
 
 // prerequisites maps an option to another one without which it is rejected.
 var prerequisites = map[string]string{"unique_for": "Unique", "unique_per_tenant": "Unique", "DebounceMaxDelay": "Debounce"}
@@ -116,7 +119,9 @@ func settingFields[T any]() (names []string, values [][]any) {
 // runOptionNames lists every run option in a fixed order.
 func runOptionNames() (names []string) {
 	for _, f := range runspec.AllFields {
-		names = append(names, f.Name)
+		if !slices.Contains(setInGo, f.Name) {
+			names = append(names, f.Name)
+		}
 	}
 	return append(names, slices.Sorted(maps.Keys(goOptions))...)
 }
@@ -214,3 +219,5 @@ func (d decoder) Count() int                   { return d.value.(int) }
 func (d decoder) Duration() time.Duration      { return duration(d.value) }
 func (d decoder) Number(_, _ float64) float64  { return d.value.(float64) }
 func (d decoder) StringMap() map[string]string { return d.value.(map[string]string) }
+func (d decoder) CountMap() map[string]int     { return d.value.(map[string]int) }
+func (d decoder) ListMap() map[string][]string { return d.value.(map[string][]string) }

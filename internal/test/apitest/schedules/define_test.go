@@ -56,6 +56,7 @@ func options() []scheduler.ScheduleOption {
 		scheduler.SharedTrace(), scheduler.HeartbeatTimeout(time.Minute), scheduler.Retain(2160 * time.Hour), scheduler.RetainFailed(2160 * time.Hour),
 		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited}),
 		scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Hour, Factor: 1.1, Jitter: 1.0 / 3, Attempts: 1}),
+		scheduler.Requires("zone", "us", "eu"), scheduler.Requires("gpu"), scheduler.Uses("gpu", 2), scheduler.Preemptible(), scheduler.StartWithin(3 * time.Second),
 		scheduler.Meta("order", "4711"), scheduler.Meta("said", "\u2028 😀 \u007f \x01"),
 
 		scheduler.Overlap(scheduler.OverlapAllow), scheduler.Overlap(scheduler.OverlapReplace), scheduler.Overlap(scheduler.OverlapQueue(3)),

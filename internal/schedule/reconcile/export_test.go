@@ -1,0 +1,3 @@
+package reconcile
+
+var WithLegacyMerge = (*Config).withLegacyMerge
