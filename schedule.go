@@ -368,8 +368,11 @@ func (s Schedule) Definition() json.RawMessage {
 
 // Schedules yields the schedules with the given IDs, or all if none is given,
 // sorted by ID. Unknown IDs are ignored. Schedules created or deleted during the
-// iteration may be missed.
+// iteration may be missed. [Scheduler.FindSchedules] takes a filter and a cursor.
 func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Schedule, error] {
+	if len(ids) == 0 {
+		return s.FindSchedules(ctx, ScheduleFilter{})
+	}
 	return func(yield func(Schedule, error) bool) {
 		if err := s.awaitReadable(ctx); err != nil {
 			yield(Schedule{}, opError(err, "schedules"))

@@ -87,7 +87,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
 	q, adds := h.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
-	if limit := h.queues.limits(q).MaxSchedules; adds && limit > 0 && h.schedules.countByTenant[tenant] >= int(limit) {
+	if limit := h.queues.limits(q).MaxSchedules; adds && limit > 0 && h.schedules.index.byTenant[tenant].Len() >= int(limit) {
 		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.displayName(), limit)}
 	}
 	if n.Declared != 0 { // declarations are exempt: a deploy may change thousands

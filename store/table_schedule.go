@@ -14,12 +14,12 @@ import (
 // schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
 	*stateMachineContext
-	byID          map[string]*scheduleEntry
-	deleted       map[string]*Schedule // tombstones by ID
-	stalled       map[string]struct{}  // IDs, see [State.Silenced]
-	active        map[string]struct{}  // IDs, see [State.ActiveSchedules]
-	countByTenant map[string]int       // schedule count per tenant
-	graph         scheduleDependencyGraph
+	byID    map[string]*scheduleEntry
+	deleted map[string]*Schedule // tombstones by ID
+	stalled map[string]struct{}  // IDs, see [State.Silenced]
+	active  map[string]struct{}  // IDs, see [State.ActiveSchedules]
+	index   scheduleIndex
+	graph   scheduleDependencyGraph
 
 	prunedDependents map[string]struct{} // IDs in deleted that were pruned and have a TriggerAfterAll
 }
@@ -27,7 +27,7 @@ type scheduleTable struct {
 func newScheduleTable(shared *stateMachineContext) *scheduleTable {
 	return &scheduleTable{
 		stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
-		stalled: make(map[string]struct{}), active: make(map[string]struct{}), countByTenant: make(map[string]int),
+		stalled: make(map[string]struct{}), active: make(map[string]struct{}), index: newScheduleIndex(),
 		prunedDependents: make(map[string]struct{}),
 	}
 }
@@ -45,10 +45,7 @@ func (t *scheduleTable) set(sc *Schedule) {
 
 // put stores and indexes a schedule in memory, without marking it for writing to disk.
 func (t *scheduleTable) put(sc *Schedule) {
-	if old := t.byID[sc.ID]; old == nil || old.tenant() != sc.Spec.Tenant {
-		t.countForTenant(old, -1)
-		t.countByTenant[sc.Spec.Tenant]++
-	}
+	t.index.update(sc.ID, t.byID[sc.ID].runSpec(), sc.Spec, sc.Paused)
 	t.byID[sc.ID] = &scheduleEntry{sc: sc}
 	_ = t.graph.set(sc.ID, sc.Trigger.After) // cycles were already rejected
 	if sc.Skips >= ManySkips {
@@ -64,21 +61,12 @@ func (t *scheduleTable) put(sc *Schedule) {
 }
 
 func (t *scheduleTable) remove(tombstone *Schedule) {
-	t.countForTenant(t.byID[tombstone.ID], -1)
+	t.index.update(tombstone.ID, t.byID[tombstone.ID].runSpec(), nil, false)
 	delete(t.byID, tombstone.ID)
 	delete(t.stalled, tombstone.ID)
 	delete(t.active, tombstone.ID)
 	_ = t.graph.set(tombstone.ID, nil)
 	t.setDeleted(tombstone)
-}
-
-func (t *scheduleTable) countForTenant(entry *scheduleEntry, n int) {
-	if entry == nil {
-		return
-	}
-	if t.countByTenant[entry.tenant()] += n; t.countByTenant[entry.tenant()] == 0 {
-		delete(t.countByTenant, entry.tenant())
-	}
 }
 
 func (t *scheduleTable) setDeleted(tombstone *Schedule) {
@@ -267,9 +255,9 @@ func (t *scheduleTable) load(row []byte, encoder *scheduleEncoder) error {
 	if err == nil && !summary.needsDecode && summary.dormant(&t.meta) {
 		var spec *Spec
 		if spec, err = t.specs.Intern(raw); err == nil {
-			entry := encoder.entry(spec, false, summary.declared, n, fields)
-			t.byID[string(id)] = entry
-			t.countForTenant(entry, +1)
+			key := string(id) // shared with the index
+			t.byID[key] = encoder.entry(spec, false, summary.declared, n, fields)
+			t.index.update(key, nil, spec, summary.paused)
 			return nil
 		}
 	}

@@ -41,11 +41,15 @@ func (e *scheduleEntry) schedule(id string) *Schedule {
 	return sc
 }
 
-func (e *scheduleEntry) tenant() string {
-	if e.sc != nil {
-		return e.sc.Spec.Tenant
+// runSpec returns the schedule's run options without decoding it, or nil if e is nil.
+func (e *scheduleEntry) runSpec() *Spec {
+	switch {
+	case e == nil:
+		return nil
+	case e.sc != nil:
+		return e.sc.Spec
 	}
-	return e.template.spec.Tenant
+	return e.template.spec
 }
 
 // mayRearm reports whether the schedule's next tick may need recomputing after a

@@ -32,16 +32,16 @@ type BulkSize struct {
 // A BulkOrder is [RunService.RetryBatches], [RunService.CancelBatches] or [RunService.DeleteBatches].
 type BulkOrder func(r *RunService, ctx context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error]
 
-// batcher groups run IDs into batches and yields them.
-type batcher struct {
-	yield   func([]store.RunID, error) bool
+// batcher groups IDs into batches and yields them.
+type batcher[ID any] struct {
+	yield   func([]ID, error) bool
 	size    BulkSize
-	batch   []store.RunID
+	batch   []ID
 	stopped bool
 }
 
 // add and flush report whether the consumer wants more batches.
-func (b *batcher) add(ids ...store.RunID) bool {
+func (b *batcher[ID]) add(ids ...ID) bool {
 	for _, id := range ids {
 		if b.batch = append(b.batch, id); len(b.batch) == bulkConcurrency || b.size.Batch != nil && len(b.batch) >= b.size.Batch() {
 			b.flush()
@@ -50,7 +50,7 @@ func (b *batcher) add(ids ...store.RunID) bool {
 	return !b.stopped
 }
 
-func (b *batcher) flush() bool {
+func (b *batcher[ID]) flush() bool {
 	if len(b.batch) > 0 && !b.stopped {
 		b.stopped = !b.yield(b.batch, nil)
 	}
@@ -58,11 +58,29 @@ func (b *batcher) flush() bool {
 	return !b.stopped
 }
 
+// Batches yields the selected IDs in batches, for changes that need no particular order.
+func Batches[ID any](selected iter.Seq2[ID, error], size BulkSize) iter.Seq2[[]ID, error] {
+	return func(yield func([]ID, error) bool) {
+		out, count := batcher[ID]{yield: yield, size: size}, 0
+		for id, err := range selected {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			count++
+			if !out.add(id) || count == size.Total {
+				break
+			}
+		}
+		out.flush()
+	}
+}
+
 // CancelBatches yields the selected runs in batches. Runs that hold a key or permit come
 // last, so that canceling them starts no other selected run.
 func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
 	return func(yield func([]store.RunID, error) bool) {
-		out, count := batcher{yield: yield, size: size}, 0
+		out, count := batcher[store.RunID]{yield: yield, size: size}, 0
 		var followUps, holders []store.RunID
 		for c, err := range selected {
 			if err != nil {
@@ -106,7 +124,7 @@ func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun
 func (r *RunService) RetryBatches(ctx context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
 	return func(yield func([]store.RunID, error) bool) {
 		p := retryPlanner{runs: r, history: r.DebounceHistory(), byKey: make(map[store.KeyID]*retryLine), limit: size.Total}
-		out := batcher{size: size, yield: func(batch []store.RunID, _ error) bool {
+		out := batcher[store.RunID]{size: size, yield: func(batch []store.RunID, _ error) bool {
 			batch, err := p.history.dropSuperseded(ctx, batch)
 			return yield(batch, err) && err == nil
 		}}

@@ -234,7 +234,7 @@ func (r *RunService) mayExist(id store.RunID) bool {
 // DeleteBatches yields the selected runs in batches.
 func (r *RunService) DeleteBatches(_ context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
 	return func(yield func([]store.RunID, error) bool) {
-		out, count := batcher{yield: yield, size: size}, 0
+		out, count := batcher[store.RunID]{yield: yield, size: size}, 0
 		for c, err := range selected {
 			if err != nil {
 				yield(nil, err)

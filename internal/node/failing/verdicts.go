@@ -58,7 +58,7 @@ func Judge(r *replica.Replica) Verdicts {
 
 	for sc := range cluster.Walk(r.Raft(), (*store.State).ActiveSchedules) {
 		var v Verdict
-		r.View(func(st *store.State) { v = judgeSchedule(st, sc, wall, elapsed) })
+		r.View(func(st *store.State) { v = JudgeSchedule(st, sc, wall, elapsed) })
 		if v != (Verdict{}) {
 			verdicts[Job{Schedule: sc.ID}] = v
 		}
@@ -76,7 +76,8 @@ func (v Verdicts) IsFrequent(task string, failed, retrying int, usual float64) b
 	return failed >= ManyFailures || n >= MinFailures && float64(n) >= spikeFactor*usual
 }
 
-func judgeSchedule(st *store.State, sc *store.Schedule, wall, elapsed int64) Verdict {
+// JudgeSchedule returns the verdict on sc at the given time of the leader.
+func JudgeSchedule(st *store.State, sc *store.Schedule, wall, elapsed int64) Verdict {
 	if sc.Paused {
 		return Verdict{}
 	}

@@ -83,7 +83,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/format", Pure: true},
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/auditfilter", "internal/chainid", "internal/format", "internal/quota", "internal/threshold"}},
+		{Path: "internal/sortedset", Pure: true, May: []string{"internal/threshold"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/sortedset", "internal/auditfilter", "internal/chainid", "internal/format", "internal/quota", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
@@ -129,7 +130,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
-			"store", "engine/cron", "cluster", "internal/node", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
+			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/jsonerr",
 		}},
 

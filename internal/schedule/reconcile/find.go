@@ -1,0 +1,59 @@
+package reconcile
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxPageAge is how long a page of schedules is used before the rest of it is read again,
+// so that a paced bulk operation does not act on what no longer matches.
+const maxPageAge = 100 * time.Millisecond
+
+// Find yields the schedules that match q, and are failing if onlyFailing is set, by ID. It
+// omits new IDs, so that a loop that creates schedules ends. The only error is that of ctx.
+func (r *Reconciler) Find(ctx context.Context, query store.ScheduleQuery, onlyFailing bool) iter.Seq2[*store.Schedule, error] {
+	return func(yield func(*store.Schedule, error) bool) {
+		var newest uint64
+		r.node.Replica.View(func(st *store.State) { newest = st.Meta().Schedule })
+
+		q := query
+		q.Active = q.Active || onlyFailing
+		for ctx.Err() == nil {
+			page, next := r.findPage(&q, onlyFailing)
+			read := time.Now()
+			for _, ref := range page {
+				sc := ref.Schedule()
+				if sc.Number <= newest && !yield(sc, nil) {
+					return
+				}
+				if ctx.Err() != nil || time.Since(read) >= maxPageAge {
+					next = sc.ID
+					break
+				}
+			}
+			if next == "" {
+				return
+			}
+			q.After = next
+		}
+		yield(nil, ctx.Err())
+	}
+}
+
+func (r *Reconciler) findPage(q *store.ScheduleQuery, onlyFailing bool) (page []store.ScheduleRef, next string) {
+	wall, elapsed := r.node.Replica.LeaderNow()
+	r.node.Replica.View(func(st *store.State) {
+		page, next = st.SchedulePage(q)
+		if onlyFailing {
+			page = slices.DeleteFunc(page, func(ref store.ScheduleRef) bool {
+				return failing.JudgeSchedule(st, ref.Schedule(), wall, elapsed) == failing.Verdict{}
+			})
+		}
+	})
+	return page, next
+}

@@ -1,0 +1,160 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// ScheduleFilter selects schedules. Zero fields match everything, and a list matches
+// any of its names.
+type ScheduleFilter struct {
+	Tenants []string // "" selects schedules without a tenant
+	Tasks   []string
+	Queues  []string
+	Prefix  string // of the ID
+	Text    string // substring of the ID or task, ignoring case
+	Paused  *bool  // new(true) for paused schedules, new(false) for the others
+
+	// Failing selects unpaused schedules that have failed since their last success, or
+	// whose retries have outlasted a brief outage.
+	Failing bool
+
+	After string // pagination cursor: only schedules with greater IDs
+	Limit int    // maximum number of schedules; 0 means no limit
+}
+
+func (f *ScheduleFilter) check() error {
+	if f.Limit < 0 {
+		return fmt.Errorf("limit must not be negative, got %d: %w", f.Limit, ErrInvalid)
+	}
+	return nil
+}
+
+func (f *ScheduleFilter) hasCondition() bool {
+	return len(f.Tenants)+len(f.Tasks)+len(f.Queues) > 0 || f.Prefix != "" || f.Text != "" || f.Paused != nil || f.Failing
+}
+
+func (f *ScheduleFilter) query() store.ScheduleQuery {
+	sorted := func(names []string) []string { return slices.Sorted(slices.Values(names)) }
+	return store.ScheduleQuery{
+		Tenants: sorted(f.Tenants), Tasks: sorted(f.Tasks), Queues: sorted(f.Queues),
+		Prefix: f.Prefix, Text: f.Text, Paused: f.Paused, After: f.After,
+	}
+}
+
+// auditParams describes f for the audit log, with the parameter names of the HTTP API.
+func (f *ScheduleFilter) auditParams() map[string][]string {
+	params := map[string][]string{"tenant": f.Tenants, "task": f.Tasks, "queue": f.Queues, "prefix": {f.Prefix}, "text": {f.Text}, "after": {f.After}}
+	if f.Paused != nil {
+		params["paused"] = []string{strconv.FormatBool(*f.Paused)}
+	}
+	if f.Failing {
+		params["failing"] = []string{"true"}
+	}
+	if f.Limit > 0 {
+		params["limit"] = []string{strconv.Itoa(f.Limit)}
+	}
+	return params
+}
+
+// FindSchedules yields the matching schedules, sorted by ID. For the next page, set
+// f.After to the last ID. A schedule that matches throughout the iteration is yielded
+// exactly once; one that starts or stops matching may be missed.
+//
+// Results are read lazily from an index, so listing a tenant examines only that tenant's
+// schedules. Text scans those that match the other fields.
+//
+// Errors: [ErrInvalid] if f.Limit is negative, or the context's error.
+func (s *Scheduler) FindSchedules(ctx context.Context, f ScheduleFilter) iter.Seq2[Schedule, error] {
+	return func(yield func(Schedule, error) bool) {
+		if err := cmp.Or(f.check(), s.awaitReadable(ctx)); err != nil {
+			yield(Schedule{}, opError(err, "schedules"))
+			return
+		}
+
+		wall, elapsed := componentsOf(s).node.Replica.Now()
+		count := 0
+		for sc, err := range componentsOf(s).reconciler.Find(ctx, f.query(), f.Failing) {
+			if err != nil {
+				yield(Schedule{}, opError(err, "schedules"))
+				return
+			}
+			count++
+			if !yield(publicSchedule(sc, wall, elapsed), nil) || count == f.Limit {
+				return
+			}
+		}
+	}
+}
+
+// ScheduleCounts is the result of changing schedules by filter.
+type ScheduleCounts struct {
+	Changed  int
+	Declared int // skipped; see [Schedule].Declared
+}
+
+// PauseSchedules calls [Scheduler.PauseSchedule] for the first f.Limit matching schedules
+// that are not paused. An empty filter matches all. Declared schedules are skipped and
+// counted; change those by ID. The changes share one audit log entry, but are not
+// atomic: after an error, the counts cover the work done, and the call is safe to repeat.
+//
+// Errors: those of [Scheduler.FindSchedules], and the common write errors listed in the
+// package documentation.
+func (s *Scheduler) PauseSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
+	defer annotate(&err, "pause schedules")
+	return changeSchedules(ctx, s, f, s.PauseSchedule, func(sc *Schedule) bool { return !sc.Paused })
+}
+
+// ResumeSchedules is like [Scheduler.PauseSchedules], but calls
+// [Scheduler.ResumeSchedule] for paused schedules.
+func (s *Scheduler) ResumeSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
+	defer annotate(&err, "resume schedules")
+	return changeSchedules(ctx, s, f, s.ResumeSchedule, func(sc *Schedule) bool { return sc.Paused })
+}
+
+// DeleteSchedules is like [Scheduler.PauseSchedules], but calls [Scheduler.DeleteSchedule].
+// It returns [ErrInvalid] if f has no condition besides After and Limit.
+func (s *Scheduler) DeleteSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
+	defer annotate(&err, "delete schedules")
+	if !f.hasCondition() {
+		return ScheduleCounts{}, fmt.Errorf("filter must have at least one condition: %w", ErrInvalid)
+	}
+	return changeSchedules(ctx, s, f, s.DeleteSchedule, func(*Schedule) bool { return true })
+}
+
+// changeSchedules calls change for each undeclared schedule that matches f and needs it.
+func changeSchedules(
+	ctx context.Context, s *Scheduler, f ScheduleFilter, change func(context.Context, string) error, needsChange func(*Schedule) bool,
+) (counts ScheduleCounts, err error) {
+	if err = cmp.Or(s.check(), f.check()); err == nil {
+		ctx, err = s.catchUp(ctx)
+	}
+	if err != nil {
+		return counts, err
+	}
+	ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())
+
+	size := node.BulkSize{Total: f.Limit}
+	f.Limit = 0
+	selected := func(yield func(string, error) bool) {
+		for sc, err := range s.FindSchedules(ctx, f) {
+			if err == nil && !needsChange(&sc) {
+				continue
+			}
+			if sc.Declared {
+				counts.Declared++
+			} else if !yield(sc.ID, err) {
+				return
+			}
+		}
+	}
+	counts.Changed, err = node.ChangeMany(ctx, node.Batches(selected, size), change)
+	return counts, err
+}
