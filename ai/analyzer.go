@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -38,6 +39,7 @@ var severities = []string{"fault", "warning", "note"}
 type scheduleAnalysisInput struct {
 	now       time.Time
 	schedules []scheduler.Schedule
+	partial   bool               // there are other schedules
 	days      []dailyStatsRollup // oldest first, ending with today
 }
 
@@ -71,6 +73,7 @@ type ruleBasedAnalyzer struct {
 	last chan analysisPassState // holds the latest evaluation; receiving from it acts as a lock
 
 	mu            sync.Mutex           // guards the fields below
+	lastSchedule  string               // cursor of loadSchedules
 	disabledUntil map[string]time.Time // rules that panicked
 	skipping      map[string]bool      // schedules that recently skipped ticks
 }
@@ -171,15 +174,51 @@ func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *analysisPassState) (e
 	return nil
 }
 
-func (a *ruleBasedAnalyzer) loadInput(ctx context.Context) (*scheduleAnalysisInput, error) {
-	s := &scheduleAnalysisInput{now: time.Now()}
-	for sc, err := range a.sched.Schedules(ctx) {
+// maxAnalyzedSchedules bounds the schedules that one analysis pass loads.
+const maxAnalyzedSchedules = 5000
+
+// loadSchedules loads all schedules into s or, if there are too many, those after the
+// previous pass's and those that were skipping ticks.
+func (a *ruleBasedAnalyzer) loadSchedules(ctx context.Context, s *scheduleAnalysisInput) error {
+	a.mu.Lock()
+	after, skipping := a.lastSchedule, maps.Clone(a.skipping)
+	a.mu.Unlock()
+
+	last := ""
+	for sc, err := range a.sched.FindSchedules(ctx, scheduler.ScheduleFilter{After: after}) {
 		if err != nil {
-			return nil, err
+			return err
+		}
+		if len(s.schedules) == maxAnalyzedSchedules {
+			last = s.schedules[len(s.schedules)-1].ID
+			break
 		}
 		s.schedules = append(s.schedules, sc)
+		delete(skipping, sc.ID)
 	}
-	var err error
+	s.partial = after != "" || last != ""
+
+	if len(skipping) > 0 {
+		for sc, err := range a.sched.Schedules(ctx, slices.Collect(maps.Keys(skipping))...) {
+			if err != nil {
+				return err
+			}
+			s.schedules = slices.Insert(s.schedules, 0, sc) // within maxLedgerReads
+		}
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.lastSchedule = last
+	return nil
+}
+
+func (a *ruleBasedAnalyzer) loadInput(ctx context.Context) (*scheduleAnalysisInput, error) {
+	s := &scheduleAnalysisInput{now: time.Now()}
+	err := a.loadSchedules(ctx, s)
+	if err != nil {
+		return nil, err
+	}
 	if s.days, err = a.history.lastDays(ctx, s.now, int(dayRetention/(24*time.Hour))); err != nil {
 		return nil, err
 	}

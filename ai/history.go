@@ -75,19 +75,21 @@ type taskStats struct {
 func (d *dailyStatsRollup) empty() bool { return len(d.Tasks) == 0 }
 
 func (sh *statsHistory) computeDay(ctx context.Context, from time.Time) (d dailyStatsRollup, err error) {
-	scheduled := make(map[string]bool)
-	for sc, err := range sh.sched.Schedules(ctx) {
-		if err != nil {
-			return d, err
-		}
-		scheduled[sc.Task] = true
-	}
-
 	filter := scheduler.RunFilter{From: from, To: from.Add(24 * time.Hour)}
 	counts, err := sh.sched.Count(ctx, filter, "task", "state")
 	if err != nil {
 		return d, err
 	}
+	scheduled := make(map[string]bool)
+	for _, c := range counts {
+		for _, err := range sh.sched.FindSchedules(ctx, scheduler.ScheduleFilter{Tasks: []string{c.Task}, Limit: 1}) {
+			if err != nil {
+				return d, err
+			}
+			scheduled[c.Task] = true
+		}
+	}
+
 	d.Tasks = make(map[string]taskStats)
 	var seconds, runs [2]float64
 	for _, c := range counts {

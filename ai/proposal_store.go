@@ -127,11 +127,13 @@ func (ps *proposalStore) prune(ctx context.Context, now time.Time) error {
 	slices.SortFunc(all, func(x, y records.Record[Proposal]) int { return y.Value.Created.Compare(x.Value.Created) })
 
 	versions := make(map[string]int) // read second, so that a new proposal is never mistaken for stale
-	for sc, err := range ps.sched.Schedules(ctx) {
-		if err != nil {
-			return err
+	for _, r := range all {
+		for sc, err := range ps.sched.Schedules(ctx, r.Value.Schedule) {
+			if err != nil {
+				return err
+			}
+			versions[sc.ID] = sc.Version
 		}
-		versions[sc.ID] = sc.Version
 	}
 
 	for i, r := range all {

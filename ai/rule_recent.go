@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -40,7 +41,14 @@ func (a *ruleBasedAnalyzer) checkRecentRuns(ctx context.Context, s *scheduleAnal
 	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y retryGroupKey) int {
 		return cmp.Or(cmp.Compare(x.schedule, y.schedule), cmp.Compare(x.task, y.task))
 	}) {
-		if f := s.checkBackoff(by, retries[by]); f != nil {
+		sc, err := findSchedule(ctx, a.sched, by.schedule)
+		if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+			return found, err
+		}
+		if sc.ID != by.schedule { // the schedule was deleted
+			continue
+		}
+		if f := checkBackoff(by, &sc, retries[by]); f != nil {
 			found = append(found, *f)
 		}
 	}
@@ -64,7 +72,7 @@ func retriesOf(r *scheduler.Run) (list []stat.Retry) {
 }
 
 // checkBackoff proposes a longer backoff if early retries fail more often than late ones.
-func (s *scheduleAnalysisInput) checkBackoff(by retryGroupKey, retries []stat.Retry) *Finding {
+func checkBackoff(by retryGroupKey, sc *scheduler.Schedule, retries []stat.Retry) *Finding {
 	wait, sooner, later := stat.Patience(retries)
 	if wait == 0 {
 		return nil
@@ -73,11 +81,7 @@ func (s *scheduleAnalysisInput) checkBackoff(by retryGroupKey, retries []stat.Re
 	f := &Finding{Rule: "hasty", Severity: "note", Schedule: by.schedule, Task: by.task, Text: why}
 
 	backoff := 2 * wait // jitter halves the average delay
-	i := slices.IndexFunc(s.schedules, func(sc scheduler.Schedule) bool { return sc.ID == by.schedule })
-	if i < 0 && by.schedule != "" {
-		return nil // the schedule was deleted
-	}
-	if i < 0 {
+	if by.schedule == "" {
 		f.Text += fmt.Sprintf(": set scheduler.Backoff{Initial: %s}", goDuration(backoff))
 		return f
 	}
@@ -85,7 +89,7 @@ func (s *scheduleAnalysisInput) checkBackoff(by retryGroupKey, retries []stat.Re
 		Backoff string
 		Max     string `json:"max_backoff"`
 	}
-	_ = json.Unmarshal(s.schedules[i].Definition(), &is) // always valid
+	_ = json.Unmarshal(sc.Definition(), &is) // always valid
 	if now, _ := time.ParseDuration(is.Backoff); now >= backoff {
 		return nil // already fixed
 	}
@@ -94,7 +98,7 @@ func (s *scheduleAnalysisInput) checkBackoff(by retryGroupKey, retries []stat.Re
 	if limit, _ := time.ParseDuration(is.Max); limit > 0 && limit < backoff {
 		set["max_backoff"] = backoff.String()
 	}
-	f.draft = &Draft{Schedule: by.schedule, Version: s.schedules[i].Version, Set: set.json(), Why: why, By: "rule:hasty"}
+	f.draft = &Draft{Schedule: by.schedule, Version: sc.Version, Set: set.json(), Why: why, By: "rule:hasty"}
 	return f
 }
 
@@ -125,7 +129,7 @@ func slowWorkers(took map[string]map[string][]time.Duration) (found []Finding) {
 func (a *ruleBasedAnalyzer) spreadHotMinute(ctx context.Context, s *scheduleAnalysisInput, hot time.Time) (found []Finding, err error) {
 	const limit = 10 // each needs a review
 	slots, err := totalSlots(ctx, a.sched)
-	if err != nil || slots == 0 {
+	if err != nil || slots == 0 || s.partial { // a part of the schedules would understate the load
 		return nil, err
 	}
 

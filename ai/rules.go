@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -44,15 +45,21 @@ func (a *ruleBasedAnalyzer) checkLint(ctx context.Context, s *scheduleAnalysisIn
 // draftCatchUpPace drafts a change that paces a schedule's catch-up runs after an
 // outage, so that they use a fifth of the workers' total concurrency.
 func (a *ruleBasedAnalyzer) draftCatchUpPace(ctx context.Context, s *scheduleAnalysisInput, id string) (*Draft, error) {
-	i := slices.IndexFunc(s.schedules, func(sc scheduler.Schedule) bool { return sc.ID == id })
-	slots, err := totalSlots(ctx, a.sched)
-	if i < 0 || slots == 0 || err != nil {
+	sc, err := findSchedule(ctx, a.sched, id)
+	if errors.Is(err, scheduler.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
 		return nil, err
 	}
-	took := s.days[len(s.days)-1].Tasks[s.schedules[i].Task].Median
+	slots, err := totalSlots(ctx, a.sched)
+	if slots == 0 || err != nil {
+		return nil, err
+	}
+	took := s.days[len(s.days)-1].Tasks[sc.Task].Median
 	pace := max(5*took/time.Duration(slots), time.Second).Round(time.Second)
 	return &Draft{
-		Schedule: id, Version: s.schedules[i].Version, Set: scheduleOrQueuePatch{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
+		Schedule: id, Version: sc.Version, Set: scheduleOrQueuePatch{"catch_up_pace": pace.String()}.json(), By: "rule:" + string(scheduler.RuleStorm),
 		Why: fmt.Sprintf("after an outage, all missed ticks would start at once; starting one every %v uses a fifth of the %d worker slots", pace, slots),
 	}, nil
 }
@@ -188,8 +195,11 @@ func (a *ruleBasedAnalyzer) addOnset(ctx context.Context, s *scheduleAnalysisInp
 	from := hours[i-1].Time // the change may have occurred late in the previous hour
 	then := func(at time.Time) bool { return !at.Before(from) && at.Before(from.Add(2*time.Hour)) }
 	facts = append(facts, Fact{"since about", hours[i].Time.Format("2006-01-02 15:04 MST")})
-	for _, sc := range s.schedules {
-		if sc.Task == task && sc.Version > 1 && then(sc.Changed) {
+	for sc, err := range a.sched.FindSchedules(ctx, scheduler.ScheduleFilter{Tasks: []string{task}, Limit: maxAnalyzedSchedules}) {
+		if err != nil {
+			return facts, err
+		}
+		if sc.Version > 1 && then(sc.Changed) {
 			facts = append(facts, Fact{"changed around then", fmt.Sprintf("schedule %s, at %s", sc.ID, sc.Changed.UTC().Format("15:04 MST"))})
 		}
 	}

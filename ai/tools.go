@@ -131,6 +131,8 @@ func schemaOf(t reflect.Type) json.RawMessage {
 		switch f.Type {
 		case reflect.TypeFor[int]():
 			p["type"] = "integer"
+		case reflect.TypeFor[bool](), reflect.TypeFor[*bool]():
+			p["type"] = "boolean"
 		case reflect.TypeFor[json.RawMessage]():
 			p["type"] = "object"
 		case reflect.TypeFor[[]string](), reflect.TypeFor[[]scheduler.RunID]():

@@ -98,27 +98,48 @@ type scheduleSummary struct {
 	Task   string    `json:"task"`
 	Next   time.Time `json:"next,omitzero"`
 	Paused bool      `json:"paused,omitzero"`
+	Tenant string    `json:"tenant,omitzero"`
 }
 
 func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
-	Match string `json:"match,omitzero" about:"substring of the ID or task"`
-	After string `json:"after,omitzero" about:"last ID of the previous page"`
+	Match   string `json:"match,omitzero" about:"substring of the ID or task"`
+	Prefix  string `json:"prefix,omitzero"`
+	Tenant  string `json:"tenant,omitzero"`
+	Task    string `json:"task,omitzero"`
+	Queue   string `json:"queue,omitzero"`
+	Paused  *bool  `json:"paused,omitzero"`
+	Failing bool   `json:"failing,omitzero"`
+	After   string `json:"after,omitzero" about:"last ID of the previous page"`
 },
 ) (any, error) {
 	const limit = 50
 	p := resultPage[scheduleSummary]{List: []scheduleSummary{}}
-	for sc, err := range ts.sched.Schedules(ctx) {
+	if c.Tenant != "" && in.Tenant != "" && in.Tenant != c.Tenant {
+		return p, nil
+	}
+
+	only := func(name string) []string {
+		if name == "" {
+			return nil
+		}
+		return []string{name}
+	}
+	f := scheduler.ScheduleFilter{
+		Tenants: only(cmp.Or(c.Tenant, in.Tenant)), Tasks: only(in.Task), Queues: only(in.Queue),
+		Prefix: in.Prefix, Text: in.Match, Paused: in.Paused, Failing: in.Failing, After: in.After,
+	}
+	for sc, err := range ts.sched.FindSchedules(ctx, f) {
 		if err != nil {
 			return nil, err
 		}
-		if c.Tenant != "" && sc.Tenant != c.Tenant || sc.ID <= in.After || !strings.Contains(sc.ID, in.Match) && !strings.Contains(sc.Task, in.Match) {
+		if !strings.Contains(sc.ID, in.Match) && !strings.Contains(sc.Task, in.Match) { // Text ignores case
 			continue
 		}
 		if len(p.List) == limit {
 			p.More = "more results; call again with after " + p.List[limit-1].ID
 			break
 		}
-		p.List = append(p.List, scheduleSummary{sc.ID, sc.Trigger.Describe(), sc.Task, sc.Next, sc.Paused})
+		p.List = append(p.List, scheduleSummary{sc.ID, sc.Trigger.Describe(), sc.Task, sc.Next, sc.Paused, sc.Tenant})
 	}
 	return p, nil
 }
