@@ -34,7 +34,7 @@ func (a *authAndLimitsMiddleware) begin(route apiRoute, w http.ResponseWriter, r
 		timeout = math.MaxInt64
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
-	q = &apiRequest{w: w, route: route, budget: a.budget, started: time.Now(), clientHost: remoteHost(r)}
+	q = &apiRequest{untimed: r, w: w, route: route, budget: a.budget, started: time.Now(), clientHost: remoteHost(r)}
 
 	if a.config.User != nil {
 		q.user = a.config.User(r)

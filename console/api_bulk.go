@@ -13,22 +13,40 @@ type bulkActionQuery struct {
 	allowed func(*scheduler.Run) bool // reuses earlier authorization decisions; may be nil
 }
 
+type scheduleBulkQuery struct {
+	schedulesFilter
+	Action string `query:"action"` // pause, resume or delete
+}
+
+type scheduleBulkInput struct {
+	schedulesFilter
+	Body scheduleBulkOptions `body:""`
+}
+
+type scheduleBulkOptions struct {
+	Rate  int    `json:"rate,omitempty"`  // maximum schedules per second; 0 is unlimited
+	Count int    `json:"count,omitempty"` // expected number of schedules, from the preview; required for more than 100, or without a filter
+	Note  string `json:"note,omitempty"`
+}
+
 // A Preview is the result of a dry run of a bulk action.
 type Preview struct {
 	Matching int         `json:"matching"`
-	Will     int         `json:"will"`              // runs that would be retried, canceled or deleted
-	Left     []LeftAlone `json:"left,omitempty"`    // runs that would be skipped, by reason
+	Will     int         `json:"will"`              // runs or schedules that would be changed
+	Left     []LeftAlone `json:"left,omitempty"`    // those that would be skipped, by reason
 	Refused  string      `json:"refused,omitempty"` // why permission would be denied; empty if allowed
 	Go       string      `json:"go"`                // equivalent Go code, ignoring first and rate
 	Examples []Run       `json:"examples"`          // up to five affected runs
 
 	Workflows int `json:"workflows,omitempty"` // affected runs that have steps; retry-plan shows what a retry of each would do
+
+	Schedules []string `json:"schedules,omitempty"` // IDs of up to five affected schedules
 }
 
-// LeftAlone counts the runs that a bulk action skips for one reason.
+// LeftAlone counts the runs or schedules that a bulk action skips for one reason.
 type LeftAlone struct {
 	N      int    `json:"n"`
-	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state
+	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state; for a schedule, "declared", "paused", "not paused" or "not allowed"
 }
 
 type bulkActionInput struct {
@@ -50,8 +68,8 @@ type bulkOperationPathParams struct {
 // An Operation reports the progress of a bulk action.
 type Operation struct {
 	ID       scheduler.RunID `json:"id"`
-	Action   string          `json:"action"` // retry, cancel or delete
-	Filter   string          `json:"filter"` // the query string that selects the runs
+	Action   string          `json:"action"` // retry, cancel or delete for runs; pause_schedules, resume_schedules or delete_schedules
+	Filter   string          `json:"filter"` // the query string that selects the runs or schedules
 	State    string          `json:"state"`  // first (waiting for the initial batch), running, stopping, done, stopped or failed
 	User     string          `json:"user,omitempty"`
 	Note     string          `json:"note,omitempty"`
@@ -62,6 +80,8 @@ type Operation struct {
 	Ended    time.Time       `json:"ended,omitzero"`
 
 	Outcomes RetryOutcomes `json:"outcomes,omitzero"` // of a retry; updated for up to an hour after it ends
+
+	Declared int `json:"declared,omitempty"` // declared schedules that were skipped
 }
 
 // RetryOutcomes counts the runs of a bulk retry by their latest known result.

@@ -7,12 +7,28 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Schedules lists the schedules in the caller's scope.
+// Schedules lists the matching schedules in the caller's scope, by ID.
 type Schedules struct {
 	Schedules []Schedule `json:"schedules"`
+	Next      string     `json:"next,omitempty"`  // "after" for the next page; omitted on the last
+	Total     int        `json:"total,omitempty"` // schedules on all pages; only with a limit, and without a filter or scope
+}
+
+type schedulesFilter struct {
+	Tenant  []string `query:"tenant"`
+	Task    []string `query:"task"`
+	Queue   []string `query:"queue"`
+	Prefix  string   `query:"prefix"`  // start of the ID
+	Text    string   `query:"text"`    // substring of the ID or task, ignoring case
+	Paused  *bool    `query:"paused"`  // only paused schedules; if false, only the others
+	Failing *bool    `query:"failing"` // if true, only schedules that have failed since their last success or keep retrying
 }
 
 type schedulesQuery struct {
+	schedulesFilter
+	Limit int    `query:"limit"` // page size, at most 500; by default, all schedules are returned
+	After string `query:"after"` // "next" from the previous page, which is its last ID
+
 	Last int `query:"last"` // recent ticks per schedule; default 40, at most 200
 	Soon int `query:"soon"` // upcoming ticks per schedule; default 6, at most 50
 }

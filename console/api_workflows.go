@@ -5,6 +5,11 @@ import "github.com/escapement-go/scheduler"
 // Workflows lists the tasks whose runs have steps.
 type Workflows struct {
 	Workflows []WorkflowTask `json:"workflows"`
+	Truncated bool           `json:"truncated,omitempty"` // more schedules than max_schedules define steps
+}
+
+type workflowsQuery struct {
+	MaxSchedules int `query:"max_schedules"` // the most schedules with steps to examine; default all
 }
 
 // A WorkflowTask summarizes a workflow definition and lists its recent runs.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bulkActionHTTPHandler previews, authorizes and starts bulk retries, cancellations and deletions.
+// bulkActionHTTPHandler previews, authorizes and starts bulk actions on runs and schedules.
 type bulkActionHTTPHandler struct {
 	sched  *scheduler.Scheduler
 	config *Config
@@ -164,7 +165,7 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 		if r.Steps > 0 {
 			out.Workflows++
 		}
-		if out.Will++; len(out.Examples) < 5 {
+		if out.Will++; len(out.Examples) < maxExamples {
 			out.Examples = append(out.Examples, q.runSummary(r))
 		}
 	}
@@ -172,20 +173,34 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 	if out.Will == 0 && corruption != nil { // no operation will report it
 		return out, node.IncompleteDeletion(corruption)
 	}
-	for reason, n := range skipped {
-		out.Left = append(out.Left, LeftAlone{N: n, Reason: reason})
-	}
-	slices.SortFunc(out.Left, func(a, b LeftAlone) int { return b.N - a.N })
-
-	target := in.asTarget()
-	target.Count = out.Will
-	if err := q.authorizeBulk(spec.action, target); err != nil {
-		out.Refused = err.Error()
-	}
+	out.conclude(q, spec.action, in.asTarget(), skipped)
 	return out, nil
 }
 
-func (q *apiRequest) authorizeBulk(action Action, target Target) error {
+const maxExamples = 5
+
+// conclude adds the counts of skipped items by reason, and the caller's permission.
+func (p *Preview) conclude(q *apiRequest, action Action, target Target, skipped map[string]int) {
+	for reason, n := range skipped {
+		p.Left = append(p.Left, LeftAlone{N: n, Reason: reason})
+	}
+	slices.SortFunc(p.Left, func(a, b LeftAlone) int { return b.N - a.N })
+
+	if err := p.authorize(q, action, target); err != nil {
+		p.Refused = err.Error()
+	}
+}
+
+// checkCount rejects an action on many more items than the caller confirmed, if any.
+func (p *Preview) checkCount(expected int, noun string) error {
+	if expected > 0 && p.Will > expected+expected/10+10 {
+		return fmt.Errorf("%w: %d %s now match, expected %d", scheduler.ErrConflict, p.Will, noun, expected)
+	}
+	return nil
+}
+
+func (p *Preview) authorize(q *apiRequest, action Action, target Target) error {
+	target.Count = p.Will
 	if err := q.authorize(Bulk, target); err != nil {
 		return err
 	}
@@ -225,9 +240,7 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 	if err != nil {
 		return Operation{}, err
 	}
-	target := in.asTarget()
-	target.Count = preview.Will
-	if err := q.authorizeBulk(bulkActions[action].action, target); err != nil {
+	if err := cmp.Or(preview.authorize(q, bulkActions[action].action, in.asTarget()), preview.checkCount(in.Body.Count, "runs")); err != nil {
 		return Operation{}, err
 	}
 	switch expected := in.Body.Count; {
@@ -235,8 +248,6 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 		return Operation{}, invalid("set field \"count\" to confirm canceling %d runs", preview.Will)
 	case expected == 0 && action == "delete" && preview.Will > confirmThreshold:
 		return Operation{}, invalid("set field \"count\" to confirm deleting %d runs", preview.Will)
-	case expected > 0 && preview.Will > expected+expected/10+10:
-		return Operation{}, fmt.Errorf("%w: %d runs now match, expected %d", scheduler.ErrConflict, preview.Will, expected)
 	}
 
 	f, err := in.matcher(q)
@@ -244,17 +255,23 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 		return Operation{}, err
 	}
 	op := newOperation(q, id, action, &in)
+	op.state.Expected = preview.Will
+	f.payloads, f.allowed = h.redact.payloadReader(detached), allowed
+	return h.launch(q, op, func() error { return h.runner.applyAll(op, f) })
+}
+
+// launch registers op and calls apply in the background, unless a duplicate request came first.
+func (h *bulkActionHTTPHandler) launch(q *apiRequest, op *bulkOperation, apply func() error) (Operation, error) {
+	id, action := op.state.ID, op.state.Action
 	filter, _ := url.ParseQuery(op.state.Filter) // like URL.Query, skips malformed pairs
 	op.ctx = internals.Node(h.sched).Replica.BulkOperation(op.ctx, filter)
-	op.state.Expected = preview.Will
 	h.runner.prune(q.ctx())
 	if registered, err := h.runner.register(q.ctx(), op); err != nil {
 		return Operation{}, err
 	} else if !registered {
 		return h.findExisting(q, id, action)
 	}
-	f.payloads, f.allowed = h.redact.payloadReader(detached), allowed
-	go h.runner.run(op, f) // exits at the latest on shutdown, when scheduler calls fail
+	go h.runner.run(op, apply) // exits at the latest on shutdown, when scheduler calls fail
 	q.status, q.location = http.StatusAccepted, "operations/"+id.String()
 	return op.snapshot(), nil
 }

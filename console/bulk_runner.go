@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"sync"
 	"time"
@@ -60,8 +61,8 @@ func (op *bulkOperation) snapshot() Operation {
 }
 
 // run executes a bulk operation and publishes its outcome.
-func (b *bulkOperationRunner) run(op *bulkOperation, f runMatcher) {
-	err := b.applyAll(op, f)
+func (b *bulkOperationRunner) run(op *bulkOperation, apply func() error) {
+	err := apply()
 	op.finish(cmp.Or(err, node.IncompleteDeletion(op.corruption)))
 	b.publish(context.WithoutCancel(op.ctx), op)
 	op.cancel(nil)
@@ -130,11 +131,17 @@ func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
 		}
 	}
 
-	for batch, err := range bulkActions[op.state.Action].order(internals.Node(b.sched).Runs, op.ctx, selected, node.BulkSize{Batch: op.batchSize}) {
+	batches := bulkActions[op.state.Action].order(internals.Node(b.sched).Runs, op.ctx, selected, node.BulkSize{Batch: op.batchSize})
+	return applyBatches(b, op, batches, func(ids []store.RunID) (int, error) { return b.change(op, ids) })
+}
+
+// applyBatches calls change, which returns how many items it changed, for each batch.
+func applyBatches[ID any](b *bulkOperationRunner, op *bulkOperation, batches iter.Seq2[[]ID, error], change func([]ID) (int, error)) error {
+	for batch, err := range batches {
 		if err != nil {
 			return cmp.Or(context.Cause(op.ctx), err)
 		}
-		if err := b.applyBatch(op, batch); err != nil {
+		if err := applyBatch(b, op, batch, change); err != nil {
 			return err
 		}
 	}
@@ -172,11 +179,11 @@ func (b *bulkOperationRunner) change(op *bulkOperation, ids []store.RunID) (int,
 	})
 }
 
-// applyBatch changes the given runs and waits until the next batch may
-// start. Runs whose state changed in the meantime are not counted.
-func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []store.RunID) error {
+// applyBatch changes the given runs or schedules and waits until the next batch may
+// start. Those whose state changed in the meantime are not counted.
+func applyBatch[ID any](b *bulkOperationRunner, op *bulkOperation, ids []ID, change func([]ID) (int, error)) error {
 	sampling := op.sampling()
-	done, err := b.change(op, ids)
+	done, err := change(ids)
 
 	op.mu.Lock()
 	op.state.Done += done

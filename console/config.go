@@ -84,7 +84,7 @@ const (
 	Enqueue        Action = "enqueue"         // enqueue runs, or run a schedule manually
 	Retry          Action = "retry"           // retry or reschedule a run
 	Cancel         Action = "cancel"          // cancel, pause or resume a run
-	Bulk           Action = "bulk"            // retry, cancel or delete by filter; skips runs for which that action is denied
+	Bulk           Action = "bulk"            // change runs or schedules by filter; skips those for which the single action is denied
 	Approve        Action = "approve"         // send an approval, another signal or an update to a run
 	ChangeSchedule Action = "change_schedule" // create, edit, pause or delete schedules and calendars
 	ChangeQueue    Action = "change_queue"    // configure or pause queues and tenants
@@ -118,7 +118,7 @@ type Target struct {
 	Tenant   string
 	Schedule string
 	Node     string
-	Count    int // number of runs, for [Bulk]
+	Count    int // number of runs or schedules, for [Bulk]
 }
 
 // A Scope lists the tenants and queues a user can access. An empty list grants access

@@ -21,6 +21,7 @@ import (
 
 type apiRequest struct {
 	http       *http.Request
+	untimed    *http.Request // without the request timeout
 	w          http.ResponseWriter
 	route      apiRoute
 	user       string
@@ -31,6 +32,8 @@ type apiRequest struct {
 	status   int    // 0 means 200, or 204 without a body
 	location string // of the created resource, relative to api/v1
 	version  string // resource version for the ETag, if any
+
+	stream *streamResponse // if set, replaces an output that is too large to hold
 
 	budget        *cacheRefreshBudget
 	started       time.Time
@@ -68,6 +71,9 @@ func (q *apiRequest) callerKey() string { return cmp.Or(q.user, q.clientHost) }
 // respond writes a handler's output. The ETag is the resource version, if any,
 // followed by a hash of the body.
 func (q *apiRequest) respond(out any) {
+	if q.stream != nil {
+		out = q.stream
+	}
 	if _, empty := out.(noContent); empty {
 		q.w.WriteHeader(http.StatusNoContent)
 		return

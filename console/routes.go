@@ -81,7 +81,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("PUT tasks/{name}/canary", ChangeCluster, "Route a share of a task's runs to the workers of a new version.", h.cluster.setCanary),
 		newRoute("DELETE tasks/{name}/canary", ChangeCluster, "End a task's canary, so that workers of every version receive its runs.", h.cluster.endCanary),
 
-		newRoute("GET schedules", Read, "List schedules with their recent ticks.", h.schedules.list),
+		newRoute("GET schedules", Read, "List matching schedules by ID, with their recent ticks.", h.schedules.list),
 		newRoute("POST schedules", ChangeSchedule, "Create or update a schedule.", h.editor.upsert),
 		newRoute("GET schedules/{id}", Read, "Get a schedule with its definition.", h.schedules.get),
 		newRoute("PUT schedules/{id}", ChangeSchedule, "Update fields of a schedule. Supports If-Match.", h.editor.update),
@@ -98,6 +98,11 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET schedules/{id}/days", Read, "Count a schedule's tick outcomes by day.", h.ticks.days),
 		newRoute("GET schedules/{id}/explain", Read, "Explain why a schedule did or did not run at a given time.", h.ticks.explain),
 		newRoute("GET schedules/{id}/versions", Read, "List a schedule's versions, newest first.", h.schedules.versions),
+
+		newRoute("GET schedules/bulk/preview", Read, "Preview a bulk pause, resume or delete of schedules.", h.bulk.previewSchedules),
+		newRoute("POST schedules/pause", Bulk, "Pause all matching schedules, except declared ones.", h.bulk.changeSchedules("pause")),
+		newRoute("POST schedules/resume", Bulk, "Resume all matching schedules, except declared ones.", h.bulk.changeSchedules("resume")),
+		newRoute("POST schedules/delete", Bulk, "Delete all matching schedules, except declared ones.", h.bulk.changeSchedules("delete")),
 
 		newRoute("POST triggers/preview", Read, "Validate a trigger and preview its next ticks.", h.ticks.preview),
 		newRoute("GET forecast", Read, "Count upcoming ticks by minute.", h.ticks.forecast),

@@ -58,8 +58,9 @@ func (f Fields) hasTrigger() bool {
 // missingScheduleError rejects what was probably meant as an update of another schedule.
 func (h *scheduleWriteHTTPHandler) missingScheduleError(q *apiRequest, id string) error {
 	near := suggest.Nearest(id, func(yield func(string) bool) {
-		for s, err := range h.sched.Schedules(q.ctx()) {
-			if err != nil || q.scope.contains(s.Tenant, s.Queue) && !yield(s.ID) {
+		candidates := scheduler.ScheduleFilter{Tenants: q.scope.Tenants, Queues: q.scope.Queues, Limit: 5000} // a hint is not worth a long scan
+		for s, err := range h.sched.FindSchedules(q.ctx(), candidates) {
+			if err != nil || !yield(s.ID) {
 				return
 			}
 		}

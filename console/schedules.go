@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -14,14 +13,16 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
 // scheduleReadHTTPHandler serves schedule reads; [scheduleWriteHTTPHandler] serves writes.
 type scheduleReadHTTPHandler struct {
-	sched  *scheduler.Scheduler
-	live   *scheduler.Scheduler // set only in a historical view
-	redact *redactor
-	ticks  *tickHTTPHandler
+	sched    *scheduler.Scheduler
+	live     *scheduler.Scheduler // set only in a historical view
+	redact   *redactor
+	ticks    *tickHTTPHandler
+	shutdown *serverShutdownWatcher
 
 	lintCache cachedValue[[]Finding]
 	stats     cacheMap[scheduleStatsKey, scheduleStats]
@@ -76,42 +77,10 @@ func findSchedule(ctx context.Context, sched *scheduler.Scheduler, id string) (s
 	return scheduler.Schedule{}, scheduler.ErrNotFound
 }
 
-func schedulesInScope(q *apiRequest, sched *scheduler.Scheduler) iter.Seq2[scheduler.Schedule, error] {
-	return func(yield func(scheduler.Schedule, error) bool) {
-		for s, err := range sched.Schedules(q.ctx()) {
-			if (err != nil || q.scope.contains(s.Tenant, s.Queue)) && !yield(s, err) {
-				return
-			}
-		}
-	}
-}
-
 const (
 	defaultRecentTicks   = 40
 	defaultUpcomingTicks = 6
 )
-
-func (h *scheduleReadHTTPHandler) list(q *apiRequest, in schedulesQuery) (Schedules, error) {
-	recent, upcoming := clampOrDefault(in.Last, defaultRecentTicks, 200), clampOrDefault(in.Soon, defaultUpcomingTicks, 50)
-	out := Schedules{Schedules: []Schedule{}}
-	findings, err := h.findings(q)
-	if err := q.allowPartial(err); err != nil {
-		return out, err
-	}
-
-	for s, err := range schedulesInScope(q, h.sched) {
-		if err != nil {
-			return out, err
-		}
-		row, err := h.summarize(q, s, recent, upcoming)
-		if err != nil {
-			return out, err
-		}
-		row.Findings = filterFindings(findings, s.ID)
-		out.Schedules = append(out.Schedules, row)
-	}
-	return out, h.markChangedSince(q, out.Schedules)
-}
 
 func filterFindings(all []Finding, id string) []Finding {
 	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Schedule != id })
@@ -139,9 +108,17 @@ func (h *scheduleReadHTTPHandler) summarize(q *apiRequest, s scheduler.Schedule,
 		row.Zone = row.Soon[0].Location().String()
 	}
 
-	stats, err := h.stats.entry(scheduleStatsKey{s.ID, s.Trial, recent}).get(q, shortTTL, func(ctx context.Context) (scheduleStats, error) { return h.ticks.recentStats(ctx, &s, recent) })
+	stats, err := h.recentStats(q, &s, recent)
 	row.Last, row.Took = stats.last, stats.duration
 	return row, q.allowPartial(err)
+}
+
+func (h *scheduleReadHTTPHandler) recentStats(q *apiRequest, s *scheduler.Schedule, n int) (scheduleStats, error) {
+	load := func(ctx context.Context) (scheduleStats, error) { return h.ticks.recentStats(ctx, s, n) }
+	if q.stream != nil { // it would flood the cache with refreshes that outlive the request
+		return load(replica.SkipCorrupt(scheduler.Relaxed(q.ctx()), nil))
+	}
+	return h.stats.entry(scheduleStatsKey{s.ID, s.Trial, n}).get(q, shortTTL, load)
 }
 
 type scheduleStatsKey struct {
@@ -234,16 +211,13 @@ func (h *scheduleReadHTTPHandler) markChangedSince(q *apiRequest, rows []Schedul
 	if h.live == nil {
 		return nil
 	}
-	liveByID := make(map[string]scheduler.Schedule)
-	for s, err := range schedulesInScope(q, h.live) {
-		if err != nil {
-			return err
-		}
-		liveByID[s.ID] = s
-	}
 	for i := range rows {
 		prev := &rows[i].Schedule
-		current, exists := liveByID[prev.ID]
+		current, err := findSchedule(q.ctx(), h.live, prev.ID)
+		if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+			return err
+		}
+		exists := err == nil && q.scope.contains(current.Tenant, current.Queue)
 		same := current.Version == prev.Version && current.Created.Equal(prev.Created)
 		switch {
 		case !exists:

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/escapement-go/scheduler"
 )
 
 // goSnippet renders a bulk action as Go code for users to copy.
@@ -41,12 +43,7 @@ func goSnippet(action string, states []string, f *runMatcher) string {
 
 // goFilterFields renders a run filter's fields, except the states, as Go code.
 func goFilterFields(f *runMatcher) string {
-	var b strings.Builder
-	for _, field := range []struct {
-		name  string
-		isSet bool
-		value string
-	}{
+	return goFields([]goField{
 		{"Tasks", len(f.Tasks) > 0, fmt.Sprintf("%#v", f.Tasks)},
 		{"Queues", len(f.Queues) > 0, fmt.Sprintf("%#v", f.Queues)},
 		{"Tenants", len(f.Tenants) > 0, fmt.Sprintf("%#v", f.Tenants)},
@@ -61,7 +58,32 @@ func goFilterFields(f *runMatcher) string {
 		{"Took", f.minDuration > 0, goDuration(f.minDuration)},
 		{"From", !f.From.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.From.UnixMilli())},
 		{"To", !f.To.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.To.UnixMilli())},
-	} {
+	})
+}
+
+// goScheduleSnippet is [goSnippet] for schedules.
+func goScheduleSnippet(action string, f *scheduler.ScheduleFilter) string {
+	fields := goFields([]goField{
+		{"Tenants", len(f.Tenants) > 0, fmt.Sprintf("%#v", f.Tenants)},
+		{"Tasks", len(f.Tasks) > 0, fmt.Sprintf("%#v", f.Tasks)},
+		{"Queues", len(f.Queues) > 0, fmt.Sprintf("%#v", f.Queues)},
+		{"Prefix", f.Prefix != "", strconv.Quote(f.Prefix)},
+		{"Text", f.Text != "", strconv.Quote(f.Text)},
+		{"Paused", f.Paused != nil, fmt.Sprintf("new(%t)", f.Paused != nil && *f.Paused)},
+		{"Failing", f.Failing, "true"},
+	})
+	return fmt.Sprintf("counts, err := s.%sSchedules(ctx, scheduler.ScheduleFilter{\n%s})\n", strings.ToUpper(action[:1])+action[1:], fields)
+}
+
+type goField struct {
+	name  string
+	isSet bool
+	value string
+}
+
+func goFields(fields []goField) string {
+	var b strings.Builder
+	for _, field := range fields {
 		if field.isSet {
 			fmt.Fprintf(&b, "\t%s: %s,\n", field.name, field.value)
 		}

@@ -82,7 +82,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		backups:   &backupHTTPHandler{sched: s, shutdown: shutdown},
 	}
 	v.bulk = &bulkActionHTTPHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}
-	v.schedules = &scheduleReadHTTPHandler{sched: s, redact: redact, ticks: v.ticks}
+	v.schedules = &scheduleReadHTTPHandler{sched: s, redact: redact, ticks: v.ticks, shutdown: shutdown}
 	v.editor = &scheduleWriteHTTPHandler{sched: s, schedules: v.schedules}
 	v.overview = &overviewHTTPHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor, hasBanner: c.localOnly()}
 	v.cluster = &clusterHTTPHandler{sched: s, overview: v.overview}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/store"
 )
 
 type workflowHTTPHandler struct {
@@ -56,25 +57,28 @@ type workflowTaskCache struct {
 	refreshed  time.Time
 }
 
-// list returns one entry per workflow, whether a task's handler or a schedule
-// defines its steps.
-func (idx *workflowTaskCache) list(ctx context.Context) (list []WorkflowTask, err error) {
-	names, err := idx.names(ctx)
+// list returns one entry per workflow, whether a task's handler or a schedule defines its
+// steps. It reports whether it omitted schedules beyond maxSchedules; 0 is no limit.
+func (idx *workflowTaskCache) list(q *apiRequest, maxSchedules int) (list []WorkflowTask, truncated bool, err error) {
+	names, err := idx.names(q.ctx())
 	for _, name := range names {
 		if name != scheduler.StepsTask {
 			list = append(list, WorkflowTask{Task: name})
 			continue
 		}
-		for sc, err := range idx.sched.Schedules(ctx) {
+		f, first := schedulesFilter{Task: []string{name}}, len(list)
+		for sc, err := range f.find(q.ctx(), idx.sched, q.scope, "") {
 			if err != nil {
-				return nil, err
+				return nil, false, err
 			}
-			if sc.Task == name {
-				list = append(list, WorkflowTask{Task: name, Schedule: sc.ID})
+			if maxSchedules > 0 && len(list)-first == maxSchedules {
+				truncated = true
+				break
 			}
+			list = append(list, WorkflowTask{Task: name, Schedule: sc.ID})
 		}
 	}
-	return list, err
+	return list, truncated, err
 }
 
 // names returns the sorted names of the tasks known to be workflows. To discover
@@ -103,9 +107,9 @@ func (idx *workflowTaskCache) names(ctx context.Context) ([]string, error) {
 	return slices.Sorted(maps.Keys(idx.isWorkflow)), nil
 }
 
-func (h *workflowHTTPHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
-	out := Workflows{Workflows: []WorkflowTask{}}
-	list, err := h.index.list(q.ctx())
+func (h *workflowHTTPHandler) list(q *apiRequest, in workflowsQuery) (Workflows, error) {
+	list, truncated, err := h.index.list(q, in.MaxSchedules)
+	out := Workflows{Workflows: []WorkflowTask{}, Truncated: truncated}
 	if err != nil {
 		return out, err
 	}
@@ -158,16 +162,19 @@ func (h *workflowHTTPHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Work
 
 // taskNames lists the tasks that have a schedule or had a run in the last week.
 func (idx *workflowTaskCache) taskNames(ctx context.Context) ([]string, error) {
-	names := make(map[string]bool)
-	for s, err := range idx.sched.Schedules(ctx) {
-		if err != nil {
-			return nil, err
-		}
-		names[s.Task] = true
-	}
 	counts, err := countRuns(ctx, idx.sched, runMatcher{RunFilter: scheduler.RunFilter{From: idx.now().AddDate(0, 0, -7)}}, "task")
+	if err != nil {
+		return nil, err
+	}
+
+	names := make(map[string]bool)
+	internals.Node(idx.sched).Replica.View(func(st *store.State) {
+		for _, task := range st.ScheduledTasks() {
+			names[task] = true
+		}
+	})
 	for _, c := range counts {
 		names[c.Task] = true
 	}
-	return slices.Sorted(maps.Keys(names)), err
+	return slices.Sorted(maps.Keys(names)), nil
 }

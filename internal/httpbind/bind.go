@@ -209,6 +209,12 @@ func parseScalar(v reflect.Value, text string) error {
 		}
 	case *string:
 		*dst = text
+	case **bool:
+		b, err := strconv.ParseBool(text)
+		if err != nil {
+			return errors.New("must be true or false")
+		}
+		*dst = &b
 	case *int:
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {

@@ -116,9 +116,9 @@ async function follow(id: string) {
   }
 }
 
-export const begin = (action: 'retry' | 'cancel' | 'delete', filter: URLSearchParams, body: Record<string, unknown>) =>
+export const begin = (route: string, filter: URLSearchParams, body: Record<string, unknown>) =>
   act(
-    () => call<Operation>('POST', `runs/${action}?${filter}`, body, once()),
+    () => call<Operation>('POST', `${route}?${filter}`, body, once()),
     o => {
       operations.value = [...operations.peek(), o];
       void follow(o.id);

@@ -2,9 +2,8 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { get } from './api';
 import type { Run, RunPage } from './types';
+import { typingPauseMs } from './typing';
 
-// Each lookup searches the history, so it waits for a pause in typing.
-const typingPauseMs = 200;
 const maxResults = 5;
 
 // findByKey returns the current or last run with a unique key, for each task and tenant that used it recently.

@@ -14,7 +14,8 @@ import { toggleTheme } from './prefs';
 import { go, seenAt, to } from './router';
 import { can, has } from './session';
 import { atWall, date, local, minuteOf, now, zone } from './time';
-import type { Queue, Run, RunPage, Schedule, Tasks } from './types';
+import type { Queue, Run, RunPage, Schedule, Schedules, Tasks } from './types';
+import { useSettled } from './typing';
 import { type Key, say, t } from './words';
 
 type Found = { group: Key; icon: Icon; text: string; hint?: string; go?: string; run?: () => void };
@@ -24,13 +25,21 @@ export function openPalette() {
   if (!dialogOpen()) dialog(t('Search'), close => h(Palette, { close }), 'palette');
 }
 
+// useSchedules returns the first page of schedules. If there are more, it adds those that contain the longest word of text.
+function useSchedules(text: string): Schedule[] {
+  const first = useData<Schedules>('schedules?limit=100&last=1', '', 60000).value;
+  const word = useSettled(text.split(/\s+/).reduce((longest, w) => (w.length >= longest.length ? w : longest)));
+  const found = useData<Schedules>(first?.next && word && `schedules?${new URLSearchParams({ text: word, after: first.next, limit: '14', last: '1' })}`, '', 60000).value;
+  return [...(first?.schedules ?? []), ...(found?.schedules ?? [])];
+}
+
 function Palette({ close }: { close: () => void }) {
   const query = useSignal('');
   const at = useSignal(0);
   const runs = useSignal<Run[]>([]);
   const keyed = useRunsByKey(query.value.trim());
   const list = useRef<HTMLUListElement>(null);
-  const schedules = useData<{ schedules: Schedule[] }>('schedules', '').value?.schedules ?? [];
+  const schedules = useSchedules(query.value);
   const queues = useData<{ queues: Queue[] }>('queues', '').value?.queues ?? [];
   const tasks = useData<Tasks>('tasks', '').value?.tasks ?? [];
 

@@ -13,19 +13,25 @@ import { displayError } from '../stored';
 import type { Cause, Operation, Preview } from '../types';
 import { type Key, num, t, tn, word } from '../words';
 import { deletionNotice, purgeButton } from './deletion';
+import { scheduleChips } from './schedulefilter';
 
-type Action = 'retry' | 'cancel' | 'delete';
+type Action = 'retry' | 'cancel' | 'delete' | 'pause_schedules' | 'resume_schedules' | 'delete_schedules';
+
+const onSchedules = (action: string) => action.endsWith('_schedules');
 
 // The texts of each action. A pair is a singular and a plural.
 const texts: Record<Action, { title: Key; count: Key; confirm: [Key, Key]; progress: Key; done: [Key, Key] }> = {
   retry: { title: 'Retry all matching runs?', count: 'To retry', confirm: ['Retry {n} run', 'Retry {n} runs'], progress: 'Retrying runs: {n} of {m}', done: ['{n} run retried', '{n} runs retried'] },
   cancel: { title: 'Cancel all matching runs?', count: 'To cancel', confirm: ['Cancel {n} run', 'Cancel {n} runs'], progress: 'Canceling runs: {n} of {m}', done: ['{n} run canceled', '{n} runs canceled'] },
   delete: { title: 'Permanently delete all matching runs?', count: 'To delete', confirm: ['Delete {n} run', 'Delete {n} runs'], progress: 'Deleting runs: {n} of {m}', done: ['{n} run deleted', '{n} runs deleted'] },
+  pause_schedules: { title: 'Pause all matching schedules?', count: 'To pause', confirm: ['Pause {n} schedule', 'Pause {n} schedules'], progress: 'Pausing schedules: {n} of {m}', done: ['{n} schedule paused', '{n} schedules paused'] },
+  resume_schedules: { title: 'Resume all matching schedules?', count: 'To resume', confirm: ['Resume {n} schedule', 'Resume {n} schedules'], progress: 'Resuming schedules: {n} of {m}', done: ['{n} schedule resumed', '{n} schedules resumed'] },
+  delete_schedules: { title: 'Delete all matching schedules?', count: 'To delete', confirm: ['Delete {n} schedule', 'Delete {n} schedules'], progress: 'Deleting schedules: {n} of {m}', done: ['{n} schedule deleted', '{n} schedules deleted'] },
 };
 
-// openBulk shows what an action on all runs that match would do, before it does anything.
+// openBulk shows what an action on all runs or schedules that match would do, before it does anything.
 export const openBulk = (action: Action, query: URLSearchParams, causes: Cause[] = []) =>
-  dialog(t(texts[action].title), close => h(Bulk, { action, query: filterOf(query), causes, close }));
+  dialog(t(texts[action].title), close => h(Bulk, { action, query: onSchedules(action) ? query : filterOf(query), causes, close }));
 
 const ways: [name: Key, body: Record<string, number>][] = [
   ['Retry 10 first, then the rest if they succeed', { first: 10 }],
@@ -36,7 +42,10 @@ const ways: [name: Key, body: Record<string, number>][] = [
 const mustType = 100; // to cancel more than so many, their number is typed
 
 function Bulk({ action, query, causes, close }: { action: Action; query: URLSearchParams; causes: Cause[]; close: () => void }) {
-  const data = useData<Preview>(`runs/preview?${new URLSearchParams([...query, ['action', action]])}`, '', 600000);
+  const schedules = onSchedules(action);
+  const verb = action.replace('_schedules', '');
+  const route = `${schedules ? 'schedules' : 'runs'}/${verb}`;
+  const data = useData<Preview>(`${schedules ? 'schedules/bulk' : 'runs'}/preview?${withValue(query, 'action', verb)}`, '', 600000);
   const way = useSignal(0);
   const typed = useSignal('');
   const why = useSignal('');
@@ -48,16 +57,19 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
   const body = { ...(retry ? ways[way.value]![1] : {}), count: retry ? undefined : p.will, note: why.value || undefined };
   const { first } = ways[way.value]![1];
   const inGo = retry && first ? p.go.replaceAll('{\n\t', `{\n\tLimit: ${first}, // if these succeed, repeat without the limit\n\t`) : p.go;
+  const conditions = schedules ? scheduleChips(query) : chips(query, causes);
+  const reversible = verb === 'pause' || verb === 'resume';
   const yes = async () => {
     close();
-    await begin(action, query, body);
+    await begin(route, query, body);
   };
 
   return [
     dialogBody(
       facts(
-        ['Filter', h('span.row.wrap', chips(query, causes).map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), ![...query].length && t('all runs'))],
-        [texts[action].count, h('b.num', tn('{n} run', '{n} runs', p.will))],
+        ['Filter', h('span.row.wrap', conditions.map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), ![...query].length && t(schedules ? 'All schedules' : 'all runs'))],
+        [texts[action].count, h('b.num', schedules ? num(p.will) : tn('{n} run', '{n} runs', p.will))],
+        p.schedules && ['Examples', p.schedules.map(id => h('div.id.break', { key: id }, id))],
         !!p.left?.length && ['Excluded', p.left.map(x => h('div', { key: x.reason }, `${num(x.n)} · ${leftWord(x.reason)}`))],
       ),
       retry && !!p.workflows && note('amber', 'warn', t('Workflows among these runs: {n}. Their retry may repeat steps that succeeded. Open one to view its retry plan.', { n: p.workflows })),
@@ -86,7 +98,7 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
         : p.will > mustType &&
             h(
               'label.block',
-              t('Type {n} to confirm. This cannot be undone.', { n: String(p.will) }),
+              t(reversible ? 'Type {n} to confirm.' : 'Type {n} to confirm. This cannot be undone.', { n: String(p.will) }),
               h('span.field', input(typed, { inputmode: 'numeric' })),
             ),
       h(
@@ -95,12 +107,12 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
         h('small', t('saved in the audit log')),
         h('span.field', input(why)),
       ),
-      snippet(inGo, `POST ${mount}api/v1/runs/${action}?${query}\n\n${JSON.stringify(body, null, 2)}`),
+      snippet(inGo, `POST ${mount}api/v1/${route}?${query}\n\n${JSON.stringify(body, null, 2)}`),
     ),
     dialogFoot(
       button(t('Go back'), close, { kind: 'quiet' }),
       button(tn(...texts[action].confirm, p.will), yes, {
-        kind: retry ? 'primary' : 'danger primary',
+        kind: retry || reversible ? 'primary' : 'danger primary',
         disabled: !p.will || !!p.refused || !sure,
       }),
     ),
@@ -108,6 +120,9 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
 }
 
 const leftWords: Record<string, Key> = {
+  declared: 'declared in code or a file',
+  paused: 'already paused',
+  'not paused': 'Not paused',
   running: 'still running',
   retrying: 'retrying automatically',
   succeeded: 'already succeeded',
@@ -151,9 +166,9 @@ export function Operations() {
         'section.operation',
         { key: o.id, role: 'status' },
         over && mark(o.state !== 'done' || o.outcomes?.failed ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
-        h('div.stack.tight.grow', h('span', say, outcomes(o), o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
+        h('div.stack.tight.grow', h('span', say, outcomes(o), o.declared && ` · ${t('Declared schedules skipped: {n}', { n: o.declared })}`, o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
         over && o.action === 'delete' && purgeButton(),
-        over && o.action !== 'delete' && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
+        over && o.action !== 'delete' && !onSchedules(o.action) && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
         over
           ? h('button.btn.quiet.icon.tiny', { type: 'button', 'aria-label': t('Close'), onclick: () => dismiss(o.id) }, icon('x', 13))
           : button(t('Stop'), () => stop(o.id), { kind: 'tiny' }),

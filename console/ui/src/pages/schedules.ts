@@ -1,60 +1,77 @@
-import { useSignal } from '@preact/signals';
 import { confirmRunSchedule, pauseSchedule } from '../actions';
+import { withValue } from '../filter';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { legend, mark, strip } from '../marks';
 import { button, empty, pageHead, pending, waiting, when } from '../parts';
 import { sentence } from '../reasons';
-import { go, route, to } from '../router';
+import { route, to } from '../router';
 import { can } from '../session';
 import { clock, goDuration, hm, local, ms, now, span } from '../time';
 import { latest, tickKind } from '../ticks';
 import { screenWidth, useWidth } from '../track';
-import type { Forecast, Schedule } from '../types';
+import type { Forecast, Schedule, Schedules as SchedulePage } from '../types';
+import { useSettled } from '../typing';
 import { say, t, tn } from '../words';
+import { openBulk } from './bulk';
+import { scheduleFilterLine, scheduleFilterOf } from './schedulefilter';
 
-const many = 100; // rows that are drawn at once
+const pageSize = 100;
 
-// Schedules: what each did lately and does next, those first that are worth a look; and the load that is to come.
+const bulkButtons = [
+  ['pause_schedules', 'Pause all …'],
+  ['resume_schedules', 'Resume all …'],
+  ['delete_schedules', 'Delete all …'],
+] as const;
+
+// Schedules shows one page of the matching schedules, and the upcoming load.
 export function Schedules() {
-  const data = useData<{ schedules: Schedule[] }>('schedules', 'schedules');
-  const all = useSignal(false);
-  const list = data.value?.schedules;
-  if (!list) return waiting(data);
-  const create = can('change_schedule') && h('a.btn.primary', { href: to('schedules', 'new', 'edit') }, icon('plus'), t('New schedule'));
-  if (!list.length) return [pageHead(t('Schedules'), null, create), none()];
+  const filter = scheduleFilterOf(route.value.query);
+  const after = route.value.query.get('after') ?? '';
+  const query = new URLSearchParams(useSettled(String(after ? withValue(filter, 'after', after) : filter)));
+  const scans = query.has('text'); // too expensive to repeat at every tick
+  const data = useData<SchedulePage>(`schedules?${withValue(query, 'limit', String(pageSize))}`, scans ? '' : 'schedules', scans ? 15000 : 5000);
+  const page = data.value;
+  const filtered = !!String(filter);
 
-  const text = route.value.query.get('text') ?? '';
-  const found = list.filter(s => `${s.id} ${s.task} ${say(s.says)}`.toLowerCase().includes(text.toLowerCase()));
-  const look = found.filter(worth);
-  const rows = [...look, ...found.filter(s => !worth(s))];
-  const shown = all.value ? rows : rows.slice(0, many);
-  const kinds = new Set(shown.flatMap(s => (s.last ?? []).map(tickKind)));
+  const create = can('change_schedule') && h('a.btn.primary', { href: to('schedules', 'new', 'edit') }, icon('plus'), t('New schedule'));
+  if (page && !page.schedules.length && !String(query)) return [pageHead(t('Schedules'), null, create), none()];
+  const bulk = can('bulk') && can('change_schedule') ? bulkButtons.filter(([action]) => filtered || action !== 'delete_schedules') : [];
 
   return h(
     'div',
     pageHead(
       t('Schedules'),
-      h('p.muted', tn('{n} schedule.', '{n} schedules.', list.length), ' ', look.length ? tn('{n} needs attention.', '{n} need attention.', look.length) : t('No issues.')),
-      h(
-        'label.field',
-        icon('search', 14),
-        h('input', {
-          id: 'filter',
-          type: 'search',
-          value: text,
-          placeholder: t('ID, task or description'),
-          'aria-label': t('Search schedules'),
-          oninput: (ev: Event) => {
-            const typed = (ev.target as HTMLInputElement).value;
-            go(to('schedules', typed ? { text: typed } : null), true);
-          },
-        }),
-      ),
+      h('p.muted', page ? summary(page, !query.has('after') && !page.next) : t('Loading')),
+      bulk.map(([action, label]) => button(t(label), () => openBulk(action, filter), { key: action, kind: 'quiet' })),
       create,
     ),
-    !text && h(Load),
+    scheduleFilterLine(filter),
+    !filtered && h(Load),
+    page ? table(page.schedules, data.reload) : waiting(data),
+    h(
+      'div.row.gap-above',
+      after && h('a.btn.quiet', { href: to('schedules', filter) }, t('First page')),
+      page?.next && h('a.btn', { href: to('schedules', withValue(filter, 'after', page.next)), onclick: () => scrollTo(0, 0) }, t('Next page')),
+    ),
+  );
+}
+
+// summary claims that nothing is wrong only if the page is the complete list.
+function summary({ schedules, total }: SchedulePage, complete: boolean): string {
+  const count = tn('{n} schedule.', '{n} schedules.', total ?? schedules.length);
+  if (!complete) return `${total ? count : ''} ${t('{n} on this page.', { n: schedules.length })}`;
+  const issues = schedules.filter(worth).length;
+  return `${count} ${issues ? tn('{n} needs attention.', '{n} need attention.', issues) : t('No issues.')}`;
+}
+
+// table lists the schedules that need attention first.
+function table(list: Schedule[], reload: () => void) {
+  const rows = [...list.filter(worth), ...list.filter(s => !worth(s))];
+  const kinds = new Set(rows.flatMap(s => (s.last ?? []).map(tickKind)));
+  return h(
+    'div',
     h(
       'table.table.plans',
       h(
@@ -69,14 +86,12 @@ export function Schedules() {
           h('th.hide-s', h('span.sr', t('Actions'))),
         ),
       ),
-      h('tbody', shown.map(s => h(Row, { key: s.id, schedule: s, reload: data.reload }))),
+      h('tbody', rows.map(s => h(Row, { key: s.id, schedule: s, reload }))),
     ),
     !rows.length && h('p.muted.gap-above', t('No matching schedules.')),
     h(
       'div.row.wrap.gap-above',
       legend([...['ran', 'late', 'failed', 'live', 'skipped', 'merged', 'missed', 'paused', 'blocked', 'trial'].filter(k => kinds.has(k)), 'soon']),
-      h('span.grow'),
-      shown.length < rows.length && button(t('Show {n} more', { n: rows.length - shown.length }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
     ),
   );
 }
@@ -117,6 +132,7 @@ function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }
         'a.go.stack.none',
         { href: to('schedules', s.id) },
         h('span.row', h('b.id.clip', s.id), s.trial && h('span.chip.trial', t('canary: version {n}', { n: s.trial })), s.paused && h('span.chip', t('Paused'))),
+        s.tenant && h('span.small.muted.clip', `${t('Tenant')} · ${s.tenant}`),
         narrow ? h('span.small', concern(s) ?? h('span.faint', say(s.says))) : h('span.faint.clip', say(s.says)),
       ),
     ),

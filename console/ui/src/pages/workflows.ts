@@ -1,21 +1,22 @@
 import { h } from '../h';
 import { useData } from '../live';
 import { mark, strip } from '../marks';
-import { empty, pageHead, waiting, when } from '../parts';
+import { empty, link, pageHead, waiting, when } from '../parts';
 import { to } from '../router';
 import { markOf } from '../steps';
 import { goDuration, ms, span } from '../time';
 import { screenWidth } from '../track';
-import type { Run, WorkflowTask } from '../types';
+import type { Run, Workflows as WorkflowList, WorkflowTask } from '../types';
 import { type Key, t, tn } from '../words';
 import { isFinal, kindOf } from './runrow';
 
 // Workflows are tasks whose runs have steps, and where the newest run of each stands.
 export function Workflows() {
-  const data = useData<{ workflows: WorkflowTask[] }>('workflows', '', 3000);
+  const data = useData<WorkflowList>('workflows?max_schedules=200', '', 3000);
   const list = data.value?.workflows;
   if (!list) return waiting(data);
-  if (!list.length)
+  const more = data.value?.truncated && link(to('schedules', { task: 'schedule.steps' }), t('View all schedules with steps'));
+  if (!list.length && !more)
     return [
       pageHead(t('Workflows'), null),
       empty(
@@ -28,7 +29,7 @@ export function Workflows() {
   const live = list.reduce((n, w) => n + w.live, 0);
   return h(
     'div',
-    pageHead(t('Workflows'), h('p.muted', live ? tn('{n} run in progress.', '{n} runs in progress.', live) : t('No runs in progress.'))),
+    pageHead(t('Workflows'), h('p.muted', live ? tn('{n} run in progress.', '{n} runs in progress.', live) : t('No runs in progress.'), ' ', more)),
     h(
       'table.table.plans.flows',
       h(

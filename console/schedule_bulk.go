@@ -1,0 +1,137 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+)
+
+var scheduleActions = map[string]func(*scheduler.Scheduler, context.Context, string) error{
+	"pause":  (*scheduler.Scheduler).PauseSchedule,
+	"resume": (*scheduler.Scheduler).ResumeSchedule,
+	"delete": (*scheduler.Scheduler).DeleteSchedule,
+}
+
+const skipDeclared = "declared"
+
+func (f *schedulesFilter) asTarget() Target {
+	return (&runsFilter{Task: f.Task, Queue: f.Queue, Tenant: f.Tenant}).asTarget()
+}
+
+func (in *scheduleBulkQuery) target(*apiHandlers, *apiRequest) (Target, error) {
+	return in.asTarget(), nil
+}
+
+func (in *scheduleBulkInput) target(*apiHandlers, *apiRequest) (Target, error) {
+	return in.asTarget(), nil
+}
+
+func (in *scheduleBulkInput) validate() error {
+	return cmp.Or(checkNonNegative("rate", in.Body.Rate), checkNonNegative("count", in.Body.Count))
+}
+
+// scheduleSkipReason returns why the bulk action of request r must skip s, or "".
+func (h *bulkActionHTTPHandler) scheduleSkipReason(r *http.Request, action string, s *scheduler.Schedule) string {
+	switch {
+	case action == "pause" && s.Paused:
+		return "paused"
+	case action == "resume" && !s.Paused:
+		return "not paused"
+	case s.Declared:
+		return skipDeclared
+	case h.config.authorize(r, ChangeSchedule, scheduleTarget(s)) != nil:
+		return errForbidden.Error()
+	}
+	return ""
+}
+
+func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQuery) (out Preview, _ error) {
+	switch {
+	case scheduleActions[in.Action] == nil:
+		return out, invalid("parameter action must be pause, resume or delete")
+	case in.Failing != nil && !*in.Failing: // ignoring it would change the failing schedules too
+		return out, invalid("parameter failing must be true or omitted in a bulk action")
+	case in.Action == "delete" && in.isEmpty():
+		return out, invalid("deleting schedules requires at least one filter")
+	}
+	if f, ok := in.within(q.scope); ok {
+		out.Go = goScheduleSnippet(in.Action, &f)
+	}
+
+	skipped := make(map[string]int)
+	for s, err := range in.find(q.ctx(), h.sched, q.scope, "") {
+		if err != nil {
+			return out, err
+		}
+		out.Matching++
+		if reason := h.scheduleSkipReason(q.http, in.Action, &s); reason != "" {
+			skipped[reason]++
+			continue
+		}
+		out.Will++
+		if len(out.Schedules) < maxExamples {
+			out.Schedules = append(out.Schedules, s.ID)
+		}
+	}
+	out.conclude(q, ChangeSchedule, in.asTarget(), skipped)
+	return out, nil
+}
+
+// changeSchedules returns the handler that starts one of scheduleActions.
+func (h *bulkActionHTTPHandler) changeSchedules(action string) func(*apiRequest, scheduleBulkInput) (Operation, error) {
+	name := action + "_schedules"
+	return func(q *apiRequest, in scheduleBulkInput) (Operation, error) {
+		id, err := h.keys.resolve(q)
+		if err != nil {
+			return Operation{}, err
+		}
+		if op, err := h.findExisting(q, id, name); !errors.Is(err, scheduler.ErrNotFound) {
+			return op, err
+		}
+
+		preview, err := h.previewSchedules(q, scheduleBulkQuery{in.schedulesFilter, action})
+		if err != nil {
+			return Operation{}, err
+		}
+		if err := cmp.Or(preview.authorize(q, ChangeSchedule, in.asTarget()), preview.checkCount(in.Body.Count, "schedules")); err != nil {
+			return Operation{}, err
+		}
+		// A request without a filter may be schedules/{id}/pause with an empty ID.
+		if in.Body.Count == 0 && (preview.Will > confirmThreshold || in.isEmpty()) {
+			return Operation{}, invalid("set field \"count\" to confirm that you want to %s %d schedules", action, preview.Will)
+		}
+
+		op := newOperation(q, id, name, &bulkActionInput{Body: bulkOptions{Rate: in.Body.Rate, Note: in.Body.Note}})
+		op.state.Expected = preview.Will
+		detached, scope := q.http.WithContext(context.WithoutCancel(q.ctx())), q.scope // the operation outlives the request
+		return h.launch(q, op, func() error { return h.applyToSchedules(op, detached, scope, action, &in.schedulesFilter) })
+	}
+}
+
+func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Request, scope Scope, action string, f *schedulesFilter) error {
+	selected := func(yield func(string, error) bool) {
+		for s, err := range f.find(op.ctx, h.sched, scope, "") {
+			reason := ""
+			if err == nil {
+				reason = h.scheduleSkipReason(r, action, &s)
+			}
+			if reason == skipDeclared {
+				op.mu.Lock()
+				op.state.Declared++
+				op.mu.Unlock()
+			}
+			if reason == "" && !yield(s.ID, err) {
+				return
+			}
+		}
+	}
+
+	change := func(ctx context.Context, id string) error { return scheduleActions[action](h.sched, ctx, id) }
+	return applyBatches(h.runner, op, node.Batches(selected, node.BulkSize{Batch: op.batchSize}), func(ids []string) (int, error) {
+		return node.ChangeBatch(op.ctx, ids, change)
+	})
+}
