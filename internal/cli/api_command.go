@@ -178,8 +178,12 @@ func (a *app) completeName(cmd *cobra.Command, args []string, prefix string) (na
 
 	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
 	defer cancel()
+	var query url.Values
+	if source.route == "schedules" {
+		query = url.Values{"prefix": {prefix}, "limit": {"500"}, "last": {"1"}}
+	}
 	var doc json.RawMessage
-	if ok && a.client.call(ctx, newGetRequest(source.route, nil), &doc) == nil {
+	if ok && a.client.call(ctx, newGetRequest(source.route, query), &doc) == nil {
 		for _, item := range jsonElements(jsonField(doc, source.route)) {
 			if name := formatCell(jsonField(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`()") {
 				names = append(names, escapeControls(name))

@@ -33,7 +33,7 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 			case len(ids) == 0 && len(r.query) == 0:
 				return exitErrorf(exitUsage, "pass run IDs or at least one filter, such as --task")
 			case len(ids) == 0:
-				return a.changeMatchingRuns(ctx, verb, r, dryRun)
+				return a.changeMatching(ctx, verb, "runs", "runs/preview", r, dryRun)
 			case len(r.query)+len(r.fields()) > 0 || dryRun && action != "retry":
 				return exitErrorf(exitUsage, "run IDs cannot be combined with filters or other bulk flags")
 			}
@@ -85,12 +85,12 @@ func (a *app) changeRuns(ctx context.Context, action string, ids []string, dryRu
 	return errors.Join(errs...)
 }
 
-// changeMatchingRuns previews, confirms and performs the bulk request r.
-func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest, dryRun bool) error {
+// changeMatching previews, confirms and performs the bulk request r. noun is "runs" or "schedules".
+func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string, r *apiRequest, dryRun bool) error {
 	query := maps.Clone(r.query)
 	query.Set("action", strings.ToLower(verb))
 	var preview console.Preview
-	if err := a.client.call(ctx, newGetRequest("runs/preview", query), &preview); err != nil {
+	if err := a.client.call(ctx, newGetRequest(previewPath, query), &preview); err != nil {
 		return err
 	}
 	switch {
@@ -99,7 +99,7 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 	case dryRun || preview.Will == 0:
 		return a.print(preview, table("", "matching", "affected=will"), table("left", "skipped=n", "reason"))
 	}
-	question := fmt.Sprintf("%s %d of %d matching runs?", verb, preview.Will, preview.Matching)
+	question := fmt.Sprintf("%s %d of %d matching %s?", verb, preview.Will, preview.Matching, noun)
 	if verb == "Retry" {
 		question = bulkRetryWarning(preview.Workflows) + question
 	}
@@ -112,8 +112,11 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 	if err := a.client.call(ctx, r, &op); err != nil {
 		return err
 	}
-	if err := a.waitForOperation(ctx, &op); err != nil {
+	if err := a.waitForOperation(ctx, &op, noun); err != nil {
 		return err
+	}
+	if op.Declared > 0 && !a.json {
+		defer a.notef("Declared schedules skipped: %d. Change them by ID or in their declaration.", op.Declared)
 	}
 	if err := a.print(op, table("", "action", "state", "done", "expected")); err != nil || op.State == "done" {
 		return err
@@ -123,10 +126,10 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 
 // waitForOperation polls a bulk operation until it ends, updating op.
 // If ctx is done, it stops the operation.
-func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error {
+func (a *app) waitForOperation(ctx context.Context, op *console.Operation, noun string) error {
 	var done atomic.Int64
 	path, total := "operations/"+op.ID.String(), op.Expected
-	stop := a.showProgress(func() string { return fmt.Sprintf("Processed %d of %d runs", done.Load(), total) })
+	stop := a.showProgress(func() string { return fmt.Sprintf("Processed %d of %d %s", done.Load(), total, noun) })
 	defer stop()
 
 	err := a.client.poll(ctx, func() (bool, error) {
@@ -139,7 +142,7 @@ func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error
 		return nil
 	case ctx.Err() != nil:
 		if err = a.client.call(context.WithoutCancel(ctx), &apiRequest{method: http.MethodDelete, path: path}, op); err == nil {
-			return fmt.Errorf("interrupted after about %d of %d runs", op.Done, total)
+			return fmt.Errorf("interrupted after about %d of %d %s", op.Done, total, noun)
 		}
 	}
 	return exitErrorf(exitOutcomeUnknown, "operation %v may still be running: %w", op.ID, err)

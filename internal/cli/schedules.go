@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,14 +14,17 @@ var scheduleColumns = []string{"id", "task", "version", "paused", "next", "trigg
 func (a *app) schedulesCommand() *cobra.Command {
 	row := table("", scheduleColumns...)
 	return parentCommand("schedules", "List, inspect and change schedules",
-		a.buildCommand(apiCommand{use: "list", route: "GET schedules", short: "List schedules", renderer: table("schedules", scheduleColumns...)}),
+		a.buildCommand(apiCommand{
+			use: "list", route: "GET schedules", short: "List schedules", run: a.listSchedules,
+			example: "  escapement schedules list --tenant acme\n  escapement schedules list --failing --limit 100",
+		}),
 		a.buildCommand(apiCommand{
 			use: "show SCHEDULE", route: "GET schedules/{id}", short: "Show a schedule with its definition", renderer: details("says", "last", "definition.id"),
 		}),
 		a.setScheduleCommand(),
-		a.buildCommand(apiCommand{use: "delete SCHEDULE", route: "DELETE schedules/{id}", confirm: "Delete schedule %q?"}),
-		a.buildCommand(apiCommand{use: "pause SCHEDULE", route: "POST schedules/{id}/pause", renderer: row}),
-		a.buildCommand(apiCommand{use: "resume SCHEDULE", route: "POST schedules/{id}/resume", renderer: row}),
+		a.changeSchedulesCommand("Delete"),
+		a.changeSchedulesCommand("Pause"),
+		a.changeSchedulesCommand("Resume"),
 		a.buildEnqueue(apiCommand{use: "run SCHEDULE", route: "POST schedules/{id}/run"}),
 		a.buildCommand(apiCommand{
 			use: "backfill SCHEDULE", route: "POST schedules/{id}/backfill", confirm: "Run all ticks of schedule %q in this range that have not run?",
@@ -62,5 +66,40 @@ func (a *app) setScheduleCommand() *cobra.Command {
 	})
 	cmd.Flags().StringSliceVar(&unset, "unset", nil, "`fields` to reset to their defaults")
 	cmd.Flags().UintVar(&version, "if-version", 0, "fail unless this is the schedule's current `version`")
+	return cmd
+}
+
+// changeSchedulesCommand returns the command for the verb "Pause", "Resume" or "Delete",
+// which takes either an ID or filter flags.
+func (a *app) changeSchedulesCommand(verb string) *cobra.Command {
+	action := strings.ToLower(verb)
+	var all, dryRun bool
+	cmd := a.buildCommand(apiCommand{
+		use: action + " [SCHEDULE]", route: "POST schedules/" + action, short: verb + " a schedule, or all that match a filter", hidden: []string{"count"},
+		example: fmt.Sprintf("  escapement schedules %s digest\n  escapement schedules %[1]s --tenant acme", action),
+		run: func(ctx context.Context, r *apiRequest, ids []string) error {
+			switch {
+			case len(ids) == 0 && len(r.query) == 0 && !all:
+				return exitErrorf(exitUsage, "missing argument SCHEDULE, or a filter such as --tenant")
+			case len(ids) == 0:
+				return a.changeMatching(ctx, verb, "schedules", "schedules/bulk/preview", r, dryRun)
+			case len(r.query)+len(r.fields()) > 0 || all || dryRun:
+				return exitErrorf(exitUsage, "a schedule ID cannot be combined with filters or other bulk flags")
+			case action != "delete":
+				r.path = "schedules/" + escapeSegment(ids[0]) + "/" + action
+				return a.callAndPrint(ctx, r, table("", scheduleColumns...))
+			}
+
+			if err := a.confirm(ctx, fmt.Sprintf("Delete schedule %q?", ids[0])); err != nil {
+				return err
+			}
+			r.method, r.path = http.MethodDelete, "schedules/"+escapeSegment(ids[0])
+			return a.callAndPrint(ctx, r, details())
+		},
+	})
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only count the schedules that the filter would affect")
+	if action != "delete" {
+		cmd.Flags().BoolVar(&all, "all", false, action+" without a filter")
+	}
 	return cmd
 }
