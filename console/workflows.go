@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -168,11 +169,9 @@ func (idx *workflowTaskCache) taskNames(ctx context.Context) ([]string, error) {
 	}
 
 	names := make(map[string]bool)
-	internals.Node(idx.sched).Replica.View(func(st *store.State) {
-		for _, task := range st.ScheduledTasks() {
-			names[task] = true
-		}
-	})
+	for task := range node.Walk(internals.Node(idx.sched), (*store.State).ScheduledTasks) {
+		names[task] = true
+	}
 	for _, c := range counts {
 		names[c.Task] = true
 	}

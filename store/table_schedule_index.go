@@ -1,6 +1,7 @@
 package store
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -73,8 +74,8 @@ func (m scheduleSets) named(names []string) (sets []*sortedset.Set) {
 	return sets
 }
 
-// ScheduledTasks returns the sorted names of the tasks that have a schedule.
-func (t *scheduleTable) ScheduledTasks() []string { return slices.Sorted(maps.Keys(t.index.byTask)) }
+// ScheduledTasks yields, in no order, the tasks that have a schedule.
+func (t *scheduleTable) ScheduledTasks() iter.Seq[string] { return maps.Keys(t.index.byTask) }
 
 // A ScheduleQuery selects schedules. Zero fields match everything.
 type ScheduleQuery struct {

@@ -509,6 +509,7 @@ export type OffsiteHealth = {
 export type Operation = {
   action: string;
   began: string;
+  declared?: number;
   done: number;
   ended?: string;
   expected: number;
@@ -559,6 +560,7 @@ export type Preview = {
   left?: Array<LeftAlone>;
   matching: number;
   refused?: string;
+  schedules?: Array<string>;
   will: number;
   workflows?: number;
 };
@@ -844,8 +846,16 @@ export type Schedule = {
   zone?: string;
 };
 
+export type ScheduleBulkOptions = {
+  count?: number;
+  note?: string;
+  rate?: number;
+};
+
 export type Schedules = {
+  next?: string;
   schedules: Array<Schedule>;
+  total?: number;
 };
 
 export type Setting = {
@@ -1265,5 +1275,6 @@ export type WorkflowTask = {
 };
 
 export type Workflows = {
+  truncated?: boolean;
   workflows: Array<WorkflowTask>;
 };

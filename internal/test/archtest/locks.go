@@ -15,6 +15,7 @@ func CheckLocks(fset *token.FileSet, sources []SourceFile) []Violation {
 		}
 	}
 	listings := listingsOf(store, partsOf(store))
+	delete(listings, "SchedulePage") // examines fewer records than a page of cluster.Walk
 
 	var faults []Violation
 	for _, src := range sources {

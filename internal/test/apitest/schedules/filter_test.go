@@ -71,7 +71,11 @@ func TestLongFindSchedules_MatchesScanAcrossEditsAndRestarts(t *testing.T) {
 					return
 				}
 				sc := scheduler.Schedule{ID: id, Tenant: pick(tenants...), Task: pick(tasks...), Queue: pick(queues...), Paused: random.IntN(3) == 0}
-				call := scheduler.NewTask[string, string](sc.Task).With("", scheduler.ForTenant(sc.Tenant), scheduler.InQueue(sc.Queue))
+				placement := []scheduler.RunOption{scheduler.InQueue(sc.Queue)}
+				if sc.Tenant != "" {
+					placement = append(placement, scheduler.ForTenant(sc.Tenant))
+				}
+				call := scheduler.NewTask[string, string](sc.Task).With("", placement...)
 				apitest.NoError(t, s.Schedule(t.Context(), id, yearly, call))
 				if sc.Paused {
 					apitest.NoError(t, s.PauseSchedule(t.Context(), id))
