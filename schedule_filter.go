@@ -87,7 +87,7 @@ func (s *Scheduler) FindSchedules(ctx context.Context, f ScheduleFilter) iter.Se
 				return
 			}
 			count++
-			if !yield(publicSchedule(sc, wall, elapsed), nil) || count == f.Limit {
+			if !yield(publicSchedule(s, sc, wall, elapsed), nil) || count == f.Limit {
 				return
 			}
 		}
