@@ -134,6 +134,7 @@ var recordings = map[string]string{
 	"a098e0ee": "testdata/night-a098e0ee.log",
 	"ce73d4f1": "testdata/night-ce73d4f1.log",
 	"9bc8fd90": "testdata/night-9bc8fd90.log",
+	"3dd86e94": "testdata/night-3dd86e94.log",
 }
 
 func TestLongReplay_CurrentBuild(t *testing.T) {

@@ -21,7 +21,10 @@ import (
 )
 
 // releases maps each release to its format level. The first layout counts as 0.
-var releases = map[string]int{"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2, "ce73d4f1": store.Level3, "9bc8fd90": store.Level4}
+var releases = map[string]int{
+	"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2, "ce73d4f1": store.Level3,
+	"9bc8fd90": store.Level4, "3dd86e94": store.Level5,
+}
 
 var phases = []string{"first", "second"} // before and after the generator's last flush
 
@@ -178,8 +181,8 @@ var (
 	volatile = regexp.MustCompile(`^(run/[^/]+)/(State|Started|Attempt|Fence|Crashes|FailedAttempts|Interrupts|Error)$`)
 )
 
-// checkContent compares what s returns with what the release returned.
-func (a *app) checkContent(t *testing.T, s *scheduler.Scheduler) {
+// checkSnapshot compares what s returns with what the release returned.
+func (a *app) checkSnapshot(t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
 	got, err := takeSnapshot(t.Context(), s)
 	noError(t, err)
@@ -199,7 +202,12 @@ func (a *app) checkContent(t *testing.T, s *scheduler.Scheduler) {
 		}
 		t.Errorf("%s: got %q, want %q", path, got.Fields[path], want[path])
 	}
+}
 
+// checkContent checks the snapshot, and the data that it does not cover.
+func (a *app) checkContent(t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	a.checkSnapshot(t, s)
 	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"enqueued"}})) {
 		if e.Task == erased.Name() {
 			continue

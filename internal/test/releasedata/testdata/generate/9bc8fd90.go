@@ -32,6 +32,7 @@ func startWorkflows(s *scheduler.Scheduler, phase string) {
 		go blockFlushes(s)
 	}
 	useLevel2(s, phase)
+	holdCrasher(s, phase)
 	useLevel4(s, phase) // before the history is sealed
 	useLevel3(s, phase)
 }

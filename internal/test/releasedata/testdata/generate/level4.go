@@ -50,7 +50,6 @@ func level4Options() []scheduler.Option {
 // useLevel4 leaves data that uses the features of format level 4. The workflows of the earlier
 // levels add those of signals, goroutines, published state, chains and purges.
 func useLevel4(s *scheduler.Scheduler, phase string) {
-	holdCrasher(s, phase)
 	finish(s, export.With(phase, quickRetry))
 	finish(s, flaky.With("superseded", oneAttempt, scheduler.Unique(phase)))
 	finish(s, flaky.With("latest of its key", oneAttempt, scheduler.Unique(phase)))
