@@ -79,6 +79,9 @@ func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, e
 // waits for the nodes to finish. Without it, they do so within a day. Existing backups
 // and the log archive are not changed.
 //
+// Purge also erases the version history of deleted schedules, which holds their inputs,
+// unless they were declared. Otherwise that history lasts until retention removes it.
+//
 // Each node rewrites its database and discards its Raft log, so call Purge once after a
 // series of deletions. A node that is down meanwhile later needs a full copy of the data.
 //

@@ -77,6 +77,9 @@ func (s *State) apply(c *Command) Result {
 	if s.meta.Legacy != nil {
 		return legacyCommandHandler{s}.applyCommand(c)
 	}
+	if c.Guard != nil && !c.Guard.holds(s) {
+		return Result{Code: CodeConflict, Text: "the schedule is of another version"}
+	}
 	if c.By == nil {
 		return s.execute(c)
 	}

@@ -102,6 +102,13 @@ func (s *State) purge(p *Purge) Result {
 	s.meta.Purge, s.meta.PurgeDue, s.meta.Unpurged = s.meta.Index, s.after(p.Delay), 0
 	s.meta.PurgeRedacts = format.AuditRedaction.Open(s)
 	s.eraseExits(func(id RunID) bool { return s.LiveRun(id) == nil })
+	if p.Schedules {
+		for sc := range s.ScheduleTombstones() {
+			if sc.Declared == 0 { // the others can still be restored by a rollback
+				s.scheduleHandler.deleteVersions(sc)
+			}
+		}
+	}
 	s.emit(Event{Kind: EventPruned})
 	return Result{N: s.meta.Index}
 }

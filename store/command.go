@@ -103,6 +103,8 @@ type Command struct {
 
 	By *Author `msg:"by,omitempty"` // set if the command is audited
 
+	Guard *ScheduleGuard `msg:"gd,omitempty" json:",omitempty"` // a precondition; level 6
+
 	Enqueue    *Enqueue        `msg:"e,omitempty"`
 	Lease      *Lease          `msg:"l,omitempty"`
 	Complete   *Complete       `msg:"c,omitempty"`
@@ -414,6 +416,13 @@ type PutSchedule struct {
 	SkipGap bool `msg:"g,omitempty" json:",omitempty"`
 }
 
+// A ScheduleGuard rejects its command as a conflict if a schedule is declared, or is no
+// longer as the proposer read it. It requires format level 6.
+type ScheduleGuard struct {
+	ID      string `msg:"i"`
+	Version uint64 `msg:"v,omitempty"` // 0 means that the schedule must not exist
+}
+
 // EndCanary promotes or reverts a schedule's canary version.
 type EndCanary struct {
 	Schedule string `msg:"s"`
@@ -604,6 +613,9 @@ type DeletedRun struct {
 // including its Raft log. Result.N is the command's log index. It requires format level 3.
 type Purge struct {
 	Delay int64 `msg:"d,omitempty"` // ns for which nodes wait, so that followers can catch up from the log
+
+	// Schedules also deletes the versions of deleted schedules that were not declared. Level 6.
+	Schedules bool `msg:"s,omitempty" json:",omitempty"`
 }
 
 // SetCluster updates cluster-wide metadata. Zero fields are ignored.

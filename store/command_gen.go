@@ -434,8 +434,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(45)
-	var zb0001Mask uint64 /* 45 bits */
+	zb0001Len := uint32(46)
+	var zb0001Mask uint64 /* 46 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -457,161 +457,165 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Enqueue == nil {
+	if z.Guard == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Lease == nil {
+	if z.Enqueue == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Complete == nil {
+	if z.Lease == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.EndLease == nil {
+	if z.Complete == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Checkpoint == nil {
+	if z.EndLease == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Run == nil {
+	if z.Checkpoint == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Expire == nil {
+	if z.Run == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Schedule == nil {
+	if z.Expire == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Pause == nil {
+	if z.Schedule == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Delete == nil {
+	if z.Pause == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Tick == nil {
+	if z.Delete == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Rearm == nil {
+	if z.Tick == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Queue == nil {
+	if z.Rearm == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Open == nil {
+	if z.Queue == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.End == nil {
+	if z.Open == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Prune == nil {
+	if z.End == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Cluster == nil {
+	if z.Prune == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.QueuePart == 0 {
+	if z.Cluster == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Start == nil {
+	if z.QueuePart == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.RunNow == nil {
+	if z.Start == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Backfill == nil {
+	if z.RunNow == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Calendar == nil {
+	if z.Backfill == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Canary == nil {
+	if z.Calendar == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Yield == nil {
+	if z.Canary == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.Steps == nil {
+	if z.Yield == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Signal == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Record == nil {
+	if z.Signal == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Refused == nil {
+	if z.Record == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Reschedule == nil {
+	if z.Refused == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.DeleteRuns == nil {
+	if z.Reschedule == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Purge == nil {
+	if z.DeleteRuns == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Defaults == nil {
+	if z.Purge == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Append == nil {
+	if z.Defaults == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Resolve == nil {
+	if z.Append == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Lose == nil {
+	if z.Resolve == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.LateResult == nil {
+	if z.Lose == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.Move == nil {
+	if z.LateResult == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.Accept == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.RemoveSite == "" {
+	if z.Accept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
+	}
+	if z.RemoveSite == "" {
+		zb0001Len--
+		zb0001Mask |= 0x200000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -655,6 +659,36 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "gd"
+			o = append(o, 0xa2, 0x67, 0x64)
+			if z.Guard == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0002Len := uint32(2)
+				var zb0002Mask uint8 /* 2 bits */
+				_ = zb0002Mask
+				if z.Guard.Version == 0 {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					// string "i"
+					o = append(o, 0xa1, 0x69)
+					o = msgp.AppendString(o, z.Guard.ID)
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "v"
+						o = append(o, 0xa1, 0x76)
+						o = msgp.AppendUint64(o, z.Guard.Version)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			if z.Enqueue == nil {
@@ -667,7 +701,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			if z.Lease == nil {
@@ -689,7 +723,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			if z.Complete == nil {
@@ -711,7 +745,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			if z.EndLease == nil {
@@ -724,7 +758,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			if z.Checkpoint == nil {
@@ -746,7 +780,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendBytes(o, z.Checkpoint.Data)
 			}
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			if z.Run == nil {
@@ -759,7 +793,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			if z.Expire == nil {
@@ -772,7 +806,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			if z.Schedule == nil {
@@ -785,53 +819,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			if z.Pause == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0005Len := uint32(2)
-				var zb0005Mask uint8 /* 2 bits */
-				_ = zb0005Mask
-				if z.Pause.Paused == false {
-					zb0005Len--
-					zb0005Mask |= 0x2
-				}
-				// variable map header, size zb0005Len
-				o = append(o, 0x80|uint8(zb0005Len))
-
-				// skip if no fields are to be emitted
-				if zb0005Len != 0 {
-					// string "i"
-					o = append(o, 0xa1, 0x69)
-					o = msgp.AppendString(o, z.Pause.ID)
-					if (zb0005Mask & 0x2) == 0 { // if not omitted
-						// string "p"
-						o = append(o, 0xa1, 0x70)
-						o = msgp.AppendBool(o, z.Pause.Paused)
-					}
-				}
-			}
-		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
-			// string "v"
-			o = append(o, 0xa1, 0x76)
-			if z.Delete == nil {
-				o = msgp.AppendNil(o)
-			} else {
-				// check for omitted fields
-				zb0006Len := uint32(3)
-				var zb0006Mask uint8 /* 3 bits */
+				zb0006Len := uint32(2)
+				var zb0006Mask uint8 /* 2 bits */
 				_ = zb0006Mask
-				if z.Delete.App == "" {
+				if z.Pause.Paused == false {
 					zb0006Len--
 					zb0006Mask |= 0x2
-				}
-				if z.Delete.Gen == 0 {
-					zb0006Len--
-					zb0006Mask |= 0x4
 				}
 				// variable map header, size zb0006Len
 				o = append(o, 0x80|uint8(zb0006Len))
@@ -840,13 +840,47 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				if zb0006Len != 0 {
 					// string "i"
 					o = append(o, 0xa1, 0x69)
-					o = msgp.AppendString(o, z.Delete.ID)
+					o = msgp.AppendString(o, z.Pause.ID)
 					if (zb0006Mask & 0x2) == 0 { // if not omitted
+						// string "p"
+						o = append(o, 0xa1, 0x70)
+						o = msgp.AppendBool(o, z.Pause.Paused)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			if z.Delete == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0007Len := uint32(3)
+				var zb0007Mask uint8 /* 3 bits */
+				_ = zb0007Mask
+				if z.Delete.App == "" {
+					zb0007Len--
+					zb0007Mask |= 0x2
+				}
+				if z.Delete.Gen == 0 {
+					zb0007Len--
+					zb0007Mask |= 0x4
+				}
+				// variable map header, size zb0007Len
+				o = append(o, 0x80|uint8(zb0007Len))
+
+				// skip if no fields are to be emitted
+				if zb0007Len != 0 {
+					// string "i"
+					o = append(o, 0xa1, 0x69)
+					o = msgp.AppendString(o, z.Delete.ID)
+					if (zb0007Mask & 0x2) == 0 { // if not omitted
 						// string "y"
 						o = append(o, 0xa1, 0x79)
 						o = msgp.AppendString(o, z.Delete.App)
 					}
-					if (zb0006Mask & 0x4) == 0 { // if not omitted
+					if (zb0007Mask & 0x4) == 0 { // if not omitted
 						// string "g"
 						o = append(o, 0xa1, 0x67)
 						o = msgp.AppendUint64(o, z.Delete.Gen)
@@ -854,7 +888,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			if z.Tick == nil {
@@ -867,7 +901,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			if z.Rearm == nil {
@@ -886,7 +920,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			if z.Queue == nil {
@@ -899,7 +933,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Open == nil {
@@ -912,7 +946,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.End == nil {
@@ -924,7 +958,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.End.ID)
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			if z.Prune == nil {
@@ -937,7 +971,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			if z.Cluster == nil {
@@ -950,12 +984,12 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendUint8(o, uint8(z.QueuePart))
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Start == nil {
@@ -968,7 +1002,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			if z.RunNow == nil {
@@ -981,7 +1015,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "f"
 			o = append(o, 0xa1, 0x66)
 			if z.Backfill == nil {
@@ -994,25 +1028,25 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "cl"
 			o = append(o, 0xa2, 0x63, 0x6c)
 			if z.Calendar == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0009Len := uint32(2)
-				var zb0009Mask uint8 /* 2 bits */
-				_ = zb0009Mask
+				zb0010Len := uint32(2)
+				var zb0010Mask uint8 /* 2 bits */
+				_ = zb0010Mask
 				if z.Calendar.Delete == false {
-					zb0009Len--
-					zb0009Mask |= 0x2
+					zb0010Len--
+					zb0010Mask |= 0x2
 				}
-				// variable map header, size zb0009Len
-				o = append(o, 0x80|uint8(zb0009Len))
+				// variable map header, size zb0010Len
+				o = append(o, 0x80|uint8(zb0010Len))
 
 				// skip if no fields are to be emitted
-				if zb0009Len != 0 {
+				if zb0010Len != 0 {
 					// string "c"
 					o = append(o, 0xa1, 0x63)
 					o, err = z.Calendar.Calendar.MarshalMsg(o)
@@ -1020,7 +1054,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Calendar", "Calendar")
 						return
 					}
-					if (zb0009Mask & 0x2) == 0 { // if not omitted
+					if (zb0010Mask & 0x2) == 0 { // if not omitted
 						// string "d"
 						o = append(o, 0xa1, 0x64)
 						o = msgp.AppendBool(o, z.Calendar.Delete)
@@ -1028,56 +1062,21 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "cn"
 			o = append(o, 0xa2, 0x63, 0x6e)
 			if z.Canary == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0010Len := uint32(3)
-				var zb0010Mask uint8 /* 3 bits */
-				_ = zb0010Mask
-				if z.Canary.Promote == false {
-					zb0010Len--
-					zb0010Mask |= 0x2
-				}
-				if z.Canary.Author == "" {
-					zb0010Len--
-					zb0010Mask |= 0x4
-				}
-				// variable map header, size zb0010Len
-				o = append(o, 0x80|uint8(zb0010Len))
-
-				// skip if no fields are to be emitted
-				if zb0010Len != 0 {
-					// string "s"
-					o = append(o, 0xa1, 0x73)
-					o = msgp.AppendString(o, z.Canary.Schedule)
-					if (zb0010Mask & 0x2) == 0 { // if not omitted
-						// string "p"
-						o = append(o, 0xa1, 0x70)
-						o = msgp.AppendBool(o, z.Canary.Promote)
-					}
-					if (zb0010Mask & 0x4) == 0 { // if not omitted
-						// string "u"
-						o = append(o, 0xa1, 0x75)
-						o = msgp.AppendString(o, z.Canary.Author)
-					}
-				}
-			}
-		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
-			// string "yl"
-			o = append(o, 0xa2, 0x79, 0x6c)
-			if z.Yield == nil {
-				o = msgp.AppendNil(o)
-			} else {
-				// check for omitted fields
 				zb0011Len := uint32(3)
 				var zb0011Mask uint8 /* 3 bits */
 				_ = zb0011Mask
-				if z.Yield.Back == false {
+				if z.Canary.Promote == false {
+					zb0011Len--
+					zb0011Mask |= 0x2
+				}
+				if z.Canary.Author == "" {
 					zb0011Len--
 					zb0011Mask |= 0x4
 				}
@@ -1086,6 +1085,41 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 
 				// skip if no fields are to be emitted
 				if zb0011Len != 0 {
+					// string "s"
+					o = append(o, 0xa1, 0x73)
+					o = msgp.AppendString(o, z.Canary.Schedule)
+					if (zb0011Mask & 0x2) == 0 { // if not omitted
+						// string "p"
+						o = append(o, 0xa1, 0x70)
+						o = msgp.AppendBool(o, z.Canary.Promote)
+					}
+					if (zb0011Mask & 0x4) == 0 { // if not omitted
+						// string "u"
+						o = append(o, 0xa1, 0x75)
+						o = msgp.AppendString(o, z.Canary.Author)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+			// string "yl"
+			o = append(o, 0xa2, 0x79, 0x6c)
+			if z.Yield == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0012Len := uint32(3)
+				var zb0012Mask uint8 /* 3 bits */
+				_ = zb0012Mask
+				if z.Yield.Back == false {
+					zb0012Len--
+					zb0012Mask |= 0x4
+				}
+				// variable map header, size zb0012Len
+				o = append(o, 0x80|uint8(zb0012Len))
+
+				// skip if no fields are to be emitted
+				if zb0012Len != 0 {
 					// string "i"
 					o = append(o, 0xa1, 0x69)
 					o, err = z.Yield.Run.MarshalMsg(o)
@@ -1096,7 +1130,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 					// string "g"
 					o = append(o, 0xa1, 0x67)
 					o = msgp.AppendUint64(o, z.Yield.Fence)
-					if (zb0011Mask & 0x4) == 0 { // if not omitted
+					if (zb0012Mask & 0x4) == 0 { // if not omitted
 						// string "b"
 						o = append(o, 0xa1, 0x62)
 						o = msgp.AppendBool(o, z.Yield.Back)
@@ -1104,7 +1138,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "sp"
 			o = append(o, 0xa2, 0x73, 0x70)
 			if z.Steps == nil {
@@ -1117,7 +1151,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "sg"
 			o = append(o, 0xa2, 0x73, 0x67)
 			if z.Signal == nil {
@@ -1130,7 +1164,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "rc"
 			o = append(o, 0xa2, 0x72, 0x63)
 			if z.Record == nil {
@@ -1143,7 +1177,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "rf"
 			o = append(o, 0xa2, 0x72, 0x66)
 			if z.Refused == nil {
@@ -1156,7 +1190,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "rs"
 			o = append(o, 0xa2, 0x72, 0x73)
 			if z.Reschedule == nil {
@@ -1169,7 +1203,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "dr"
 			o = append(o, 0xa2, 0x64, 0x72)
 			if z.DeleteRuns == nil {
@@ -1191,30 +1225,43 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.DeleteRuns.AsOf)
 			}
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "pg"
 			o = append(o, 0xa2, 0x70, 0x67)
 			if z.Purge == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0013Len := uint32(1)
-				var zb0013Mask uint8 /* 1 bits */
-				_ = zb0013Mask
+				zb0014Len := uint32(2)
+				var zb0014Mask uint8 /* 2 bits */
+				_ = zb0014Mask
 				if z.Purge.Delay == 0 {
-					zb0013Len--
-					zb0013Mask |= 0x1
+					zb0014Len--
+					zb0014Mask |= 0x1
 				}
-				// variable map header, size zb0013Len
-				o = append(o, 0x80|uint8(zb0013Len))
-				if (zb0013Mask & 0x1) == 0 { // if not omitted
-					// string "d"
-					o = append(o, 0xa1, 0x64)
-					o = msgp.AppendInt64(o, z.Purge.Delay)
+				if z.Purge.Schedules == false {
+					zb0014Len--
+					zb0014Mask |= 0x2
+				}
+				// variable map header, size zb0014Len
+				o = append(o, 0x80|uint8(zb0014Len))
+
+				// skip if no fields are to be emitted
+				if zb0014Len != 0 {
+					if (zb0014Mask & 0x1) == 0 { // if not omitted
+						// string "d"
+						o = append(o, 0xa1, 0x64)
+						o = msgp.AppendInt64(o, z.Purge.Delay)
+					}
+					if (zb0014Mask & 0x2) == 0 { // if not omitted
+						// string "s"
+						o = append(o, 0xa1, 0x73)
+						o = msgp.AppendBool(o, z.Purge.Schedules)
+					}
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "td"
 			o = append(o, 0xa2, 0x74, 0x64)
 			if z.Defaults == nil {
@@ -1227,7 +1274,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "ai"
 			o = append(o, 0xa2, 0x61, 0x69)
 			if z.Append == nil {
@@ -1240,7 +1287,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolve == nil {
@@ -1253,7 +1300,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Lose == nil {
@@ -1266,7 +1313,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "lr"
 			o = append(o, 0xa2, 0x6c, 0x72)
 			if z.LateResult == nil {
@@ -1289,7 +1336,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
@@ -1312,7 +1359,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "ar"
 			o = append(o, 0xa2, 0x61, 0x72)
 			if z.Accept == nil {
@@ -1325,7 +1372,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "rm"
 			o = append(o, 0xa2, 0x72, 0x6d)
 			o = msgp.AppendString(o, z.RemoveSite)
@@ -1403,6 +1450,52 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "gd":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Guard = nil
+			} else {
+				if z.Guard == nil {
+					z.Guard = new(ScheduleGuard)
+				}
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Guard")
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Guard")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "i":
+						z.Guard.ID, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Guard", "ID")
+							return
+						}
+					case "v":
+						z.Guard.Version, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Guard", "Version")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Guard")
+							return
+						}
+					}
+				}
+			}
 		case "e":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1431,14 +1524,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Lease == nil {
 					z.Lease = new(Lease)
 				}
-				var zb0003 uint32
-				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Lease")
 					return
 				}
-				for zb0003 > 0 {
-					zb0003--
+				for zb0004 > 0 {
+					zb0004--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Lease")
@@ -1452,16 +1545,16 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 							return
 						}
 					case "r":
-						var zb0004 uint32
-						zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0005 uint32
+						zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Lease", "Runs")
 							return
 						}
-						if cap(z.Lease.Runs) >= int(zb0004) {
-							z.Lease.Runs = (z.Lease.Runs)[:zb0004]
+						if cap(z.Lease.Runs) >= int(zb0005) {
+							z.Lease.Runs = (z.Lease.Runs)[:zb0005]
 						} else {
-							z.Lease.Runs = make([]RunID, zb0004)
+							z.Lease.Runs = make([]RunID, zb0005)
 						}
 						for za0001 := range z.Lease.Runs {
 							bts, err = z.Lease.Runs[za0001].UnmarshalMsg(bts)
@@ -1490,14 +1583,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Complete == nil {
 					z.Complete = new(Complete)
 				}
-				var zb0005 uint32
-				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0006 uint32
+				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Complete")
 					return
 				}
-				for zb0005 > 0 {
-					zb0005--
+				for zb0006 > 0 {
+					zb0006--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Complete")
@@ -1511,16 +1604,16 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 							return
 						}
 					case "r":
-						var zb0006 uint32
-						zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0007 uint32
+						zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Complete", "Reports")
 							return
 						}
-						if cap(z.Complete.Reports) >= int(zb0006) {
-							z.Complete.Reports = (z.Complete.Reports)[:zb0006]
+						if cap(z.Complete.Reports) >= int(zb0007) {
+							z.Complete.Reports = (z.Complete.Reports)[:zb0007]
 						} else {
-							z.Complete.Reports = make([]Report, zb0006)
+							z.Complete.Reports = make([]Report, zb0007)
 						}
 						for za0002 := range z.Complete.Reports {
 							bts, err = z.Complete.Reports[za0002].UnmarshalMsg(bts)
@@ -1566,14 +1659,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Checkpoint == nil {
 					z.Checkpoint = new(Checkpoint)
 				}
-				var zb0007 uint32
-				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Checkpoint")
 					return
 				}
-				for zb0007 > 0 {
-					zb0007--
+				for zb0008 > 0 {
+					zb0008--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Checkpoint")
@@ -1669,14 +1762,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Pause == nil {
 					z.Pause = new(PauseSchedule)
 				}
-				var zb0008 uint32
-				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0009 uint32
+				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Pause")
 					return
 				}
-				for zb0008 > 0 {
-					zb0008--
+				for zb0009 > 0 {
+					zb0009--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Pause")
@@ -1715,14 +1808,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Delete == nil {
 					z.Delete = new(DeleteSchedule)
 				}
-				var zb0009 uint32
-				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0010 uint32
+				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Delete")
 					return
 				}
-				for zb0009 > 0 {
-					zb0009--
+				for zb0010 > 0 {
+					zb0010--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Delete")
@@ -1784,14 +1877,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Rearm == nil {
 					z.Rearm = new(Rearm)
 				}
-				var zb0010 uint32
-				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0011 uint32
+				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Rearm")
 					return
 				}
-				for zb0010 > 0 {
-					zb0010--
+				for zb0011 > 0 {
+					zb0011--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Rearm")
@@ -1799,16 +1892,16 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 					switch msgp.UnsafeString(field) {
 					case "t":
-						var zb0011 uint32
-						zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0012 uint32
+						zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Rearm", "Ticks")
 							return
 						}
-						if cap(z.Rearm.Ticks) >= int(zb0011) {
-							z.Rearm.Ticks = (z.Rearm.Ticks)[:zb0011]
+						if cap(z.Rearm.Ticks) >= int(zb0012) {
+							z.Rearm.Ticks = (z.Rearm.Ticks)[:zb0012]
 						} else {
-							z.Rearm.Ticks = make([]RearmTick, zb0011)
+							z.Rearm.Ticks = make([]RearmTick, zb0012)
 						}
 						for za0003 := range z.Rearm.Ticks {
 							bts, err = z.Rearm.Ticks[za0003].UnmarshalMsg(bts)
@@ -1871,14 +1964,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.End == nil {
 					z.End = new(EndSession)
 				}
-				var zb0012 uint32
-				zb0012, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0013 uint32
+				zb0013, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "End")
 					return
 				}
-				for zb0012 > 0 {
-					zb0012--
+				for zb0013 > 0 {
+					zb0013--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "End")
@@ -1936,13 +2029,13 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			}
 		case "z":
 			{
-				var zb0013 uint8
-				zb0013, bts, err = msgp.ReadUint8Bytes(bts)
+				var zb0014 uint8
+				zb0014, bts, err = msgp.ReadUint8Bytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "QueuePart")
 					return
 				}
-				z.QueuePart = QueuePart(zb0013)
+				z.QueuePart = QueuePart(zb0014)
 			}
 		case "st":
 			if msgp.IsNil(bts) {
@@ -2006,14 +2099,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Calendar == nil {
 					z.Calendar = new(PutCalendar)
 				}
-				var zb0014 uint32
-				zb0014, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0015 uint32
+				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Calendar")
 					return
 				}
-				for zb0014 > 0 {
-					zb0014--
+				for zb0015 > 0 {
+					zb0015--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Calendar")
@@ -2052,14 +2145,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Canary == nil {
 					z.Canary = new(EndCanary)
 				}
-				var zb0015 uint32
-				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0016 uint32
+				zb0016, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Canary")
 					return
 				}
-				for zb0015 > 0 {
-					zb0015--
+				for zb0016 > 0 {
+					zb0016--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Canary")
@@ -2104,14 +2197,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Yield == nil {
 					z.Yield = new(Yield)
 				}
-				var zb0016 uint32
-				zb0016, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0017 uint32
+				zb0017, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Yield")
 					return
 				}
-				for zb0016 > 0 {
-					zb0016--
+				for zb0017 > 0 {
+					zb0017--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Yield")
@@ -2241,14 +2334,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.DeleteRuns == nil {
 					z.DeleteRuns = new(DeleteRuns)
 				}
-				var zb0017 uint32
-				zb0017, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0018 uint32
+				zb0018, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "DeleteRuns")
 					return
 				}
-				for zb0017 > 0 {
-					zb0017--
+				for zb0018 > 0 {
+					zb0018--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "DeleteRuns")
@@ -2256,16 +2349,16 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 					switch msgp.UnsafeString(field) {
 					case "r":
-						var zb0018 uint32
-						zb0018, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0019 uint32
+						zb0019, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "DeleteRuns", "Runs")
 							return
 						}
-						if cap(z.DeleteRuns.Runs) >= int(zb0018) {
-							z.DeleteRuns.Runs = (z.DeleteRuns.Runs)[:zb0018]
+						if cap(z.DeleteRuns.Runs) >= int(zb0019) {
+							z.DeleteRuns.Runs = (z.DeleteRuns.Runs)[:zb0019]
 						} else {
-							z.DeleteRuns.Runs = make([]DeletedRun, zb0018)
+							z.DeleteRuns.Runs = make([]DeletedRun, zb0019)
 						}
 						for za0004 := range z.DeleteRuns.Runs {
 							bts, err = z.DeleteRuns.Runs[za0004].UnmarshalMsg(bts)
@@ -2300,14 +2393,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Purge == nil {
 					z.Purge = new(Purge)
 				}
-				var zb0019 uint32
-				zb0019, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0020 uint32
+				zb0020, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Purge")
 					return
 				}
-				for zb0019 > 0 {
-					zb0019--
+				for zb0020 > 0 {
+					zb0020--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Purge")
@@ -2318,6 +2411,12 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						z.Purge.Delay, bts, err = msgp.ReadInt64Bytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Purge", "Delay")
+							return
+						}
+					case "s":
+						z.Purge.Schedules, bts, err = msgp.ReadBoolBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Purge", "Schedules")
 							return
 						}
 					default:
@@ -2408,14 +2507,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.LateResult == nil {
 					z.LateResult = new(LateResult)
 				}
-				var zb0020 uint32
-				zb0020, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0021 uint32
+				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "LateResult")
 					return
 				}
-				for zb0020 > 0 {
-					zb0020--
+				for zb0021 > 0 {
+					zb0021--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "LateResult")
@@ -2454,14 +2553,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Move == nil {
 					z.Move = new(MoveRun)
 				}
-				var zb0021 uint32
-				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0022 uint32
+				zb0022, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Move")
 					return
 				}
-				for zb0021 > 0 {
-					zb0021--
+				for zb0022 > 0 {
+					zb0022--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Move")
@@ -2531,6 +2630,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.By.Msgsize()
+	}
+	s += 3
+	if z.Guard == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Guard.ID) + 2 + msgp.Uint64Size
 	}
 	s += 2
 	if z.Enqueue == nil {
@@ -2723,7 +2828,7 @@ func (z *Command) Msgsize() (s int) {
 	if z.Purge == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.Int64Size
+		s += 1 + 2 + msgp.Int64Size + 2 + msgp.BoolSize
 	}
 	s += 3
 	if z.Defaults == nil {
@@ -5345,19 +5450,32 @@ func (z *Prune) Msgsize() (s int) {
 func (z Purge) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(1)
-	var zb0001Mask uint8 /* 1 bits */
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
 	_ = zb0001Mask
 	if z.Delay == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1
 	}
+	if z.Schedules == false {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
-	if (zb0001Mask & 0x1) == 0 { // if not omitted
-		// string "d"
-		o = append(o, 0xa1, 0x64)
-		o = msgp.AppendInt64(o, z.Delay)
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendInt64(o, z.Delay)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendBool(o, z.Schedules)
+		}
 	}
 	return
 }
@@ -5386,6 +5504,12 @@ func (z *Purge) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Delay")
 				return
 			}
+		case "s":
+			z.Schedules, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Schedules")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5400,7 +5524,7 @@ func (z *Purge) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Purge) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Int64Size
+	s = 1 + 2 + msgp.Int64Size + 2 + msgp.BoolSize
 	return
 }
 
@@ -6905,6 +7029,82 @@ func (z *RunNow) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *RunNow) Msgsize() (s int) {
 	s = 1 + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Int64Size + 2 + z.Run.Msgsize() + 2 + msgp.Int64Size + 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ScheduleGuard) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Version == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o = msgp.AppendString(o, z.ID)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			o = msgp.AppendUint64(o, z.Version)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ScheduleGuard) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			z.ID, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+		case "v":
+			z.Version, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Version")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ScheduleGuard) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.ID) + 2 + msgp.Uint64Size
 	return
 }
 

@@ -111,6 +111,8 @@ var features = append([]versionGatedFeature{
 	}},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
+	{"purging deleted schedules", format.ManagedSchedules.Level(), func(c *Command) bool { return c.Purge != nil && c.Purge.Schedules }},
+	{"managing schedules through a client", format.ManagedSchedules.Level(), func(c *Command) bool { return c.Guard != nil }},
 	{"redacting the audit log", format.AuditRedaction.Level(), func(c *Command) bool { return c.Prune != nil && c.Prune.RedactThrough != 0 }},
 	{"registering task defaults", format.TaskDefaults.Level(), func(c *Command) bool {
 		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil

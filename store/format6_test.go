@@ -11,6 +11,11 @@ import (
 func format6Records() map[string]record {
 	records := format5Records()
 
+	records["guarded-command"] = &store.Command{
+		Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "digest"}, Guard: &store.ScheduleGuard{ID: "digest", Version: 2},
+	}
+	records["schedule-purge"] = &store.Purge{Schedules: true}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level6, store.Level6
 

@@ -208,6 +208,10 @@ const SessionSlots Gate = 5
 // application defines it again within an hour. Before, only its history continued.
 const ReturningSchedules Gate = 5
 
+// ManagedSchedules lets a command require that a schedule is undeclared and unchanged, and a
+// purge erase the versions of deleted schedules. Before, only retention removed those.
+const ManagedSchedules Gate = 6
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

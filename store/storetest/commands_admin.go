@@ -91,7 +91,11 @@ func (g *Generator) pause(s *store.State) store.Command {
 	p := &store.PauseSchedule{ID: g.scheduleID()}
 	sc := s.Schedule(p.ID)
 	p.Paused = sc == nil || !sc.Paused
-	return store.Command{Kind: store.KindPauseSchedule, Pause: p}
+	c := store.Command{Kind: store.KindPauseSchedule, Pause: p}
+	if format.ManagedSchedules.Open(s) && sc != nil && g.index%4 == 0 {
+		c.Guard = &store.ScheduleGuard{ID: p.ID, Version: sc.Version}
+	}
+	return c
 }
 
 func (g *Generator) deleteSchedule(s *store.State) store.Command {

@@ -3,13 +3,15 @@ package storetest
 import (
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // deleteOrPurge generates a command that deletes finished runs, or sometimes a purge.
 func (g *Generator) deleteOrPurge(s *store.State) store.Command {
 	if g.oneIn(5) {
-		return store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: g.rng.Int64N(int64(time.Hour))}}
+		purge := &store.Purge{Delay: g.rng.Int64N(int64(time.Hour)), Schedules: format.ManagedSchedules.Open(s) && g.index%2 == 0}
+		return store.Command{Kind: store.KindPurge, Purge: purge}
 	}
 
 	c := &store.DeleteRuns{AsOf: g.index - min(g.index, uint64(g.rng.IntN(3)))}

@@ -44,7 +44,7 @@ var fieldRules = map[string]redactionRule{
 	"Queue.MaxUses": keepField, "Queue.MaxUsesPerRun": keepField,
 	"Reschedule.Queue": keepField, "Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
 
-	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField,
+	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField, "ScheduleGuard.ID": keepField,
 	"Trigger.Expr": keepField, "Trigger.Zone": keepField, "Trigger.HashKey": keepField, "Trigger.After": keepField, "Trigger.Name": keepField, "Trigger.Params": keepField,
 	"Exclusion.Expr": keepField, "Exclusion.Calendar": keepField, "Exclusion.ICS": keepDates, "Calendar.Name": keepField,
 	"PauseSchedule.ID": keepField, "DeleteSchedule.ID": keepField, "DeleteSchedule.App": keepField, "EndCanary.Schedule": keepField,
