@@ -178,7 +178,9 @@ func ownExtensions(c Client) (_ bridge.Extensions[SignalRequest, RunID, Run], ok
 		return bridge.ExtensionsOf[SignalRequest, RunID, Run](c)
 	}
 	s := local.embedded()
-	return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendRequest: s.sendRequest, AwaitReply: s.awaitReply}, true
+	return bridge.Extensions[SignalRequest, RunID, Run]{
+		Lookup: localLookup{s}, Schedules: s.scheduleService, ReadStream: s.readStream, SendRequest: s.sendRequest, AwaitReply: s.awaitReply,
+	}, true
 }
 
 // unsupportedError reports that neither c nor a client that it wraps has a feature.

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/clock"
-	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -349,19 +347,20 @@ type Schedule struct {
 	// declaration overwrites runtime edits.
 	Declared bool `json:"declared,omitzero"`
 
-	record   *store.Schedule       // read-only
-	defaults []*store.TaskDefaults // of its tasks; read-only
+	record     *store.Schedule       // read-only
+	defaults   []*store.TaskDefaults // of its tasks; read-only
+	definition json.RawMessage       // if a node has already rendered it
 }
 
 // Definition returns the active version as a JSON object in schedule file format,
-// or nil if s was not read from a [Scheduler].
+// or nil if s was not read from a [Scheduler] or [ScheduleClient].
 //
 // [Scheduler.DefineSchedule] can recreate the schedule from it in any cluster.
 // Default values are omitted unless they override the task's, so applying it to an
 // existing schedule does not reset those fields.
 func (s Schedule) Definition() json.RawMessage {
-	if s.record == nil {
-		return nil
+	if s.record == nil || s.definition != nil {
+		return slices.Clone(s.definition)
 	}
 	return reconcile.Fields(s.record, s.defaults...)
 }
@@ -406,21 +405,24 @@ func loadZoneOrUTC(name string) *time.Location {
 
 // publicSchedule must not be called while the state is locked.
 func publicSchedule(s *Scheduler, sc *store.Schedule, wall, elapsed int64) Schedule {
-	loc := loadZoneOrUTC(sc.Spec.Zone)
+	v := scheduleOfView(reconcile.View{Record: sc, Next: reconcile.NextTick(sc, wall, elapsed)})
+	v.defaults = componentsOf(s).reconciler.DefaultsOf(sc)
+	return v
+}
+
+func scheduleOfView(view reconcile.View) Schedule {
+	sc := view.Record
 	v := Schedule{
 		ID: sc.ID, Version: int(sc.Version), Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant, Trigger: publicTrigger(sc),
 		Paused: sc.Paused, Live: runIDs(sc.Live), Waiting: len(sc.Waiting), Created: timeFromNanos(sc.CreatedAt), Changed: timeFromNanos(sc.ChangedAt),
-		Declared: sc.Declared != 0, record: sc, defaults: componentsOf(s).reconciler.DefaultsOf(sc),
+		Declared: sc.Declared != 0, record: sc, definition: view.Definition,
 	}
 
 	if sc.Canary != nil {
 		v.Trial = int(sc.Canary.Version)
 	}
-	if !sc.Paused && sc.Next != 0 {
-		v.Next = timeFromNanos(sc.Next).In(loc)
-		if sc.Trigger.TickClock() == store.Elapsed {
-			v.Next = timeFromNanos(sc.Next + wall - elapsed).In(loc)
-		}
+	if view.Next != 0 {
+		v.Next = timeFromNanos(view.Next).In(loadZoneOrUTC(sc.Spec.Zone))
 	}
 	return v
 }
@@ -444,7 +446,7 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 	if err := s.check(); err != nil {
 		return err
 	}
-	return stopTicks(ctx, s, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}})
+	return componentsOf(s).reconciler.StopTicks(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}})
 }
 
 // RunNow starts a manual run of a schedule, even a paused one, subject to its
@@ -480,21 +482,5 @@ func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return stopTicks(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
-}
-
-// stopTicks commits a command that pauses or deletes a schedule. Ticks are dispatched
-// slightly early, so one may already be in flight. stopTicks then sleeps until that
-// tick is due, so that the schedule never fires after stopTicks returns.
-func stopTicks(ctx context.Context, s *Scheduler, c store.Command) error {
-	res, err := componentsOf(s).node.Replica.Propose(ctx, c)
-	if err != nil {
-		return err
-	}
-	if err := nodeerr.ResultError(res); err != nil || res.N == 0 {
-		return err
-	}
-
-	clock.Sleep(ctx, time.Duration(res.N)) // the command is committed even if ctx is done
-	return nil
+	return componentsOf(s).reconciler.StopTicks(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
 }

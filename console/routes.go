@@ -84,6 +84,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET schedules", Read, "List matching schedules by ID, with their recent ticks.", h.schedules.list),
 		newRoute("POST schedules", ChangeSchedule, "Create or update a schedule.", h.editor.upsert),
 		newRoute("GET schedules/{id}", Read, "Get a schedule with its definition.", h.schedules.get),
+		newRoute("POST schedules/batch", ChangeSchedule, "Create or replace many schedules, with an outcome for each.", h.editor.setEach),
 		newRoute("PUT schedules/{id}", ChangeSchedule, "Update fields of a schedule. Supports If-Match.", h.editor.update),
 		newRoute("DELETE schedules/{id}", ChangeSchedule, "Delete a schedule. Its existing runs continue.", h.editor.delete),
 		newRoute("POST schedules/{id}/run", Enqueue, "Run a schedule now.", h.enqueues.runSchedule),

@@ -20,7 +20,8 @@ import (
 // It is backed by an in-memory scheduler without workers, so it rejects the same calls
 // with the same errors, and applies [scheduler.Unique] and [scheduler.Debounce].
 // [scheduler.Update.Call] adds its request to the run's UnreadSignals, and then returns
-// [scheduler.ErrInvalid], since nothing would reply.
+// [scheduler.ErrInvalid], since nothing would reply. [scheduler.SchedulesOf] stores and
+// lists schedules; their manual runs are recorded, but not their ticks.
 type Client struct {
 	provider
 
@@ -43,7 +44,8 @@ type provider = bridge.Provider
 // NewClient returns a client that is closed when the test ends.
 //
 // opts may be the production options. Only their task names, queue and tenant limits,
-// payload limit and codec apply. If they name no tasks, every task is accepted.
+// payload limit, codec, zone and calendars apply. If they name no tasks, every task is
+// accepted.
 func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	tb.Helper()
 	s, err := scheduler.New(append(slices.Clip(opts), internals.EnqueueOnly())...)
@@ -62,7 +64,7 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	anyTask := slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithTasks" && o.Usual })
 	c := &Client{tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
-		Lookup: recordedLookup{internals.Lookup(s), s}, SendRequest: c.sendRequest, AwaitReply: refuseReply,
+		Lookup: recordedLookup{internals.Lookup(s), s}, Schedules: c.schedules, SendRequest: c.sendRequest, AwaitReply: refuseReply,
 	})
 	return c
 }
@@ -186,12 +188,16 @@ func (c *Client) Codec() scheduler.Codec { return c.sched.Codec() }
 
 // declareTasks makes the tasks of calls known, if c accepts every task.
 func (c *Client) declareTasks(ctx context.Context, calls ...scheduler.Call) {
-	replica := internals.Node(c.sched).Replica
 	for _, call := range calls {
-		if task := call.Task(); c.anyTask && replica.CheckTask(task) != nil {
-			open := &store.OpenSession{Node: "schedulertest", Asks: []string{task}}
-			_ = replica.Call(ctx, store.Command{Kind: store.KindOpenSession, Open: open}) // the enqueue fails too
-		}
+		c.declareTask(ctx, call.Task())
+	}
+}
+
+func (c *Client) declareTask(ctx context.Context, task string) {
+	replica := internals.Node(c.sched).Replica
+	if c.anyTask && replica.CheckTask(task) != nil {
+		open := &store.OpenSession{Node: "schedulertest", Asks: []string{task}}
+		_ = replica.Call(ctx, store.Command{Kind: store.KindOpenSession, Open: open}) // the caller's write fails too
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -14,6 +15,9 @@ import (
 // scheduler.RunID and scheduler.Run.
 type Extensions[Request, RunID, Run any] struct {
 	Lookup RunLookup[Run]
+
+	// Schedules serves scheduler.SchedulesOf.
+	Schedules func() (reconcile.Service, error)
 
 	// ReadStream serves Stream.Read. It yields the items as they are stored, without
 	// applying the codec, and errors in their public form.

@@ -62,6 +62,7 @@ type grpcConfig struct {
 	acceptTokens              []string
 	certFile, keyFile, caFile string
 	insecure                  bool
+	allowSchedules            bool
 }
 
 type backupConfig struct {
@@ -121,6 +122,8 @@ func LoadConfig(env *Env) (*Config, error) {
 			keyFile:      env.Get("GRPC_TLS_KEY"),
 			caFile:       env.Get("GRPC_TLS_CA"),
 			insecure:     env.flag("GRPC_INSECURE"),
+
+			allowSchedules: env.flag("GRPC_ALLOW_SCHEDULES"),
 		},
 		backup: backupConfig{
 			url:           env.Get("BACKUP_URL"),

@@ -152,6 +152,9 @@ func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (
 	if cfg.insecure {
 		access = append(access, remote.Insecure())
 	}
+	if cfg.allowSchedules {
+		access = append(access, remote.AllowSchedules())
+	}
 	if sites.accept {
 		access = append(access, remote.AcceptSites(sites.schedules))
 	}

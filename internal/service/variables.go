@@ -47,6 +47,7 @@ var Variables = []Variable{
 	{"GRPC_TLS_CERT", "PEM `file` with the node's certificate"},
 	{"GRPC_TLS_KEY", "PEM `file` with the node's key"},
 	{"GRPC_TLS_CA", "PEM `file` with the CA that a worker or site trusts"},
+	{"GRPC_ALLOW_SCHEDULES", "let clients and handlers on workers manage undeclared schedules"},
 	{"GRPC_INSECURE", "accept workers from other machines without TLS"},
 	{"BACKUP_DIR", "`directory` for local backups"},
 	{"BACKUP_INTERVAL", "`time` between local backups (default 1h)"},

@@ -60,7 +60,8 @@ func NewClient(cfg Config) (*Client, error) {
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
-		Lookup: lookupClient{nodes}, ReadStream: c.readStream, SendRequest: c.sendUpdate, AwaitReply: c.awaitReply,
+		Lookup: lookupClient{nodes}, Schedules: schedulesClient{nodes}.open,
+		ReadStream: c.readStream, SendRequest: c.sendUpdate, AwaitReply: c.awaitReply,
 	})
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))

@@ -50,11 +50,11 @@ func encodeDeclarations(d *reconcile.WorkerDeclarations) (*pb.DeclareRequest, er
 		req.Files = append(req.Files, &pb.ScheduleFile{Name: f.Name, Data: f.Data})
 	}
 	for _, def := range d.Schedules {
-		command, err := store.EncodeCommand(store.Command{Kind: store.KindPutSchedule, Schedule: &def.PutSchedule})
+		record, err := encodeSchedule(def)
 		if err != nil {
 			return nil, fmt.Errorf("schedule %q: %w", def.Schedule.ID, err)
 		}
-		req.Schedules = append(req.Schedules, &pb.ScheduleRecord{Command: command, ByName: uint32(def.ByName)})
+		req.Schedules = append(req.Schedules, record)
 	}
 	for name, q := range d.Queues {
 		data, err := root.EncodeQueue(q)
@@ -198,6 +198,11 @@ func readDeclarations(q *pb.DeclareRequest) (*reconcile.WorkerDeclarations, erro
 		d.Queues[name] = queue
 	}
 	return d, nil
+}
+
+func encodeSchedule(d *reconcile.ScheduleDefinition) (*pb.ScheduleRecord, error) {
+	command, err := store.EncodeCommand(store.Command{Kind: store.KindPutSchedule, Schedule: &d.PutSchedule})
+	return &pb.ScheduleRecord{Command: command, ByName: uint32(d.ByName)}, err
 }
 
 func readSchedule(record *pb.ScheduleRecord) (*reconcile.ScheduleDefinition, error) {

@@ -44,6 +44,7 @@ var wireErrors = []struct {
 	{scheduler.ErrRunEnded, runEnded, codes.FailedPrecondition},
 	{scheduler.ErrConflict, "conflict", codes.FailedPrecondition},
 	{scheduler.ErrCorrupt, "corrupt", codes.DataLoss},
+	{scheduler.ErrTriggerUnavailable, "trigger_unavailable", codes.FailedPrecondition},
 }
 
 const (

@@ -40,6 +40,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	}
 	pb.RegisterWorkersServer(to, workersServer{service: svc})
 	pb.RegisterDeclarationsServer(to, declarationsServer{service: svc})
+	pb.RegisterSchedulesServer(to, schedulesServer{service: svc})
 	pb.RegisterSitesServer(to, sitesServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
@@ -53,9 +54,12 @@ type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
-	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; Streams service: AppendItems, ReadStream; Declarations service: Declare
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; Streams service: AppendItems, ReadStream; Declarations service: Declare; and those of [AllowSchedules]
 	Worker string   // worker name; "" for a client
 	Tasks  []string // tasks that the worker executes, or that the request enqueues or schedules
+
+	// The schedule's ID, and the tenant and queue of its runs; see [AllowSchedules].
+	Schedule, Tenant, Queue string
 }
 
 // Authorize calls f for each request, for example to check the certificate from
@@ -81,6 +85,7 @@ type service struct {
 	node                  *node.Node
 	authorize             func(ctx context.Context, a Access) error      // nil allows all
 	authorizeDeclarations func(ctx context.Context, d Declaration) error // nil allows all, unless authorize is set
+	allowSchedules        bool
 	insecure              bool
 	hub                   *site.Hub // nil unless sites are accepted
 	tokens                tokenVerifier

@@ -846,6 +846,22 @@ export type Schedule = {
   zone?: string;
 };
 
+export type ScheduleBatchRequest = {
+  schedules: Array<Fields>;
+};
+
+export type ScheduleBatchResult = {
+  id: string;
+  outcome: string;
+  problem?: Problem;
+};
+
+export type ScheduleBatchResults = {
+  failed: number;
+  results: Array<ScheduleBatchResult>;
+  warnings?: Array<Warning>;
+};
+
 export type ScheduleBulkOptions = {
   count?: number;
   note?: string;

@@ -28,6 +28,8 @@ type ScheduleDefinition struct {
 	steps        *WorkflowDefinition // set if this definition specifies steps
 	entrySum     uint64              // of its entry in an authoritative file; see [Config.entryDigest]
 
+	guard *store.ScheduleGuard // set by a [Manager]
+
 	// ByName is nonzero until the task's defaults are applied; see [Config.Complete].
 	ByName store.ByName
 	// rebuild returns the definition with the current defaults of its tasks. It may be nil.

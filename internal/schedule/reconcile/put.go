@@ -35,7 +35,7 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	}
 	put.Schedule = d.scheduleToStore(r.stored(d.Schedule.ID))
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
-		return r.putCustom(ctx, &put, cmp.Or(d.Timeout, triggereval.Timeout))
+		return r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
 
 	var env trigger.CompileDependencies
@@ -62,7 +62,7 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 
 	wall, elapsed := r.node.Replica.Now()
 	put.Next = rule.Next(selectClock(put.Schedule.Trigger.TickClock(), wall, elapsed))
-	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
+	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put, Guard: d.guard})
 	if err == nil && put.Next == 0 && !put.Again(old) { // not an error: code may declare a finished schedule
 		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
 	}
@@ -101,7 +101,7 @@ func (r *Reconciler) checkStepsSupported(ctx context.Context, d *ScheduleDefinit
 
 // putCustom implements Put for a schedule with a custom trigger. It avoids calling
 // the trigger if the stored next tick is still valid.
-func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, timeout time.Duration) error {
+func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, guard *store.ScheduleGuard, timeout time.Duration) error {
 	var old *store.Schedule
 	r.node.Replica.View(func(st *store.State) {
 		old, put.Calendars = st.Schedule(put.Schedule.ID), st.CalendarsOf(&put.Schedule)
@@ -109,7 +109,7 @@ func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, time
 	if put.Again(old) || put.Canary == nil && old != nil && store.KeepsTick(old, &put.Schedule) {
 		keepTick := *put
 		keepTick.Keep = true
-		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &keepTick})
+		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &keepTick, Guard: guard})
 		if put.Only != 0 || !errors.Is(err, store.ErrConflict) { // after a concurrent change, recompute the tick
 			return err
 		}
@@ -123,7 +123,7 @@ func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, time
 		}
 		put.Next = next
 	}
-	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put})
+	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put, Guard: guard})
 }
 
 // Change updates or creates a schedule from a JSON object of schedule file fields.

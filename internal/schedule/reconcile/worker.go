@@ -117,14 +117,22 @@ func (r *Reconciler) NewWorkerRequest(ctx context.Context, ses *store.Session, w
 	return q, nil
 }
 
-// readSent returns a definition with only those fields of sent that a declaration can set.
-func (c *Config) readSent(sent *ScheduleDefinition) (*ScheduleDefinition, error) {
-	d := &ScheduleDefinition{ByName: sent.ByName, ZoneResolved: true}
+// settableCopy returns a definition with only those fields of sent that a client can set.
+func settableCopy(sent *ScheduleDefinition) *ScheduleDefinition {
+	d := &ScheduleDefinition{ByName: sent.ByName, ZoneResolved: sent.ZoneResolved, ICSFiles: sent.ICSFiles}
 	d.Schedule, d.Note = definitionOf(&sent.Schedule), sent.Note
-	d.Schedule.Spec, d.Schedule.App, d.Schedule.Gen = d.Schedule.Spec.Copy(), c.App, c.Generation
+	d.Schedule.Spec = d.Schedule.Spec.Copy()
 	if canary := sent.Canary; canary != nil {
 		d.Canary = &store.Canary{Share: canary.Share, Allowed: canary.Allowed, MaxTook: canary.MaxTook, Need: canary.Need}
 	}
+	return d
+}
+
+// readSent validates a definition that a worker declares, and marks it as the application's.
+func (c *Config) readSent(sent *ScheduleDefinition) (*ScheduleDefinition, error) {
+	d := settableCopy(sent)
+	d.ZoneResolved = true
+	d.Schedule.App, d.Schedule.Gen = c.App, c.Generation
 	if err := d.Check(); err != nil {
 		return d, err
 	}

@@ -516,6 +516,64 @@ class RescheduleRequest(_Message):
 class RescheduleResponse(_Message):
     def __init__(self) -> None: ...
 
+class EditSchedulesRequest(_Message):
+    action: _b.str
+    edits: _abc.MutableSequence[ScheduleEdit]
+    def __init__(self, *, action: _b.str = ..., edits: _abc.Iterable[ScheduleEdit] = ...) -> None: ...
+
+class ScheduleEdit(_Message):
+    id: _b.str
+    fields: _b.bytes
+    run: _b.bytes
+    record: ScheduleRecord
+    zone_resolved: _b.bool
+    def __init__(self, *, id: _b.str = ..., fields: _b.bytes = ..., run: _b.bytes = ..., record: ScheduleRecord = ..., zone_resolved: _b.bool = ...) -> None: ...
+
+class EditSchedulesResponse(_Message):
+    results: _abc.MutableSequence[ScheduleResult]
+    def __init__(self, *, results: _abc.Iterable[ScheduleResult] = ...) -> None: ...
+
+class ScheduleResult(_Message):
+    outcome: _b.str
+    code: _b.int
+    message: _b.str
+    fault: Fault
+    field: _b.str
+    def __init__(self, *, outcome: _b.str = ..., code: _b.int = ..., message: _b.str = ..., fault: Fault = ..., field: _b.str = ...) -> None: ...
+
+class ReadSchedulesRequest(_Message):
+    id: _b.str
+    tenants: _abc.MutableSequence[_b.str]
+    tasks: _abc.MutableSequence[_b.str]
+    queues: _abc.MutableSequence[_b.str]
+    prefix: _b.str
+    text: _b.str
+    by_paused: _b.bool
+    paused: _b.bool
+    failing: _b.bool
+    after: _b.str
+    limit: _b.int
+    records: _b.bool
+    def __init__(self, *, id: _b.str = ..., tenants: _abc.Iterable[_b.str] = ..., tasks: _abc.Iterable[_b.str] = ..., queues: _abc.Iterable[_b.str] = ..., prefix: _b.str = ..., text: _b.str = ..., by_paused: _b.bool = ..., paused: _b.bool = ..., failing: _b.bool = ..., after: _b.str = ..., limit: _b.int = ..., records: _b.bool = ...) -> None: ...
+
+class ReadSchedulesResponse(_Message):
+    schedules: _abc.MutableSequence[ScheduleInfo]
+    more: _b.bool
+    def __init__(self, *, schedules: _abc.Iterable[ScheduleInfo] = ..., more: _b.bool = ...) -> None: ...
+
+class ScheduleInfo(_Message):
+    id: _b.str
+    version: _b.int
+    task: _b.str
+    queue: _b.str
+    tenant: _b.str
+    paused: _b.bool
+    declared: _b.bool
+    next: _b.int
+    definition: _b.bytes
+    record: _b.bytes
+    def __init__(self, *, id: _b.str = ..., version: _b.int = ..., task: _b.str = ..., queue: _b.str = ..., tenant: _b.str = ..., paused: _b.bool = ..., declared: _b.bool = ..., next: _b.int = ..., definition: _b.bytes = ..., record: _b.bytes = ...) -> None: ...
+
 class Status(_Message):
     details: _abc.MutableSequence[StatusDetail]
     def __init__(self, *, details: _abc.Iterable[StatusDetail] = ...) -> None: ...

@@ -5331,6 +5331,555 @@ func (*RescheduleResponse) Descriptor() ([]byte, []int) {
 	return file_workers_proto_rawDescGZIP(), []int{73}
 }
 
+type EditSchedulesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Action        string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"` // Set, Pause, Resume, Run or Delete
+	Edits         []*ScheduleEdit        `protobuf:"bytes,2,rep,name=edits,proto3" json:"edits,omitempty"`   // at most 1,000; those of one ID apply in order
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EditSchedulesRequest) Reset() {
+	*x = EditSchedulesRequest{}
+	mi := &file_workers_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EditSchedulesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EditSchedulesRequest) ProtoMessage() {}
+
+func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EditSchedulesRequest.ProtoReflect.Descriptor instead.
+func (*EditSchedulesRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *EditSchedulesRequest) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *EditSchedulesRequest) GetEdits() []*ScheduleEdit {
+	if x != nil {
+		return x.Edits
+	}
+	return nil
+}
+
+type ScheduleEdit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Fields        []byte                 `protobuf:"bytes,2,opt,name=fields,proto3" json:"fields,omitempty"`                                  // Set: the whole definition, as a JSON schedule file entry
+	Run           []byte                 `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`                                        // Run: the version 7 UUID of the new run
+	Record        *ScheduleRecord        `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`                                  // Set, in place of fields; Go clients only
+	ZoneResolved  bool                   `protobuf:"varint,5,opt,name=zone_resolved,json=zoneResolved,proto3" json:"zone_resolved,omitempty"` // the node's default zone does not apply to record
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleEdit) Reset() {
+	*x = ScheduleEdit{}
+	mi := &file_workers_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleEdit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleEdit) ProtoMessage() {}
+
+func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleEdit.ProtoReflect.Descriptor instead.
+func (*ScheduleEdit) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *ScheduleEdit) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ScheduleEdit) GetFields() []byte {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *ScheduleEdit) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *ScheduleEdit) GetRecord() *ScheduleRecord {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *ScheduleEdit) GetZoneResolved() bool {
+	if x != nil {
+		return x.ZoneResolved
+	}
+	return false
+}
+
+type EditSchedulesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*ScheduleResult      `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // one for each edit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EditSchedulesResponse) Reset() {
+	*x = EditSchedulesResponse{}
+	mi := &file_workers_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EditSchedulesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EditSchedulesResponse) ProtoMessage() {}
+
+func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EditSchedulesResponse.ProtoReflect.Descriptor instead.
+func (*EditSchedulesResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type ScheduleResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Outcome       string                 `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"` // of Set: created, updated, unchanged or failed
+	Code          uint32                 `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`      // gRPC status code; 0 is success
+	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Fault         *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
+	Field         string                 `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"` // the invalid field of the definition, such as cron or zone
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleResult) Reset() {
+	*x = ScheduleResult{}
+	mi := &file_workers_proto_msgTypes[77]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleResult) ProtoMessage() {}
+
+func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[77]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleResult.ProtoReflect.Descriptor instead.
+func (*ScheduleResult) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{77}
+}
+
+func (x *ScheduleResult) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *ScheduleResult) GetCode() uint32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *ScheduleResult) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ScheduleResult) GetFault() *Fault {
+	if x != nil {
+		return x.Fault
+	}
+	return nil
+}
+
+func (x *ScheduleResult) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+// ReadSchedulesRequest names one schedule, or else filters all. Empty fields match everything.
+type ReadSchedulesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // fails with the Fault "not_found" if it does not exist
+	Tenants       []string               `protobuf:"bytes,2,rep,name=tenants,proto3" json:"tenants,omitempty"`
+	Tasks         []string               `protobuf:"bytes,3,rep,name=tasks,proto3" json:"tasks,omitempty"`
+	Queues        []string               `protobuf:"bytes,4,rep,name=queues,proto3" json:"queues,omitempty"`
+	Prefix        string                 `protobuf:"bytes,5,opt,name=prefix,proto3" json:"prefix,omitempty"`                      // of the ID
+	Text          string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`                          // substring of the ID or task, ignoring case
+	ByPaused      bool                   `protobuf:"varint,7,opt,name=by_paused,json=byPaused,proto3" json:"by_paused,omitempty"` // compare paused
+	Paused        bool                   `protobuf:"varint,8,opt,name=paused,proto3" json:"paused,omitempty"`
+	Failing       bool                   `protobuf:"varint,9,opt,name=failing,proto3" json:"failing,omitempty"`
+	After         string                 `protobuf:"bytes,10,opt,name=after,proto3" json:"after,omitempty"` // only greater IDs
+	Limit         uint32                 `protobuf:"varint,11,opt,name=limit,proto3" json:"limit,omitempty"`
+	Records       bool                   `protobuf:"varint,12,opt,name=records,proto3" json:"records,omitempty"` // Go clients only
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadSchedulesRequest) Reset() {
+	*x = ReadSchedulesRequest{}
+	mi := &file_workers_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadSchedulesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadSchedulesRequest) ProtoMessage() {}
+
+func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadSchedulesRequest.ProtoReflect.Descriptor instead.
+func (*ReadSchedulesRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *ReadSchedulesRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ReadSchedulesRequest) GetTenants() []string {
+	if x != nil {
+		return x.Tenants
+	}
+	return nil
+}
+
+func (x *ReadSchedulesRequest) GetTasks() []string {
+	if x != nil {
+		return x.Tasks
+	}
+	return nil
+}
+
+func (x *ReadSchedulesRequest) GetQueues() []string {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *ReadSchedulesRequest) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *ReadSchedulesRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *ReadSchedulesRequest) GetByPaused() bool {
+	if x != nil {
+		return x.ByPaused
+	}
+	return false
+}
+
+func (x *ReadSchedulesRequest) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *ReadSchedulesRequest) GetFailing() bool {
+	if x != nil {
+		return x.Failing
+	}
+	return false
+}
+
+func (x *ReadSchedulesRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *ReadSchedulesRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *ReadSchedulesRequest) GetRecords() bool {
+	if x != nil {
+		return x.Records
+	}
+	return false
+}
+
+type ReadSchedulesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Schedules     []*ScheduleInfo        `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"` // sorted by ID
+	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`          // the page is full: continue after its last ID
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadSchedulesResponse) Reset() {
+	*x = ReadSchedulesResponse{}
+	mi := &file_workers_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadSchedulesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadSchedulesResponse) ProtoMessage() {}
+
+func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadSchedulesResponse.ProtoReflect.Descriptor instead.
+func (*ReadSchedulesResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *ReadSchedulesResponse) GetSchedules() []*ScheduleInfo {
+	if x != nil {
+		return x.Schedules
+	}
+	return nil
+}
+
+func (x *ReadSchedulesResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+type ScheduleInfo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	Task          string                 `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`
+	Queue         string                 `protobuf:"bytes,4,opt,name=queue,proto3" json:"queue,omitempty"`
+	Tenant        string                 `protobuf:"bytes,5,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Paused        bool                   `protobuf:"varint,6,opt,name=paused,proto3" json:"paused,omitempty"`
+	Declared      bool                   `protobuf:"varint,7,opt,name=declared,proto3" json:"declared,omitempty"`
+	Next          int64                  `protobuf:"varint,8,opt,name=next,proto3" json:"next,omitempty"`            // Unix ns of the next tick; 0 if there is none or it is paused
+	Definition    []byte                 `protobuf:"bytes,9,opt,name=definition,proto3" json:"definition,omitempty"` // a JSON schedule file entry
+	Record        []byte                 `protobuf:"bytes,10,opt,name=record,proto3" json:"record,omitempty"`        // if records is set
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleInfo) Reset() {
+	*x = ScheduleInfo{}
+	mi := &file_workers_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleInfo) ProtoMessage() {}
+
+func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
+func (*ScheduleInfo) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *ScheduleInfo) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *ScheduleInfo) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *ScheduleInfo) GetDeclared() bool {
+	if x != nil {
+		return x.Declared
+	}
+	return false
+}
+
+func (x *ScheduleInfo) GetNext() int64 {
+	if x != nil {
+		return x.Next
+	}
+	return 0
+}
+
+func (x *ScheduleInfo) GetDefinition() []byte {
+	if x != nil {
+		return x.Definition
+	}
+	return nil
+}
+
+func (x *ScheduleInfo) GetRecord() []byte {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
 var File_workers_proto protoreflect.FileDescriptor
 
 const file_workers_proto_rawDesc = "" +
@@ -5754,7 +6303,55 @@ const file_workers_proto_rawDesc = "" +
 	"\x06merged\x18\x03 \x01(\bR\x06merged\"-\n" +
 	"\x11RescheduleRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"\x14\n" +
-	"\x12RescheduleResponse2\xad\x04\n" +
+	"\x12RescheduleResponse\"a\n" +
+	"\x14EditSchedulesRequest\x12\x16\n" +
+	"\x06action\x18\x01 \x01(\tR\x06action\x121\n" +
+	"\x05edits\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleEditR\x05edits\"\xa4\x01\n" +
+	"\fScheduleEdit\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06fields\x18\x02 \x01(\fR\x06fields\x12\x10\n" +
+	"\x03run\x18\x03 \x01(\fR\x03run\x125\n" +
+	"\x06record\x18\x04 \x01(\v2\x1d.escapement.v1.ScheduleRecordR\x06record\x12#\n" +
+	"\rzone_resolved\x18\x05 \x01(\bR\fzoneResolved\"P\n" +
+	"\x15EditSchedulesResponse\x127\n" +
+	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\x9a\x01\n" +
+	"\x0eScheduleResult\x12\x18\n" +
+	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12*\n" +
+	"\x05fault\x18\x04 \x01(\v2\x14.escapement.v1.FaultR\x05fault\x12\x14\n" +
+	"\x05field\x18\x05 \x01(\tR\x05field\"\xaf\x02\n" +
+	"\x14ReadSchedulesRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\atenants\x18\x02 \x03(\tR\atenants\x12\x14\n" +
+	"\x05tasks\x18\x03 \x03(\tR\x05tasks\x12\x16\n" +
+	"\x06queues\x18\x04 \x03(\tR\x06queues\x12\x16\n" +
+	"\x06prefix\x18\x05 \x01(\tR\x06prefix\x12\x12\n" +
+	"\x04text\x18\x06 \x01(\tR\x04text\x12\x1b\n" +
+	"\tby_paused\x18\a \x01(\bR\bbyPaused\x12\x16\n" +
+	"\x06paused\x18\b \x01(\bR\x06paused\x12\x18\n" +
+	"\afailing\x18\t \x01(\bR\afailing\x12\x14\n" +
+	"\x05after\x18\n" +
+	" \x01(\tR\x05after\x12\x14\n" +
+	"\x05limit\x18\v \x01(\rR\x05limit\x12\x18\n" +
+	"\arecords\x18\f \x01(\bR\arecords\"f\n" +
+	"\x15ReadSchedulesResponse\x129\n" +
+	"\tschedules\x18\x01 \x03(\v2\x1b.escapement.v1.ScheduleInfoR\tschedules\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xfa\x01\n" +
+	"\fScheduleInfo\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x12\n" +
+	"\x04task\x18\x03 \x01(\tR\x04task\x12\x14\n" +
+	"\x05queue\x18\x04 \x01(\tR\x05queue\x12\x16\n" +
+	"\x06tenant\x18\x05 \x01(\tR\x06tenant\x12\x16\n" +
+	"\x06paused\x18\x06 \x01(\bR\x06paused\x12\x1a\n" +
+	"\bdeclared\x18\a \x01(\bR\bdeclared\x12\x12\n" +
+	"\x04next\x18\b \x01(\x03R\x04next\x12\x1e\n" +
+	"\n" +
+	"definition\x18\t \x01(\fR\n" +
+	"definition\x12\x16\n" +
+	"\x06record\x18\n" +
+	" \x01(\fR\x06record2\xad\x04\n" +
 	"\aWorkers\x12?\n" +
 	"\x04Open\x12\x1a.escapement.v1.OpenRequest\x1a\x1b.escapement.v1.OpenResponse\x12@\n" +
 	"\x04Work\x12\x19.escapement.v1.FromWorker\x1a\x19.escapement.v1.FromLeader(\x010\x01\x12E\n" +
@@ -5775,7 +6372,10 @@ const file_workers_proto_rawDesc = "" +
 	"\x04List\x12\x1a.escapement.v1.ListRequest\x1a\x1b.escapement.v1.ListResponse\x12B\n" +
 	"\x06Cancel\x12\x19.escapement.v1.RunRequest\x1a\x1d.escapement.v1.CancelResponse\x12E\n" +
 	"\x06Signal\x12\x1c.escapement.v1.SignalRequest\x1a\x1d.escapement.v1.SignalResponse\x12A\n" +
-	"\x04Logs\x12\x1a.escapement.v1.LogsRequest\x1a\x1b.escapement.v1.LogsResponse0\x012_\n" +
+	"\x04Logs\x12\x1a.escapement.v1.LogsRequest\x1a\x1b.escapement.v1.LogsResponse0\x012\xc3\x01\n" +
+	"\tSchedules\x12Z\n" +
+	"\rEditSchedules\x12#.escapement.v1.EditSchedulesRequest\x1a$.escapement.v1.EditSchedulesResponse\x12Z\n" +
+	"\rReadSchedules\x12#.escapement.v1.ReadSchedulesRequest\x1a$.escapement.v1.ReadSchedulesResponse2_\n" +
 	"\n" +
 	"RunUpdates\x12Q\n" +
 	"\n" +
@@ -5808,104 +6408,111 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_workers_proto_goTypes = []any{
-	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
-	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
-	(Report_Outcome)(0),         // 2: escapement.v1.Report.Outcome
-	(*AppendItemsRequest)(nil),  // 3: escapement.v1.AppendItemsRequest
-	(*AppendItemsResponse)(nil), // 4: escapement.v1.AppendItemsResponse
-	(*ReadStreamRequest)(nil),   // 5: escapement.v1.ReadStreamRequest
-	(*ReadStreamResponse)(nil),  // 6: escapement.v1.ReadStreamResponse
-	(*StreamItem)(nil),          // 7: escapement.v1.StreamItem
-	(*SyncSiteRequest)(nil),     // 8: escapement.v1.SyncSiteRequest
-	(*SyncSiteResponse)(nil),    // 9: escapement.v1.SyncSiteResponse
-	(*OpenSiteRequest)(nil),     // 10: escapement.v1.OpenSiteRequest
-	(*OpenSiteResponse)(nil),    // 11: escapement.v1.OpenSiteResponse
-	(*OpenRequest)(nil),         // 12: escapement.v1.OpenRequest
-	(*ProcessExit)(nil),         // 13: escapement.v1.ProcessExit
-	(*OpenResponse)(nil),        // 14: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),  // 15: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil), // 16: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),      // 17: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),        // 18: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),      // 19: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),     // 20: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),          // 21: escapement.v1.FromWorker
-	(*FromLeader)(nil),          // 22: escapement.v1.FromLeader
-	(*Fragment)(nil),            // 23: escapement.v1.Fragment
-	(*Attach)(nil),              // 24: escapement.v1.Attach
-	(*Credit)(nil),              // 25: escapement.v1.Credit
-	(*Ping)(nil),                // 26: escapement.v1.Ping
-	(*Said)(nil),                // 27: escapement.v1.Said
-	(*Retire)(nil),              // 28: escapement.v1.Retire
-	(*Attached)(nil),            // 29: escapement.v1.Attached
-	(*Refused)(nil),             // 30: escapement.v1.Refused
-	(*Assign)(nil),              // 31: escapement.v1.Assign
-	(*Assignment)(nil),          // 32: escapement.v1.Assignment
-	(*Cancel)(nil),              // 33: escapement.v1.Cancel
-	(*Pong)(nil),                // 34: escapement.v1.Pong
-	(*Retired)(nil),             // 35: escapement.v1.Retired
-	(*Lease)(nil),               // 36: escapement.v1.Lease
-	(*Ended)(nil),               // 37: escapement.v1.Ended
-	(*Report)(nil),              // 38: escapement.v1.Report
-	(*ReportRequest)(nil),       // 39: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),      // 40: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),   // 41: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),  // 42: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),          // 43: escapement.v1.SayRequest
-	(*Speech)(nil),              // 44: escapement.v1.Speech
-	(*Line)(nil),                // 45: escapement.v1.Line
-	(*SayResponse)(nil),         // 46: escapement.v1.SayResponse
-	(*WaitRequest)(nil),         // 47: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),        // 48: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),        // 49: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),       // 50: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),        // 51: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),       // 52: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),      // 53: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),            // 54: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),     // 55: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),          // 56: escapement.v1.RunRequest
-	(*RunResponse)(nil),         // 57: escapement.v1.RunResponse
-	(*FindRequest)(nil),         // 58: escapement.v1.FindRequest
-	(*FindResponse)(nil),        // 59: escapement.v1.FindResponse
-	(*WatchRequest)(nil),        // 60: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),       // 61: escapement.v1.WatchResponse
-	(*ListRequest)(nil),         // 62: escapement.v1.ListRequest
-	(*ListResponse)(nil),        // 63: escapement.v1.ListResponse
-	(*CancelResponse)(nil),      // 64: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),       // 65: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),      // 66: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),      // 67: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),      // 68: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),   // 69: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),  // 70: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),         // 71: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 72: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 73: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 74: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 75: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 76: escapement.v1.RescheduleResponse
-	nil,                         // 77: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 78: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 79: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 80: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 81: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 82: escapement.v1.Assignment.MetaEntry
-	nil,                         // 83: escapement.v1.Assignment.UsesEntry
+	(Refused_Why)(0),              // 0: escapement.v1.Refused.Why
+	(Ended_Why)(0),                // 1: escapement.v1.Ended.Why
+	(Report_Outcome)(0),           // 2: escapement.v1.Report.Outcome
+	(*AppendItemsRequest)(nil),    // 3: escapement.v1.AppendItemsRequest
+	(*AppendItemsResponse)(nil),   // 4: escapement.v1.AppendItemsResponse
+	(*ReadStreamRequest)(nil),     // 5: escapement.v1.ReadStreamRequest
+	(*ReadStreamResponse)(nil),    // 6: escapement.v1.ReadStreamResponse
+	(*StreamItem)(nil),            // 7: escapement.v1.StreamItem
+	(*SyncSiteRequest)(nil),       // 8: escapement.v1.SyncSiteRequest
+	(*SyncSiteResponse)(nil),      // 9: escapement.v1.SyncSiteResponse
+	(*OpenSiteRequest)(nil),       // 10: escapement.v1.OpenSiteRequest
+	(*OpenSiteResponse)(nil),      // 11: escapement.v1.OpenSiteResponse
+	(*OpenRequest)(nil),           // 12: escapement.v1.OpenRequest
+	(*ProcessExit)(nil),           // 13: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),          // 14: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),    // 15: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil),   // 16: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),        // 17: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),          // 18: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),        // 19: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),       // 20: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),            // 21: escapement.v1.FromWorker
+	(*FromLeader)(nil),            // 22: escapement.v1.FromLeader
+	(*Fragment)(nil),              // 23: escapement.v1.Fragment
+	(*Attach)(nil),                // 24: escapement.v1.Attach
+	(*Credit)(nil),                // 25: escapement.v1.Credit
+	(*Ping)(nil),                  // 26: escapement.v1.Ping
+	(*Said)(nil),                  // 27: escapement.v1.Said
+	(*Retire)(nil),                // 28: escapement.v1.Retire
+	(*Attached)(nil),              // 29: escapement.v1.Attached
+	(*Refused)(nil),               // 30: escapement.v1.Refused
+	(*Assign)(nil),                // 31: escapement.v1.Assign
+	(*Assignment)(nil),            // 32: escapement.v1.Assignment
+	(*Cancel)(nil),                // 33: escapement.v1.Cancel
+	(*Pong)(nil),                  // 34: escapement.v1.Pong
+	(*Retired)(nil),               // 35: escapement.v1.Retired
+	(*Lease)(nil),                 // 36: escapement.v1.Lease
+	(*Ended)(nil),                 // 37: escapement.v1.Ended
+	(*Report)(nil),                // 38: escapement.v1.Report
+	(*ReportRequest)(nil),         // 39: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),        // 40: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),     // 41: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),    // 42: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),            // 43: escapement.v1.SayRequest
+	(*Speech)(nil),                // 44: escapement.v1.Speech
+	(*Line)(nil),                  // 45: escapement.v1.Line
+	(*SayResponse)(nil),           // 46: escapement.v1.SayResponse
+	(*WaitRequest)(nil),           // 47: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),          // 48: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),          // 49: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),         // 50: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),          // 51: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),         // 52: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),        // 53: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),              // 54: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),       // 55: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),            // 56: escapement.v1.RunRequest
+	(*RunResponse)(nil),           // 57: escapement.v1.RunResponse
+	(*FindRequest)(nil),           // 58: escapement.v1.FindRequest
+	(*FindResponse)(nil),          // 59: escapement.v1.FindResponse
+	(*WatchRequest)(nil),          // 60: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),         // 61: escapement.v1.WatchResponse
+	(*ListRequest)(nil),           // 62: escapement.v1.ListRequest
+	(*ListResponse)(nil),          // 63: escapement.v1.ListResponse
+	(*CancelResponse)(nil),        // 64: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),         // 65: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),        // 66: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),        // 67: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),        // 68: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),     // 69: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),    // 70: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),           // 71: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),          // 72: escapement.v1.LogsResponse
+	(*Fault)(nil),                 // 73: escapement.v1.Fault
+	(*ExistingRun)(nil),           // 74: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),     // 75: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),    // 76: escapement.v1.RescheduleResponse
+	(*EditSchedulesRequest)(nil),  // 77: escapement.v1.EditSchedulesRequest
+	(*ScheduleEdit)(nil),          // 78: escapement.v1.ScheduleEdit
+	(*EditSchedulesResponse)(nil), // 79: escapement.v1.EditSchedulesResponse
+	(*ScheduleResult)(nil),        // 80: escapement.v1.ScheduleResult
+	(*ReadSchedulesRequest)(nil),  // 81: escapement.v1.ReadSchedulesRequest
+	(*ReadSchedulesResponse)(nil), // 82: escapement.v1.ReadSchedulesResponse
+	(*ScheduleInfo)(nil),          // 83: escapement.v1.ScheduleInfo
+	nil,                           // 84: escapement.v1.OpenRequest.LabelsEntry
+	nil,                           // 85: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                           // 86: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                           // 87: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                           // 88: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                           // 89: escapement.v1.Assignment.MetaEntry
+	nil,                           // 90: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
 	12, // 1: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	77, // 2: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	78, // 3: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	79, // 4: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	84, // 2: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	85, // 3: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	86, // 4: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
 	13, // 5: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	80, // 6: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	87, // 6: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
 	18, // 7: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
 	19, // 8: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	81, // 9: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	88, // 9: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
 	24, // 10: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	25, // 11: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	26, // 12: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -5923,8 +6530,8 @@ var file_workers_proto_depIdxs = []int32{
 	37, // 24: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 25: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	32, // 26: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	82, // 27: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	83, // 28: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	89, // 27: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	90, // 28: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
 	37, // 29: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 30: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 31: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
@@ -5936,63 +6543,72 @@ var file_workers_proto_depIdxs = []int32{
 	60, // 37: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
 	66, // 38: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
 	44, // 39: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	12, // 40: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	21, // 41: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	39, // 42: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	41, // 43: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	43, // 44: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	47, // 45: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	49, // 46: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	51, // 47: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	15, // 48: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	17, // 49: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	53, // 50: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	56, // 51: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	56, // 52: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	62, // 53: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	56, // 54: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	65, // 55: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	71, // 56: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	75, // 57: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 58: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 59: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	58, // 60: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	60, // 61: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	65, // 62: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	69, // 63: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	10, // 64: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	8,  // 65: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
-	14, // 66: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	22, // 67: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	40, // 68: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	42, // 69: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	46, // 70: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	48, // 71: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	50, // 72: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	52, // 73: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	16, // 74: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	20, // 75: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	55, // 76: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	57, // 77: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	57, // 78: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	63, // 79: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	64, // 80: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	67, // 81: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	72, // 82: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	76, // 83: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 84: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 85: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	59, // 86: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	61, // 87: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	68, // 88: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	70, // 89: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	11, // 90: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	9,  // 91: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
-	66, // [66:92] is the sub-list for method output_type
-	40, // [40:66] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	78, // 40: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
+	19, // 41: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
+	80, // 42: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
+	73, // 43: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
+	83, // 44: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
+	12, // 45: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	21, // 46: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	39, // 47: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	41, // 48: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	43, // 49: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	47, // 50: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	49, // 51: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	51, // 52: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	15, // 53: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	17, // 54: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	53, // 55: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	56, // 56: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	56, // 57: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	62, // 58: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	56, // 59: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	65, // 60: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	71, // 61: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	77, // 62: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
+	81, // 63: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
+	75, // 64: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 65: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 66: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	58, // 67: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	60, // 68: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	65, // 69: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	69, // 70: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	10, // 71: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	8,  // 72: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	14, // 73: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	22, // 74: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	40, // 75: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	42, // 76: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	46, // 77: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	48, // 78: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	50, // 79: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	52, // 80: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	16, // 81: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	20, // 82: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	55, // 83: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	57, // 84: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	57, // 85: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	63, // 86: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	64, // 87: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	67, // 88: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	72, // 89: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	79, // 90: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
+	82, // 91: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
+	76, // 92: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 93: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 94: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	59, // 95: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	61, // 96: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	68, // 97: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	70, // 98: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	11, // 99: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	9,  // 100: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	73, // [73:101] is the sub-list for method output_type
+	45, // [45:73] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -6032,9 +6648,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   81,
+			NumMessages:   88,
 			NumExtensions: 0,
-			NumServices:   8,
+			NumServices:   9,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

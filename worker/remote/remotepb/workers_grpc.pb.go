@@ -962,6 +962,156 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
+	Schedules_EditSchedules_FullMethodName = "/escapement.v1.Schedules/EditSchedules"
+	Schedules_ReadSchedules_FullMethodName = "/escapement.v1.Schedules/ReadSchedules"
+)
+
+// SchedulesClient is the client API for Schedules service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Schedules serves clients that manage schedules at run time. A node must allow it, and
+// otherwise returns PERMISSION_DENIED. Every call is safe to repeat.
+type SchedulesClient interface {
+	// EditSchedules never changes or runs a declared schedule: its result has the Fault
+	// "conflict". It needs format level 6.
+	EditSchedules(ctx context.Context, in *EditSchedulesRequest, opts ...grpc.CallOption) (*EditSchedulesResponse, error)
+	ReadSchedules(ctx context.Context, in *ReadSchedulesRequest, opts ...grpc.CallOption) (*ReadSchedulesResponse, error)
+}
+
+type schedulesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewSchedulesClient(cc grpc.ClientConnInterface) SchedulesClient {
+	return &schedulesClient{cc}
+}
+
+func (c *schedulesClient) EditSchedules(ctx context.Context, in *EditSchedulesRequest, opts ...grpc.CallOption) (*EditSchedulesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(EditSchedulesResponse)
+	err := c.cc.Invoke(ctx, Schedules_EditSchedules_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *schedulesClient) ReadSchedules(ctx context.Context, in *ReadSchedulesRequest, opts ...grpc.CallOption) (*ReadSchedulesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReadSchedulesResponse)
+	err := c.cc.Invoke(ctx, Schedules_ReadSchedules_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// SchedulesServer is the server API for Schedules service.
+// All implementations must embed UnimplementedSchedulesServer
+// for forward compatibility.
+//
+// Schedules serves clients that manage schedules at run time. A node must allow it, and
+// otherwise returns PERMISSION_DENIED. Every call is safe to repeat.
+type SchedulesServer interface {
+	// EditSchedules never changes or runs a declared schedule: its result has the Fault
+	// "conflict". It needs format level 6.
+	EditSchedules(context.Context, *EditSchedulesRequest) (*EditSchedulesResponse, error)
+	ReadSchedules(context.Context, *ReadSchedulesRequest) (*ReadSchedulesResponse, error)
+	mustEmbedUnimplementedSchedulesServer()
+}
+
+// UnimplementedSchedulesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedSchedulesServer struct{}
+
+func (UnimplementedSchedulesServer) EditSchedules(context.Context, *EditSchedulesRequest) (*EditSchedulesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method EditSchedules not implemented")
+}
+func (UnimplementedSchedulesServer) ReadSchedules(context.Context, *ReadSchedulesRequest) (*ReadSchedulesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadSchedules not implemented")
+}
+func (UnimplementedSchedulesServer) mustEmbedUnimplementedSchedulesServer() {}
+func (UnimplementedSchedulesServer) testEmbeddedByValue()                   {}
+
+// UnsafeSchedulesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to SchedulesServer will
+// result in compilation errors.
+type UnsafeSchedulesServer interface {
+	mustEmbedUnimplementedSchedulesServer()
+}
+
+func RegisterSchedulesServer(s grpc.ServiceRegistrar, srv SchedulesServer) {
+	// If the following call panics, it indicates UnimplementedSchedulesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Schedules_ServiceDesc, srv)
+}
+
+func _Schedules_EditSchedules_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EditSchedulesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SchedulesServer).EditSchedules(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Schedules_EditSchedules_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SchedulesServer).EditSchedules(ctx, req.(*EditSchedulesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Schedules_ReadSchedules_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadSchedulesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SchedulesServer).ReadSchedules(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Schedules_ReadSchedules_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SchedulesServer).ReadSchedules(ctx, req.(*ReadSchedulesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Schedules_ServiceDesc is the grpc.ServiceDesc for Schedules service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Schedules_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.Schedules",
+	HandlerType: (*SchedulesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "EditSchedules",
+			Handler:    _Schedules_EditSchedules_Handler,
+		},
+		{
+			MethodName: "ReadSchedules",
+			Handler:    _Schedules_ReadSchedules_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}
+
+const (
 	RunUpdates_Reschedule_FullMethodName = "/escapement.v1.RunUpdates/Reschedule"
 )
 

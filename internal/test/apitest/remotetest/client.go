@@ -15,9 +15,9 @@ import (
 
 // NewClient returns a remote client of s, and closes it when the test ends. Calling
 // loseResponse makes the client's next request take effect but return an error.
-func NewClient(t *testing.T, s *scheduler.Scheduler) (c *remote.Client, loseResponse func()) {
+func NewClient(t *testing.T, s *scheduler.Scheduler, opts ...remote.ServerOption) (c *remote.Client, loseResponse func()) {
 	t.Helper()
-	network := serve(t, s)
+	network := serve(t, s, opts...)
 
 	var lose atomic.Bool
 	intercept := func(ctx context.Context, method string, req, res any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {

@@ -20,7 +20,7 @@ import (
 // partitions it from the scheduler, or heals the partition.
 func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) (partition func(bool)) {
 	t.Helper()
-	network := serve(t, s)
+	network := serve(t, s, remote.AllowSchedules())
 	w, err := remote.NewWorker(remote.Config{
 		Name:      scheduler.NewRunID().String(),
 		Addresses: []string{"passthrough:///node:rpc"},
@@ -50,10 +50,10 @@ func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option)
 }
 
 // serve exposes s at node:rpc on a new network until the test ends.
-func serve(t *testing.T, s *scheduler.Scheduler) *sim.Network {
+func serve(t *testing.T, s *scheduler.Scheduler, opts ...remote.ServerOption) *sim.Network {
 	t.Helper()
 	network := sim.NewNetwork(1, sim.LinkConfig{})
-	t.Cleanup(Serve(t, network.Host("node"), "node:rpc", s))
+	t.Cleanup(Serve(t, network.Host("node"), "node:rpc", s, opts...))
 	return network
 }
 

@@ -1,0 +1,279 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/escapement-go/scheduler/cluster"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Manager serves the calls with which an application manages schedules at run time, for
+// every interface. It never changes a declared schedule. Each write is conditional on the
+// version that was authorized, and is authorized again if another write came first.
+type Manager struct {
+	r *Reconciler
+
+	// authorize is called on the caller's goroutine. It may be nil.
+	authorize func(Subject) error
+}
+
+// A Subject is a schedule, or one of its steps, that a call reads or changes.
+type Subject struct {
+	Schedule, Task, Queue, Tenant string
+
+	Proposed bool // as it will be after the change
+}
+
+// Manager returns a Manager whose calls fail with the errors of authorize, which may be nil.
+func (r *Reconciler) Manager(authorize func(Subject) error) Manager { return Manager{r, authorize} }
+
+// maxConcurrentEdits is large enough for a batch to share a few log entries.
+const maxConcurrentEdits = 500
+
+var errDeclared = fmt.Errorf("it is declared in code or in a file, so change it there: %w", store.ErrConflict)
+
+// Apply implements [Service].
+func (m Manager) Apply(ctx context.Context, action Action, edits []Edit) ([]EditResult, error) {
+	if len(edits) > MaxEdits {
+		return nil, fmt.Errorf("a batch may have at most %d schedules, got %d: %w", MaxEdits, len(edits), store.ErrInvalid)
+	}
+	ctx, err := m.r.node.Replica.CatchUp(ctx) // an unchanged definition is recognized locally
+	if err != nil {
+		return nil, err
+	}
+
+	results := make([]EditResult, len(edits))
+	pending := make([]*pendingEdit, len(edits))
+	for i := range edits {
+		pending[i] = &pendingEdit{Edit: &edits[i], result: &results[i]}
+	}
+	for len(pending) > 0 {
+		m.applyRound(ctx, action, pending)
+		pending = slices.DeleteFunc(pending, func(e *pendingEdit) bool { return e.done })
+	}
+	return results, nil
+}
+
+type pendingEdit struct {
+	*Edit
+	result *EditResult
+	done   bool
+}
+
+func (e *pendingEdit) finish(outcome Outcome, err error) {
+	if err != nil {
+		outcome = Failed
+	}
+	*e.result, e.done = EditResult{outcome, err}, true
+}
+
+// applyRound tries the first pending edit of each schedule.
+func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendingEdit) {
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	slots := make(chan struct{}, maxConcurrentEdits)
+	tried := make(map[string]bool, len(pending))
+
+	readErr := m.r.node.Replica.AwaitOwnWrites(ctx)
+	for _, e := range pending {
+		if err := cmp.Or(readErr, ctx.Err()); err != nil {
+			e.finish(Failed, err)
+			continue
+		}
+		if tried[e.ID] {
+			continue
+		}
+		tried[e.ID] = true
+
+		old, d, err := m.prepare(action, e.Edit)
+		if err != nil || d != nil && old != nil && store.SameDefinition(old, &d.Schedule) {
+			e.finish(Unchanged, err)
+			continue
+		}
+		slots <- struct{}{}
+		writing.Go(func() {
+			defer func() { <-slots }()
+			m.write(ctx, action, e, old, d)
+		})
+	}
+}
+
+// prepare validates and authorizes e. It returns the current schedule, if there is one,
+// and for [Set] its new definition.
+func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *ScheduleDefinition, err error) {
+	if err := cmp.Or(e.Invalid, runspec.CheckName("schedule ID", e.ID)); err != nil {
+		return nil, nil, err
+	}
+	var declared bool
+	m.r.node.Replica.View(func(st *store.State) { old, declared = st.Schedule(e.ID), st.ScheduleDeclared(e.ID) })
+	if old != nil {
+		if err := m.authorizeSchedule(old, false); err != nil {
+			return nil, nil, err
+		}
+	}
+	switch {
+	case old == nil && action != Set:
+		return nil, nil, store.ErrNotFound
+	case declared:
+		return nil, nil, errDeclared
+	case action != Set:
+		return old, nil, nil
+	}
+
+	if d, err = m.define(e); err != nil {
+		return nil, nil, err
+	}
+	if d.steps == nil && d.Schedule.Spec.Task == StepsTask {
+		return nil, nil, fmt.Errorf("task %s is reserved; list the steps instead: %w", StepsTask, store.ErrInvalid)
+	}
+	return old, d, m.authorizeSchedule(&d.Schedule, true)
+}
+
+// define returns the complete definition that e sets, with its task's defaults.
+func (m Manager) define(e *Edit) (*ScheduleDefinition, error) {
+	cfg := m.r.cfg.forAdHoc()
+	if e.Definition == nil {
+		return cfg.Change(e.ID, nil, e.Fields)
+	}
+
+	d := settableCopy(e.Definition)
+	d.Schedule.ID = e.ID
+	if err := d.Check(); err != nil {
+		return nil, err
+	}
+	if err := cfg.Finalize(d); err != nil {
+		return nil, err
+	}
+	return cfg.Complete(d)
+}
+
+// authorizeSchedule authorizes everything that sc can run: its task, canary and steps.
+func (m Manager) authorizeSchedule(sc *store.Schedule, proposed bool) error {
+	if m.authorize == nil {
+		return nil
+	}
+	templates := []runspec.RunTemplate{{Spec: sc.Spec, Input: sc.Input}}
+	if c := sc.Canary; c != nil {
+		templates = append(templates, runspec.RunTemplate{Spec: c.Spec, Input: c.Input})
+	}
+
+	for _, t := range templates {
+		specs := []*store.Spec{t.Spec}
+		if t.Task == StepsTask {
+			steps, err := ReadSteps(t.Input)
+			if err != nil {
+				return err
+			}
+			for _, step := range steps.All {
+				specs = append(specs, step.Spec)
+			}
+		}
+		for _, spec := range specs {
+			subject := Subject{Schedule: sc.ID, Task: spec.Task, Queue: spec.Queue, Tenant: cmp.Or(spec.Tenant, t.Tenant), Proposed: proposed}
+			if err := m.authorize(subject); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// write commits e, or leaves it pending if its schedule is no longer old.
+func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *store.Schedule, d *ScheduleDefinition) {
+	guard, outcome := &store.ScheduleGuard{ID: e.ID}, Created
+	if old != nil {
+		guard.Version, outcome = old.Version, Updated
+	}
+
+	var err error
+	switch action {
+	case Set:
+		err = m.put(ctx, d, guard)
+	case Pause, Resume:
+		err = m.r.StopTicks(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: e.ID, Paused: action == Pause}, Guard: guard})
+	case Delete:
+		err = m.r.StopTicks(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: e.ID}, Guard: guard})
+	case Run:
+		err = m.runNow(ctx, e.Run, guard)
+	}
+
+	raced := errors.Is(err, store.ErrConflict) && m.r.node.Replica.AwaitOwnWrites(ctx) == nil && m.r.changedSince(e.ID, old)
+	if !raced {
+		e.finish(outcome, err)
+	}
+}
+
+func (m Manager) put(ctx context.Context, d *ScheduleDefinition, guard *store.ScheduleGuard) error {
+	d.guard = guard
+	if by := cluster.AuthorOf(ctx); by != nil {
+		d.Author, d.Note = by.Name, cmp.Or(by.Note, d.Note)
+	}
+	err := m.r.Put(ctx, d)
+	if errors.Is(err, store.ErrInvalid) && d.CheckFires() != nil {
+		return &schedfile.Error{Err: err, Field: "cron"}
+	}
+	return err
+}
+
+// runNow starts a manual run, unless an earlier try of the same call did.
+func (m Manager) runNow(ctx context.Context, run store.RunID, guard *store.ScheduleGuard) error {
+	res, err := m.r.node.Replica.Propose(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: guard.ID, Run: run}, Guard: guard})
+	if err != nil || res.Code == store.CodeConflict && run.Valid() && res.Run == run {
+		return err
+	}
+	return nodeerr.ResultError(res)
+}
+
+// Read implements [Service].
+func (m Manager) Read(ctx context.Context, q Selection) (page []View, more bool, _ error) {
+	ctx, err := m.r.node.Replica.CatchUp(ctx) // the caller's last write may have gone to another node
+	if err != nil {
+		return nil, false, err
+	}
+	if q.ID != "" {
+		sc := m.r.stored(q.ID)
+		if sc == nil {
+			return nil, false, store.ErrNotFound
+		}
+		if err := m.authorizeSchedule(sc, false); err != nil {
+			return nil, false, err
+		}
+		return []View{m.view(sc)}, false, nil
+	}
+
+	size := 0
+	for sc, err := range m.r.Find(ctx, q.Query, q.Failing) {
+		if err == nil {
+			err = m.authorizeSchedule(sc, false)
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		v := m.view(sc)
+		size += len(v.Definition)
+		if len(page) > 0 && size > maxPageBytes {
+			return page, true, nil
+		}
+		page = append(page, v)
+		if len(page) == q.Limit {
+			break
+		}
+	}
+	return page, false, nil
+}
+
+// maxPageBytes limits the definitions in a page, which is about a thousand small ones.
+const maxPageBytes = 256 << 10
+
+func (m Manager) view(sc *store.Schedule) View {
+	wall, elapsed := m.r.node.Replica.Now()
+	return View{Record: sc, Next: NextTick(sc, wall, elapsed), Definition: Fields(sc, m.r.DefaultsOf(sc)...)}
+}
