@@ -153,8 +153,16 @@ func (d *disk) List() ([]string, error) {
 func (d *disk) Create(name string) (seglog.File, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if node, ok := d.names[name]; ok {
+		if err := d.op(); err != nil {
+			return nil, err
+		}
+		node.written, node.durable = nil, nil
+		clear(node.dirty)
+		return &handle{d: d, node: node}, nil
+	}
 	node := &inode{dirty: make(map[int]bool)}
-	return &handle{d, node}, d.change(func(names map[string]*inode) { names[name] = node })
+	return &handle{d: d, node: node}, d.change(func(names map[string]*inode) { names[name] = node })
 }
 
 func (d *disk) Open(name string) (seglog.File, error) {
@@ -164,12 +172,15 @@ func (d *disk) Open(name string) (seglog.File, error) {
 	if !ok {
 		return nil, fmt.Errorf("open %s: %w", name, fs.ErrNotExist)
 	}
-	return &handle{d, node}, nil
+	return &handle{d: d, node: node}, nil
 }
 
 func (d *disk) Rename(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.names[from] == nil {
+		return fmt.Errorf("rename %s: %w", from, fs.ErrNotExist)
+	}
 	return d.change(func(names map[string]*inode) {
 		if node, ok := names[from]; ok {
 			names[to] = node
@@ -181,6 +192,9 @@ func (d *disk) Rename(from, to string) error {
 func (d *disk) Remove(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.names[name] == nil {
+		return fmt.Errorf("remove %s: %w", name, fs.ErrNotExist)
+	}
 	return d.change(func(names map[string]*inode) { delete(names, name) })
 }
 
@@ -196,13 +210,17 @@ func (d *disk) Sync() error {
 
 // handle is an open file.
 type handle struct {
-	d    *disk
-	node *inode
+	d      *disk
+	node   *inode
+	closed bool
 }
 
 func (h *handle) ReadAt(b []byte, off int64) (int, error) {
 	h.d.mu.Lock()
 	defer h.d.mu.Unlock()
+	if h.closed {
+		return 0, fs.ErrClosed
+	}
 	if off >= int64(len(h.node.written)) {
 		return 0, io.EOF
 	}
@@ -217,6 +235,9 @@ func (h *handle) ReadAt(b []byte, off int64) (int, error) {
 func (h *handle) WriteAt(b []byte, off int64) (int, error) {
 	h.d.mu.Lock()
 	defer h.d.mu.Unlock()
+	if h.closed {
+		return 0, fs.ErrClosed
+	}
 	err := h.d.op()
 	switch {
 	case errors.Is(err, errDead):
@@ -257,6 +278,9 @@ func (d *disk) sizeLocked() (n int) {
 func (h *handle) Sync() error {
 	h.d.mu.Lock()
 	defer h.d.mu.Unlock()
+	if h.closed {
+		return fs.ErrClosed
+	}
 	err := h.d.op()
 	if errors.Is(err, errPower) {
 		return err
@@ -277,7 +301,18 @@ func (h *handle) Sync() error {
 func (h *handle) Size() (int64, error) {
 	h.d.mu.Lock()
 	defer h.d.mu.Unlock()
+	if h.closed {
+		return 0, fs.ErrClosed
+	}
 	return int64(len(h.node.written)), nil
 }
 
-func (h *handle) Close() error { return nil }
+func (h *handle) Close() error {
+	h.d.mu.Lock()
+	defer h.d.mu.Unlock()
+	if h.closed {
+		return fs.ErrClosed
+	}
+	h.closed = true
+	return nil
+}

@@ -12,6 +12,7 @@ type (
 )
 
 var (
+	OpenDir     = openDir
 	OpenIn      = openIn
 	AppendEntry = appendEntry
 	DecodeEntry = decodeEntry

@@ -58,21 +58,22 @@ func (l *Log) registerSegment(id uint64) error {
 }
 
 func (l *Log) load(deferScans bool) error {
-	names, err := l.dir.List()
-	if err != nil {
-		return err
-	}
-	if err := l.loadManifest(names); err != nil {
+	if err := l.loadManifest(); err != nil {
 		return err
 	}
 	l.lastID.Store(l.meta.current.Load().nextID - 1)
 	if err := l.loadSegments(deferScans); err != nil {
 		return err
 	}
-	return l.removeOrphans(names)
+	return l.removeOrphans()
 }
 
-func (l *Log) loadManifest(names []string) error {
+func (l *Log) loadManifest() error {
+	names, err := l.dir.List()
+	if err != nil {
+		return err
+	}
+
 	// The manifest is created before any segment.
 	if !slices.Contains(names, manifestName) {
 		if i := slices.IndexFunc(names, isSegment); i >= 0 {
@@ -231,7 +232,12 @@ func (l *Log) recoverTail(tail, torn *segmentScanner) error {
 	return tail.repairTail()
 }
 
-func (l *Log) removeOrphans(names []string) error {
+func (l *Log) removeOrphans() error {
+	names, err := l.dir.List()
+	if err != nil {
+		return err
+	}
+
 	removed := false
 	for _, name := range names {
 		inManifest := slices.ContainsFunc(l.meta.current.Load().segments, func(listed manifestSegment) bool { return segmentName(listed.id) == name })

@@ -162,7 +162,7 @@ func (s *Service) write(ctx context.Context) (status Status, err error) {
 		return status, err
 	}
 	s.inspect() // the backup would hide a loss
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := disk.MkdirAll(dir); err != nil {
 		return status, err
 	}
 

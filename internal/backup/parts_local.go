@@ -77,20 +77,12 @@ func (d partDir) Get(_ context.Context, name string) ([]byte, error) {
 	return os.ReadFile(d.Path(name))
 }
 
-// put stores a part, whose name is durable once the directory is synced.
+// put stores a part atomically.
 func (d partDir) put(_ context.Context, name string, data []byte) error {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(d.Path("unfinished"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), d.Path(name))
+	return disk.ReplaceVia(d.Path(name), d.Path("unfinished"), disk.Contents(data))
 }
 
 // A partUse describes a part as the backups list it.

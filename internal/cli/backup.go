@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -72,23 +73,17 @@ func (a *app) saveBackup(ctx context.Context, path string, keys []string) error 
 			return err
 		}
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) //nolint:errcheck // fails after the rename
 
-	size, err := a.downloadBackup(ctx, f)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := a.verifyDownload(ctx, f.Name(), keys); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	if err := disk.SyncDir(filepath.Dir(path)); err != nil {
+	var size int64
+	temp := path + "." + rand.Text()[:10] + ".partial"
+	err := disk.ReplaceVia(path, temp, func(f *os.File) (err error) {
+		size, err = a.downloadBackup(ctx, f)
+		if err != nil {
+			return err
+		}
+		return a.verifyDownload(ctx, temp, keys)
+	})
+	if err != nil {
 		return err
 	}
 	return a.print(map[string]any{"file": path, "bytes": size}, table("", "file", "bytes"))

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
@@ -96,16 +98,8 @@ func (f *contextFile) save() error {
 		return err
 	}
 
-	temp, err := os.CreateTemp(filepath.Dir(path), ".config-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // it is gone after the rename
-	_, err = temp.Write(append(data, '\n'))
-	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(temp.Name(), path)
+	temp := filepath.Join(filepath.Dir(path), ".config-"+rand.Text()) // other commands may be saving too
+	return disk.ReplaceVia(path, temp, disk.Contents(append(data, '\n')))
 }
 
 func (f *contextFile) names() []string { return slices.Sorted(maps.Keys(f.Contexts)) }

@@ -3,8 +3,10 @@ package disk
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/fnv"
+	"io"
 	"os"
 	"sync/atomic"
 )
@@ -121,10 +123,16 @@ func findMeta(f *os.File) (boltMetaPage, error) {
 	}
 	size := info.Size()
 
-	first, ok := readMeta(f, 0)
+	first, ok, err := readMeta(f, 0)
+	if err != nil {
+		return boltMetaPage{}, err
+	}
 	m := first
 	if ok {
-		second, secondOK := readMeta(f, int64(first.pageSize))
+		second, secondOK, err := readMeta(f, int64(first.pageSize))
+		if err != nil {
+			return boltMetaPage{}, err
+		}
 		if secondOK && second.sequence > first.sequence {
 			m = second
 		}
@@ -132,7 +140,10 @@ func findMeta(f *os.File) (boltMetaPage, error) {
 	}
 
 	for n := int64(1024); !ok && n <= 1024<<14; n <<= 1 {
-		m, ok = readMeta(f, n)
+		m, ok, err = readMeta(f, n)
+		if err != nil {
+			return boltMetaPage{}, err
+		}
 		ok = ok && int64(m.pageSize) == n
 		m.otherUnreadable = true
 	}
@@ -148,11 +159,18 @@ func findMeta(f *os.File) (boltMetaPage, error) {
 	return m, nil
 }
 
-func readMeta(f *os.File, offset int64) (boltMetaPage, bool) {
+// readMeta returns the meta page at offset and whether it is valid. An I/O error is
+// returned as such, because the file may be intact.
+func readMeta(f *os.File, offset int64) (boltMetaPage, bool, error) {
 	var b [pageHeader + metaSize]byte
-	if _, err := f.ReadAt(b[:], offset); err != nil {
-		return boltMetaPage{}, false
+	_, err := f.ReadAt(b[:], offset)
+	if errors.Is(err, io.EOF) {
+		return boltMetaPage{}, false, nil
 	}
+	if err != nil {
+		return boltMetaPage{}, false, err
+	}
+
 	body := b[pageHeader:]
 	m := boltMetaPage{
 		body:     [metaSize]byte(body),
@@ -162,9 +180,10 @@ func readMeta(f *os.File, offset int64) (boltMetaPage, bool) {
 		end:      byteOrder.Uint64(body[40:]),
 		sequence: byteOrder.Uint64(body[48:]),
 	}
-	return m, byteOrder.Uint32(body) == boltMagic && byteOrder.Uint32(body[4:]) == boltVersion &&
+	valid := byteOrder.Uint32(body) == boltMagic && byteOrder.Uint32(body[4:]) == boltVersion &&
 		byteOrder.Uint64(body[56:]) == metaChecksum(body) &&
 		m.pageSize >= 1024 && m.pageSize <= 1024<<14 && m.pageSize&(m.pageSize-1) == 0
+	return m, valid, nil
 }
 
 func metaChecksum(body []byte) uint64 {

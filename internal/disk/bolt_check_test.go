@@ -179,3 +179,16 @@ func TestLock_IsExclusive(t *testing.T) {
 		t.Errorf("lock once it is free: %v", err)
 	}
 }
+
+func TestCheckBolt_ReadErrorIsNotCorruption(t *testing.T) {
+	unreadable, err := os.OpenFile(filepath.Join(t.TempDir(), "db"), os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unreadable.Close()
+
+	_, err = disk.CheckBolt(unreadable, nil)
+	if _, ok := errors.AsType[*os.PathError](err); !ok {
+		t.Errorf("got %v, want the error of the read", err)
+	}
+}

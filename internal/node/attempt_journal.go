@@ -43,9 +43,10 @@ type StartedAttemptJournal struct {
 	f      *os.File
 	bootID string
 
-	mu    sync.Mutex
-	inUse [journalSlots]bool // whether a slot's handler is still running
-	next  int
+	mu     sync.Mutex
+	inUse  [journalSlots]bool // whether a slot's handler is still running
+	next   int
+	header []byte // nil once it is written
 }
 
 // PreviousProcessAttempts holds the attempts that the previous process started.
@@ -97,23 +98,37 @@ func parseAttemptJournal(data []byte, bootID string) *PreviousProcessAttempts {
 	return p
 }
 
-// SetSession records the worker session's ID, before any of its attempts start.
+// SetSession records the worker session's ID, before any of its attempts start. If that
+// fails, as on a full disk, the journal remains usable: Begin repeats the write.
 func (j *StartedAttemptJournal) SetSession(session uint64) error {
 	header := make([]byte, journalHeaderSize)
 	copy(header, journalMagic)
 	binary.LittleEndian.PutUint64(header[8:], session)
 	copy(header[16:], j.bootID)
-	if _, err := j.f.WriteAt(header, 0); err != nil {
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.header = header
+	return j.writeHeaderLocked()
+}
+
+func (j *StartedAttemptJournal) writeHeaderLocked() error {
+	if j.header == nil {
+		return nil
+	}
+	if _, err := j.f.WriteAt(j.header, 0); err != nil {
 		return fmt.Errorf("attempt journal: %w", err)
 	}
+	j.header = nil
 	return nil
 }
 
 // Begin records that an attempt is about to start. On error it must not start;
 // otherwise, call End when its handler returns.
 func (j *StartedAttemptJournal) Begin(fence uint64) (slot int, err error) {
-	if slot = j.reserveSlot(); slot < 0 {
-		return slot, errJournalFull
+	slot, err = j.reserveSlot()
+	if err != nil {
+		return -1, err
 	}
 	if err := j.write(slot, fence); err != nil {
 		j.End(slot)
@@ -130,17 +145,21 @@ func (j *StartedAttemptJournal) write(slot int, fence uint64) error {
 	return nil
 }
 
-func (j *StartedAttemptJournal) reserveSlot() (slot int) {
+func (j *StartedAttemptJournal) reserveSlot() (slot int, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if err := j.writeHeaderLocked(); err != nil {
+		return -1, err
+	}
+
 	for range journalSlots {
 		slot, j.next = j.next, (j.next+1)%journalSlots
 		if !j.inUse[slot] {
 			j.inUse[slot] = true
-			return slot
+			return slot, nil
 		}
 	}
-	return -1
+	return -1, errJournalFull
 }
 
 // End frees the journal position that Begin returned for an attempt.

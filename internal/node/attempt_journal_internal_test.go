@@ -1,6 +1,7 @@
 package node
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 )
@@ -70,5 +71,30 @@ func TestAttemptJournal_ReturnsWriteError(t *testing.T) {
 	}
 	if _, err := l.Begin(1); err == nil {
 		t.Error("Begin on a closed journal succeeded")
+	}
+}
+
+func TestAttemptJournal_RecoversFromFailedHeaderWrite(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "starts")
+	l, _ := mustOpenJournal(t, path, "boot")
+	readOnly, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer readOnly.Close()
+
+	writable := l.f
+	l.f = readOnly
+	if err := l.SetSession(7); err == nil {
+		t.Error("SetSession on an unwritable file succeeded")
+	}
+	if _, err := l.Begin(1); err == nil {
+		t.Error("Begin on an unwritable file succeeded")
+	}
+
+	l.f = writable
+	mustBegin(t, l, 2)
+	if _, past := mustOpenJournal(t, path, "boot"); past.Session != 7 || past.Started(1) || !past.Started(2) {
+		t.Errorf("got %+v, want only attempt 2 of session 7", past)
 	}
 }

@@ -76,7 +76,10 @@ func (w *localWorker) openSession(ctx context.Context) error {
 	if w.journal == nil {
 		return nil
 	}
-	return w.journal.SetSession(w.session)
+	if err := w.journal.SetSession(w.session); err != nil {
+		w.log.Warn("cannot write the attempt journal; at-most-once runs wait until it is writable", keyError, err)
+	}
+	return nil
 }
 
 // releaseUnstarted requeues the runs that the previous process had leased but,

@@ -68,12 +68,8 @@ func (c *Commands) saveFallback() {
 		return
 	}
 
-	_ = os.MkdirAll(filepath.Dir(path), 0o700) // the write reports a failure
-	err := disk.WriteFile(path+".tmp", bytes.NewReader(c.text))
-	if err == nil {
-		err = os.Rename(path+".tmp", path)
-	}
-	if err != nil {
+	_ = disk.MkdirAll(filepath.Dir(path)) // the write reports a failure
+	if err := disk.Replace(path, c.text); err != nil {
 		err = errors.Join(err, os.Remove(path))
 		c.cfg.Logger.Error("failed to save a copy of the commands file", keyPath, path, keyError, err)
 	}

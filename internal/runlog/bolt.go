@@ -94,6 +94,10 @@ func (s *Store) openLocked() error {
 	if s.file != nil {
 		return nil
 	}
+	if err := createIfMissing(s.path); err != nil {
+		return err
+	}
+
 	opened := new(boltFile)
 	err := recoverCorrupt(func() (err error) {
 		opened.db, err = bbolt.Open(s.path, 0o600, &bbolt.Options{
@@ -121,6 +125,21 @@ func (s *Store) openLocked() error {
 		err = fmt.Errorf("%w: %w", errCorrupt, err)
 	}
 	return s.quarantine(err)
+}
+
+// createIfMissing atomically creates an empty database. bbolt would initialize it in
+// place, where a power cut or a full disk leaves a file that looks corrupt.
+func createIfMissing(path string) error {
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return disk.ReplaceVia(path, path+copySuffix, func(f *os.File) error {
+		db, err := bbolt.Open(f.Name(), 0o600, &bbolt.Options{Timeout: time.Millisecond})
+		if err != nil {
+			return err
+		}
+		return db.Close()
+	})
 }
 
 var errCorrupt = errors.New("file is corrupt")

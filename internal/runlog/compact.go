@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -41,15 +40,15 @@ func (s *Store) Compact() error {
 		return err
 	}
 
-	err := s.closeOnErrorLocked(recoverCorrupt(func() error { return copyDatabase(s.path+copySuffix, s.file.db) }))
-	if err == nil {
-		err = s.file.db.Close()
+	return disk.ReplaceVia(s.path, s.path+copySuffix, func(f *os.File) error {
+		err := recoverCorrupt(func() error { return copyDatabase(f.Name(), s.file.db) })
+		if err != nil {
+			return s.closeOnErrorLocked(err)
+		}
+		old := s.file
 		s.file = nil // the next access reopens it
-	}
-	if err == nil {
-		err = os.Rename(s.path+copySuffix, s.path)
-	}
-	return errors.Join(err, removeIfExists(s.path+copySuffix), disk.SyncDir(filepath.Dir(s.path)))
+		return old.db.Close()
+	})
 }
 
 func copyDatabase(path string, from *bbolt.DB) (err error) {

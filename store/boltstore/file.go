@@ -199,16 +199,6 @@ func removeTempFiles(dir string) {
 	}
 }
 
-func makeDir(dir string) error {
-	if _, err := os.Stat(dir); err == nil {
-		return nil
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	return disk.SyncDir(filepath.Dir(dir))
-}
-
 // close closes the database. If a memory fault left bbolt's locks stuck, it only
 // unlocks and closes the file.
 func (f *databaseFile) close(stuck bool) error {

@@ -68,7 +68,7 @@ func Open(dir string, opts Options) (*Store, error) {
 func (s *Store) path() string { return filepath.Join(s.dir, fileName) }
 
 func (s *Store) open() error {
-	if err := makeDir(s.dir); err != nil {
+	if err := disk.MkdirAll(s.dir); err != nil {
 		return err
 	}
 

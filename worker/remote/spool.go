@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"crypto/rand"
 	"errors"
 	"iter"
 	"log/slog"
@@ -84,32 +85,11 @@ func decodeReports(data []byte) (*store.Complete, error) {
 
 // write atomically saves encoded attempt results to a new file.
 func (s *runResultSpool) write(data []byte) (name string, err error) {
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+	if err := disk.MkdirAll(s.dir); err != nil {
 		return "", err
 	}
-	f, err := os.CreateTemp(s.dir, "*.new")
-	if err != nil {
-		return "", err
-	}
-
-	_, err = f.Write(data)
-	if err == nil {
-		err = f.Sync()
-	}
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	name = f.Name() + filepath.Ext(spoolPattern)
-	if err == nil {
-		err = os.Rename(f.Name(), name)
-	}
-	if err == nil {
-		err = disk.SyncDir(s.dir)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name()) // keep the original error
-	}
-	return name, err
+	name = filepath.Join(s.dir, rand.Text()+filepath.Ext(spoolPattern))
+	return name, disk.Replace(name, data)
 }
 
 // acknowledge notes that a node has the first n unacknowledged reports, and deletes the

@@ -20,6 +20,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/runlog"
@@ -119,15 +120,15 @@ func nameOf(cfg Config) (string, error) {
 		name := cmp.Or(cfg.Name, randomName())
 		return name, runspec.CheckName("worker name", name)
 	}
-	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
+	if err := disk.MkdirAll(cfg.Dir); err != nil {
 		return "", err
 	}
 
 	file := filepath.Join(cfg.Dir, "name")
 	kept, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(kept) == 0 { // a crash can leave the file empty
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(kept) == 0 { // before 0.7.0, a power cut could empty it
 		kept = []byte(randomName())
-		err = os.WriteFile(file, kept, 0o600)
+		err = disk.Replace(file, kept)
 	}
 	return string(kept), errors.Join(err, runspec.CheckName("name in "+file, string(kept)))
 }

@@ -200,28 +200,25 @@ func (w *Writer) Full() bool { return w.end-w.entriesOffset >= max(SegmentBytes,
 // Begin starts a new archive file with a state snapshot, as encoded by
 // [frames.WriteLive]. On error, the previous file stays active.
 func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
-	if err := os.MkdirAll(w.dir, 0o700); err != nil {
+	if err := disk.MkdirAll(w.dir); err != nil {
 		return err
 	}
-	temp := filepath.Join(w.dir, Escape(w.node)+BeginningSuffix) // a fixed name, so crashes leave at most one
-	f, err := os.OpenFile(temp, os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
-	if err != nil {
-		return err
-	}
-
 	started := max(now.UnixNano(), at.Wall)
-	size, err := w.writePreamble(f, segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.snapshotIndex, Key: w.keys.ID()}, at, snapshot)
-	err = errors.Join(err, f.Close()) // Windows cannot rename an open file
-	if err != nil {
-		return err
-	}
 	name, err := NextName(w.dir, SegmentSuffix, FileName{Started: time.Unix(0, started), Index: at.Index, Node: w.node})
 	if err != nil {
 		return err
 	}
 
 	path := filepath.Join(w.dir, name)
-	if err = errors.Join(os.Rename(temp, path), disk.SyncDir(w.dir)); err == nil {
+	temp := filepath.Join(w.dir, Escape(w.node)+BeginningSuffix) // a fixed name, so crashes leave at most one
+	header := segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.snapshotIndex, Key: w.keys.ID()}
+	var size int64
+	err = disk.ReplaceVia(path, temp, func(f *os.File) (err error) {
+		size, err = w.writePreamble(f, header, at, snapshot)
+		return err
+	})
+	var f *os.File
+	if err == nil {
 		f, err = os.OpenFile(path, os.O_RDWR, 0)
 	}
 	if err != nil {
@@ -246,7 +243,7 @@ func (w *Writer) writePreamble(f *os.File, h segmentHeader, at store.Meta, snaps
 		_, err = io.Copy(f, snapshot)
 	}
 	size, seekErr := f.Seek(0, io.SeekCurrent)
-	return size, errors.Join(err, seekErr, f.Sync())
+	return size, errors.Join(err, seekErr)
 }
 
 // Append writes consecutive Raft log entries, skipping those already archived.

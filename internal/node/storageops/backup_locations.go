@@ -38,7 +38,7 @@ func (c *Config) recordBackupLocations() error {
 	if old, _ := os.ReadFile(path); err != nil || bytes.Equal(old, data) {
 		return err
 	}
-	return disk.WriteFile(path, bytes.NewReader(data))
+	return disk.Replace(path, data)
 }
 
 // BackupLocations returns the paths and URLs to which a data directory was last backed up.

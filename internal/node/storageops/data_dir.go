@@ -91,7 +91,7 @@ func openDataDir(ctx context.Context, cfg *Config, log *slog.Logger, opened func
 		db, err := cfg.Storage()
 		return id, db, err
 	}
-	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
+	if err := disk.MkdirAll(cfg.Dir); err != nil {
 		return "", nil, fmt.Errorf("data directory: %w", err)
 	}
 	if err := checkUnfinishedRestore(ctx, cfg, log); err != nil {
@@ -163,18 +163,7 @@ func resolveNodeID(cfg *Config, hasData bool) (string, error) {
 	return id, nil
 }
 
-// writeNodeID writes the node ID atomically. Opening the log later syncs the directory.
-func writeNodeID(path, id string) error {
-	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(id + "\n")
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
-}
+func writeNodeID(path, id string) error { return disk.Replace(path, []byte(id+"\n")) }
 
 // withOwnerHint explains a permission error in a data directory that another user owns,
 // as after running a restore as root.

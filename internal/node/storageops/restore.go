@@ -68,7 +68,7 @@ type Provenance struct {
 //
 // After an error or crash, no node can open dir, but CreateDataDir can be retried.
 func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := disk.MkdirAll(dir); err != nil {
 		return "", err
 	}
 	marker := filepath.Join(dir, restoringFile)
@@ -105,7 +105,7 @@ const (
 
 // leftoverPatterns matches the files that an interrupted restore may leave.
 var leftoverPatterns = []string{
-	restoringFile, StateFile, HistoryDir, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
+	restoringFile, StateFile, HistoryDir, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + disk.TempSuffix,
 	JournalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile, restoreWarningsFile, catchUpFile,
 	postmortem.StatusFile, postmortem.CrashFile,
 }
