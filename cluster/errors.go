@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/closed"
 )
 
 // These errors guarantee that a call had no effect.
@@ -24,7 +26,7 @@ var (
 	ErrStorage = errors.New("storage failure")
 
 	// ErrClosed means that the node was shut down.
-	ErrClosed = errors.New("the scheduler is shut down")
+	ErrClosed = closed.Err
 )
 
 // ErrOutcomeUnknown means that a call may have been committed or may still be.

@@ -3,6 +3,8 @@ package store
 import (
 	"errors"
 	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/closed"
 )
 
 // Errors returned by storage backends.
@@ -17,8 +19,9 @@ var (
 	// ErrBehind reports a flush that is older than the stored state.
 	ErrBehind = errors.New("the state being committed is older than the state already stored")
 
-	// ErrClosed is returned by every method of a closed backend.
-	ErrClosed = errors.New("store is closed")
+	// ErrClosed is returned by every method of a closed backend. It also matches
+	// the scheduler's ErrClosed.
+	ErrClosed = closed.New("store is closed")
 )
 
 // A CorruptError locates corruption in a backend. It unwraps to [ErrCorrupt].

@@ -121,7 +121,7 @@ func (a *logArchiver) sync(ctx context.Context, running bool) error {
 }
 
 func (a *logArchiver) recordResult(ctx context.Context, err error) {
-	if ctx.Err() != nil || errors.Is(err, ErrUndecided) || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
+	if ctx.Err() != nil || errors.Is(err, ErrUndecided) || errors.Is(err, cluster.ErrClosed) {
 		return
 	}
 	if err == nil {

@@ -271,9 +271,6 @@ func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page,
 	for {
 		changed := l.store.Changed()
 		page, err := l.store.Read(q.Query)
-		if errors.Is(err, runlog.ErrClosed) {
-			err = nodeerr.ErrShutDown
-		}
 		if err != nil || !q.Wait || len(page.Chunks) > 0 {
 			return page, err
 		}

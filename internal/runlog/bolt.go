@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"github.com/escapement-go/scheduler/internal/closed"
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
@@ -32,7 +33,7 @@ type boltTable struct{ *bbolt.Bucket }
 func (b boltTable) cursor() kvCursor { return b.Cursor() }
 
 // ErrClosed means that the store was closed.
-var ErrClosed = errors.New("run log store is closed")
+var ErrClosed = closed.New("run log store is closed")
 
 // update calls f in a write transaction. used is the store's current size in bytes.
 func (s *Store) update(f func(r kvTable, used int64) error) error {

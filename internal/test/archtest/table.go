@@ -84,7 +84,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
 		{Path: "internal/sortedset", Pure: true, May: []string{"internal/threshold"}},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/sortedset", "internal/auditfilter", "internal/chainid", "internal/format", "internal/quota", "internal/threshold"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/sortedset", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
@@ -142,6 +142,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/chansync"},
 		{Path: "internal/load", May: []string{"internal/memlimit"}},
 		{Path: "internal/clock"},
+		{Path: "internal/closed", Pure: true},
 		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
 		{Path: "internal/spawn"},
@@ -232,7 +233,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/version", "internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/version", "internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
