@@ -62,11 +62,12 @@ const (
 // settleLeap corrects the cluster's monotonic clock after a full cluster restart.
 // The restart advanced that clock by the downtime, measured with a wall clock that
 // may have been wrong (see [store.Leap]). settleLeap waits until the wall clock can
-// be trusted and then measures again. It gives up if the leadership term ends.
+// be trusted, but no longer than that downtime, and then measures again. It gives up
+// if the leadership term ends.
 func (c *clockSkewChecker) settleLeap(term uint64) {
 	n := c.node
-	ticker := time.NewTicker(clockCheckInterval)
-	defer ticker.Stop()
+	timer := time.NewTimer(clockCheckInterval)
+	defer timer.Stop()
 
 	stableSince, ahead := time.Now(), n.clocks.wallMinusElapsed()
 	for n.Leading() && n.Term() == term {
@@ -80,21 +81,51 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 		if now := n.clocks.wallMinusElapsed(); abs(now-ahead) > maxUnverifiedLeap {
 			stableSince, ahead = time.Now(), now
 		}
-		wall, elapsed := n.clocks.now()
-		stable := isClockStable(leap, store.Moment{Wall: wall, Elapsed: elapsed}, time.Since(stableSince))
-		if leap != nil && n.clocks.leapRecorded() && (stable || c.verifyWallClock()) {
-			n.clocks.settle(meta)
+		wait := clockCheckInterval
+		if leap != nil && n.clocks.leapRecorded() {
+			wait = c.trySettle(meta, time.Since(stableSince))
 		}
 		n.Kick() // record the leap or its correction
 
+		timer.Reset(wait)
 		select {
-		case <-ticker.C:
+		case <-timer.C:
 		case <-n.stop:
 			return
 		case <-n.haltState.halted:
 			return
 		}
 	}
+}
+
+// trySettle settles meta.Leap if it can, and returns how long to wait before the next
+// check. observed is how long this leader has seen no step of the wall clock.
+func (c *clockSkewChecker) trySettle(meta *store.Meta, observed time.Duration) time.Duration {
+	clocks := c.node.clocks
+	wall, elapsed := clocks.now()
+	left, downtime := doubtLeft(meta.Leap, elapsed)
+
+	switch {
+	case isClockStable(meta.Leap, store.Moment{Wall: wall, Elapsed: elapsed}, observed) || c.verifyWallClock():
+		clocks.settle(meta, math.MaxInt64)
+	case left == 0: // the wall clock may still be wrong, so it can at most take back the leap
+		clocks.settle(meta, downtime)
+	default:
+		return min(time.Duration(left), clockCheckInterval)
+	}
+	return clockCheckInterval
+}
+
+// doubtLeft returns how much longer the cluster must run until every deadline that leap
+// skipped is due even if the outages took no time, and their total length. All are in ns.
+func doubtLeft(leap *store.Leap, elapsed int64) (left, downtime int64) {
+	for _, outage := range slices.Backward(leap.Over) {
+		length := outage.To - outage.From
+		ranSince := elapsed - outage.To - downtime
+		left = max(left, length-ranSince)
+		downtime += length
+	}
+	return left, downtime
 }
 
 // isClockStable reports whether the wall clock has not stepped for clockStablePeriod.

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -13,8 +14,8 @@ import (
 //
 // The leader sends the elapsed time to followers several times a second. They
 // advance it with their own monotonic clocks, so a new leader can continue it.
-// After a full cluster restart, no node has a current value. Only then is a wall
-// clock used, to add the estimated downtime. That jump is called a leap.
+// After a full cluster restart, no node has a current value. The machine's boot clock
+// or else a wall clock then supplies the downtime. That jump is called a leap.
 type clusterClock struct {
 	id     string // local node ID
 	wall   Clock
@@ -64,6 +65,10 @@ func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
 // A longer one must be verified, because the wall clock may have been wrong.
 const maxUnverifiedLeap = int64(time.Second)
 
+// maxBaselineDrift is how inaccurate, in ns, the stored readings from which downtime is
+// measured may become before they are replaced.
+const maxBaselineDrift = maxUnverifiedLeap / 10
+
 // start initializes the cluster's monotonic clock on a new leader that has applied
 // all entries. verified means that the local wall clock is known to be correct.
 func (c *clusterClock) start(m store.Meta, verified bool) {
@@ -77,17 +82,10 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	switch anchor := c.anchor.Load(); {
 	case anchor != nil: // continue from the previous leader's reading
 		next.elapsed = anchor.elapsedAt(next.at)
-	case m.Elapsed != 0 || m.Wall != 0:
-		// The whole cluster restarted, so add the downtime, measured in wall time. The
-		// last entry's timestamp may be wrong. m.Known is a trusted reading, but helps
-		// only if the local clock is correct too.
-		since := store.Moment{Wall: m.Wall, Elapsed: m.Elapsed}
-		if verified && m.Known != nil {
-			since = *m.Known
-		}
-		leap := max(0, next.wall-since.Ahead()-m.Elapsed)
+	case m.Elapsed != 0 || m.Wall != 0: // the whole cluster restarted
+		leap, trusted := c.downtime(m, next.wall, verified)
 		next.elapsed = m.Elapsed + leap
-		if leap > maxUnverifiedLeap && !verified {
+		if leap > maxUnverifiedLeap && !trusted {
 			c.leapEnd.Store(next.elapsed)
 		}
 	default:
@@ -96,6 +94,19 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 
 	next.elapsed = max(next.elapsed, m.Elapsed)
 	c.anchor.Store(next)
+}
+
+// downtime returns the ns since the last log entry, and whether the result can be trusted.
+// verified means that the current time, wall, is correct.
+func (c *clusterClock) downtime(m store.Meta, wall int64, verified bool) (downtime int64, trusted bool) {
+	// Prefer two correct wall times, because a boot clock may stop with its virtual machine.
+	if verified && m.Known != nil {
+		return max(0, wall-m.Known.Ahead()-m.Elapsed), true
+	}
+	if measured, ok := c.downtimeWithinBoot(m); ok {
+		return measured, true
+	}
+	return max(0, wall-m.Wall), verified
 }
 
 // stop lets the clock follow peers' readings again, once this node is no longer leader.
@@ -129,7 +140,7 @@ func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	}
 
 	drift := store.Moment{Wall: b.Wall, Elapsed: b.Elapsed}.Ahead() - m.Known.Ahead()
-	return abs(drift) > maxUnverifiedLeap/10
+	return abs(drift) > maxBaselineDrift
 }
 
 // synchronized reports whether the wall clock is synchronized, for example by NTP.
@@ -148,9 +159,13 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 }
 
 // stamp sets the timestamps and clock flags of b, a new log entry, given the current
-// metadata m.
-func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
+// state.
+func (c *clusterClock) stamp(b *store.Batch, st *store.State) {
+	m := st.Meta()
 	b.Wall, b.Elapsed = c.now()
+	if format.BootClock.Open(st) {
+		b.Boot = c.bootUpdate(m.Boot, b.Elapsed)
+	}
 	// Known makes nodes save these times, to measure future downtime from.
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
 
@@ -164,13 +179,13 @@ func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	}
 }
 
-// settle rechecks the downtime estimated at the last full cluster restart. Call it once
-// the wall clock can be trusted. If that clock was an hour fast at the restart, the
-// estimate was an hour too long. settle saves this excess, and the next log entry
-// carries it to all nodes so that they can correct for it.
-func (c *clusterClock) settle(m *store.Meta) {
+// settle rechecks the downtime estimated at the last full cluster restart. If the wall
+// clock was an hour fast at the restart, the estimate was an hour too long. settle saves
+// this excess, up to limit ns, and the next log entry carries it to all nodes so that
+// they can correct for it.
+func (c *clusterClock) settle(m *store.Meta, limit int64) {
 	wall, elapsed := c.now()
-	excess := m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed})
+	excess := min(m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed}), limit)
 	if excess <= maxUnverifiedLeap {
 		excess = 0
 	}

@@ -110,7 +110,7 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 	}
 	meta := r.state.Meta()
 	b.Level = meta.Level
-	r.clocks.stamp(b, meta)
+	r.clocks.stamp(b, r.state)
 
 	// In a cluster, autopilot sets the ID and level.
 	if r.cfg.Cluster == nil {

@@ -88,7 +88,8 @@ func (f *runFinalizer) expire(e *Expire) Result {
 			f.timeOut(r)
 			continue
 		}
-		if r.State != Scheduled || !f.expired(r.More) {
+		due := f.expired(r.More) || f.sleepEnded(r)
+		if r.State != Scheduled || !due {
 			continue
 		}
 

@@ -10,8 +10,9 @@ import (
 //
 // After such an outage, the cluster's monotonic clock ([Elapsed]) jumps forward to make
 // up the lost time. The size of the jump comes from a wall clock, which may be wrong.
-// Runs that became due in the skipped time start immediately. Expiry and retention
-// cannot be undone, so they wait until the leap is settled, which means verified.
+// Runs and workflow timers that became due in the skipped time proceed. Expiry, timeouts
+// and retention cannot be undone, so they wait until the leap is settled: either it is
+// verified, or so much time has passed that they are due anyway.
 type Leap struct {
 	Wall int64  `msg:"w"` // ns wall, of the last entry before it
 	Term uint64 `msg:"t"` // leader term of the last span
@@ -41,6 +42,14 @@ type Moment struct {
 
 // Ahead returns Wall minus Elapsed, which is constant while both clocks are correct.
 func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
+
+// A Boot relates the cluster's monotonic clock to the uptime of the leader's machine.
+// Until that machine reboots, the clock reads Elapsed plus its uptime, so a restarted
+// leader needs no [Leap]. It is zero if the machine does not report its uptime.
+type Boot struct {
+	ID      string `msg:"i"` // unique among all boots of all machines
+	Elapsed int64  `msg:"e"` // ns elapsed at an uptime of 0
+}
 
 // FalseLeap returns how many ns too far the monotonic clock jumped after a cluster
 // outage, or 0 if it did not overshoot. m.Leap describes the jump. The argument now

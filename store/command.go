@@ -21,6 +21,7 @@ type Batch struct {
 	Leap  LeapNews `msg:"j,omitempty"`
 	False int64    `msg:"f,omitempty"` // ns by which the downtime was overestimated; see [Leap]
 	Known bool     `msg:"k,omitempty"` // Wall comes from a synchronized clock; see [Meta].Known
+	Boot  *Boot    `msg:"b,omitempty"` // replaces [Meta].Boot; level 6
 }
 
 // LeapNews specifies a log entry's role in fixing the clock after all nodes were down.

@@ -143,8 +143,8 @@ func (z *Backfill) Msgsize() (s int) {
 func (z *Batch) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Leap == 0 {
 		zb0001Len--
@@ -157,6 +157,10 @@ func (z *Batch) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Known == false {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Boot == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -196,6 +200,19 @@ func (z *Batch) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendBool(o, z.Known)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			if z.Boot == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Boot.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Boot")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -278,6 +295,23 @@ func (z *Batch) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Known")
 				return
 			}
+		case "b":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Boot = nil
+			} else {
+				if z.Boot == nil {
+					z.Boot = new(Boot)
+				}
+				bts, err = z.Boot.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Boot")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -296,7 +330,12 @@ func (z *Batch) Msgsize() (s int) {
 	for za0001 := range z.Commands {
 		s += z.Commands[za0001].Msgsize()
 	}
-	s += 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize
+	s += 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2
+	if z.Boot == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Boot.Msgsize()
+	}
 	return
 }
 

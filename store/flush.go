@@ -103,8 +103,9 @@ type Meta struct {
 	Schedule uint64 `msg:"c"`           // last assigned schedule number
 	Record   uint64 `msg:"d,omitempty"` // last assigned record version
 
-	Leap  *Leap   `msg:"j,omitempty"` // unverified downtime estimate, or nil; immutable
-	Known *Moment `msg:"k,omitempty"` // last reading of a leader's synchronized clock, or nil; immutable
+	Leap  *Leap   `msg:"j,omitempty"`  // unverified downtime estimate, or nil; immutable
+	Known *Moment `msg:"k,omitempty"`  // last reading of a leader's synchronized clock, or nil; immutable
+	Boot  *Boot   `msg:"bt,omitempty"` // of the last leader's machine, or nil; immutable; level 6
 
 	Correction *LeapCorrection `msg:"jc,omitempty"` // nil unless one is in progress; immutable; level 2
 

@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(29)
-	var zb0001Mask uint32 /* 29 bits */
+	zb0001Len := uint32(30)
+	var zb0001Mask uint32 /* 30 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -278,73 +278,77 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Correction == nil {
+	if z.Boot == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Named == 0 {
+	if z.Correction == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Forgotten == 0 {
+	if z.Named == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Pruned == 0 {
+	if z.Forgotten == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Dropped == 0 {
+	if z.Pruned == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Unpurged == 0 {
+	if z.Dropped == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Purge == 0 {
+	if z.Unpurged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.PurgeDue == 0 {
+	if z.Purge == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.PurgeRedacts == false {
+	if z.PurgeDue == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Omitted == nil {
+	if z.PurgeRedacts == false {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Crashing == nil {
+	if z.Omitted == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Exits == nil {
+	if z.Crashing == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Losses == nil {
+	if z.Exits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Cluster == "" {
+	if z.Losses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -410,6 +414,19 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "bt"
+			o = append(o, 0xa2, 0x62, 0x74)
+			if z.Boot == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Boot.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Boot")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "jc"
 			o = append(o, 0xa2, 0x6a, 0x63)
 			if z.Correction == nil {
@@ -422,47 +439,47 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendUint64(o, z.Named)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			o = msgp.AppendUint64(o, z.Forgotten)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendInt64(o, z.Pruned)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			o = msgp.AppendInt64(o, z.Dropped)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "pu"
 			o = append(o, 0xa2, 0x70, 0x75)
 			o = msgp.AppendInt64(o, z.Unpurged)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "pi"
 			o = append(o, 0xa2, 0x70, 0x69)
 			o = msgp.AppendUint64(o, z.Purge)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "pd"
 			o = append(o, 0xa2, 0x70, 0x64)
 			o = msgp.AppendInt64(o, z.PurgeDue)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "pr"
 			o = append(o, 0xa2, 0x70, 0x72)
 			o = msgp.AppendBool(o, z.PurgeRedacts)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "om"
 			o = append(o, 0xa2, 0x6f, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Omitted)))
@@ -474,7 +491,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "cr"
 			o = append(o, 0xa2, 0x63, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
@@ -486,7 +503,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "ex"
 			o = append(o, 0xa2, 0x65, 0x78)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
@@ -498,7 +515,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Losses == nil {
@@ -511,12 +528,12 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
@@ -528,7 +545,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -543,7 +560,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -669,6 +686,23 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				bts, err = z.Known.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Known")
+					return
+				}
+			}
+		case "bt":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Boot = nil
+			} else {
+				if z.Boot == nil {
+					z.Boot = new(Boot)
+				}
+				bts, err = z.Boot.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Boot")
 					return
 				}
 			}
@@ -924,6 +958,12 @@ func (z *Meta) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Known.Msgsize()
+	}
+	s += 3
+	if z.Boot == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Boot.Msgsize()
 	}
 	s += 3
 	if z.Correction == nil {

@@ -18,9 +18,11 @@ func format6Records() map[string]record {
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level6, store.Level6
+	meta.Boot = &store.Boot{ID: "boot", Elapsed: 1}
 
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level6
+	batch.Boot = meta.Boot
 
 	return records
 }

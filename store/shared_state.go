@@ -4,6 +4,8 @@ import (
 	"iter"
 	"math"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // stateMachineContext is shared by all components of a [State]: the log position, the
@@ -38,6 +40,9 @@ func (s *stateMachineContext) advanceClocks(b *Batch) *LeapCorrection {
 	s.meta.Elapsed = max(before.Elapsed, b.Elapsed)
 	if b.Known {
 		s.meta.Known = &Moment{s.meta.Wall, s.meta.Elapsed}
+	}
+	if b.Boot != nil && format.BootClock.Open(s) {
+		s.meta.Boot = b.Boot
 	}
 
 	switch leap := before.Leap; {
@@ -95,6 +100,15 @@ func (s *stateMachineContext) passed(t int64) bool {
 // [RunMore.expiredBy], it allows for clock errors; see [stateMachineContext.passed].
 func (s *stateMachineContext) expired(m *RunMore) bool {
 	return m.ExpireAt != 0 && s.passed(m.ExpireAt)
+}
+
+// sleepEnded reports whether r is a workflow's timer that is due. As for a delayed run,
+// unverified downtime counts, unless it has proved wrong and is being corrected.
+func (s *stateMachineContext) sleepEnded(r *Run) bool {
+	if r.Step == nil || r.Step.Kind != StepSleep || !format.SleepAcrossLeap.Open(s) {
+		return false
+	}
+	return r.More.expiredBy(s.meta.Elapsed) && !s.CorrectingLeap()
 }
 
 func (s *stateMachineContext) emit(e Event) {

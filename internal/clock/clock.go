@@ -20,6 +20,14 @@ type SyncStatusReporter interface {
 	Synchronised() bool
 }
 
+// UptimeReporter is implemented by clocks that can read the machine's boot clock, which
+// never steps, includes suspension and outlives the process.
+type UptimeReporter interface {
+	// Uptime returns the ID of the current boot, or "" if it is unknown, and the time
+	// since that boot. Only readings with the same ID are comparable.
+	Uptime() (boot string, uptime time.Duration)
+}
+
 // System is the machine's clock, or virtual time under testing/synctest.
 var System Clock = systemClock{}
 

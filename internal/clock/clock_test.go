@@ -86,3 +86,16 @@ func ExampleSkewedClock() {
 type fixed struct{}
 
 func (fixed) Now() time.Time { return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC) }
+
+func TestSystem_UptimeFollowsMonotonicClock(t *testing.T) {
+	c, ok := clock.System.(clock.UptimeReporter)
+	if !ok {
+		t.Skip("this system has no boot clock")
+	}
+	boot, before := c.Uptime()
+	time.Sleep(2 * time.Millisecond)
+	again, after := c.Uptime()
+	if boot == "" || again != boot || after-before < time.Millisecond {
+		t.Errorf("got %q at %v, then %q at %v, want one boot whose clock advances", boot, before, again, after)
+	}
+}

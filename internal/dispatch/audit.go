@@ -267,7 +267,7 @@ func (a *timerQueue) auditAgainst(rebuilt *timerQueue, st *store.State) error {
 				return fmt.Errorf("pending run %v has no timer and is not in the ready queue", t.id)
 			}
 		case runExpires:
-			if r := st.LiveRun(t.id); !got[t] && !a.inDoubt(r) && !a.leap.Passed(r.Deadline()) {
+			if r := st.LiveRun(t.id); !got[t] && r.Deadline() > a.deadlines.latest {
 				return fmt.Errorf("run %v has no timer for its deadline", t.id)
 			}
 		case tickDue, startDue:

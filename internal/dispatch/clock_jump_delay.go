@@ -29,11 +29,16 @@ func newClockSyncGracePeriod(m store.Meta, now clockReading) *clockSyncGracePeri
 	return &clockSyncGracePeriod{leap: m.Leap, until: m.Leap.To() + maxClockHold, wall: now.wall}
 }
 
+// appliesTo reports whether run r was created before the restart. If h is nil, none was.
+func (h *clockSyncGracePeriod) appliesTo(r *store.Run) bool {
+	return h != nil && r.Created <= h.leap.Wall
+}
+
 // covers reports whether run r must wait for the clock to synchronize, because it
 // seems to have become due during the downtime. If h is nil, no run waits.
 func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 	switch {
-	case h == nil || r.Created > h.leap.Wall: // enqueued after the restart
+	case !h.appliesTo(r):
 		return false
 	case r.Clock == store.Wall:
 		return h.leap.Wall < r.Due && r.Due <= h.wall
@@ -42,11 +47,12 @@ func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 }
 
 // setClockHold updates the [clockSyncGracePeriod], which delays runs after a restart
-// in case the clock is wrong. The period ends once the downtime is verified or
-// maxClockHold has passed. Runs that were delayed until now are scheduled again.
+// in case the clock is wrong. The period ends once the downtime is settled or
+// maxClockHold has passed. Runs and deadlines that were held are scheduled again.
 func (d *Dispatcher) setClockHold(st *store.State, now clockReading) {
 	before := d.timers.hold
 	d.timers.hold = newClockSyncGracePeriod(st.Meta(), now)
+	d.timers.releaseDeadlines(st)
 	if before != nil {
 		d.armRuns(st, now, before.covers)
 	}

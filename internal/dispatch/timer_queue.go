@@ -34,9 +34,10 @@ type timerQueue struct {
 	triggers    triggerCache
 	queries     pendingTriggerEvaluations
 
-	leap   *store.Leap           // unconfirmed jump of the elapsed clock, if any
-	hold   *clockSyncGracePeriod // nil unless runs are waiting for clock synchronization
-	offset int64                 // wall - elapsed, as last seen
+	leap      *store.Leap           // unconfirmed jump of the elapsed clock, if any
+	hold      *clockSyncGracePeriod // nil unless runs are waiting for clock synchronization
+	deadlines heldDeadlines
+	offset    int64 // wall - elapsed, as last seen
 }
 
 // A timerEntry identifies the run or schedule that a timer is set for. For a
@@ -121,11 +122,8 @@ func (a *timerQueue) inDoubt(r *store.Run) bool {
 
 // arm sets the timers of a pending run, or adds it to the ready queue if it is due.
 func (a *timerQueue) arm(st *store.State, r *store.Run, now clockReading) {
-	if a.inDoubt(r) {
-		return
-	}
-
 	switch {
+	case a.inDoubt(r):
 	case r.Due == store.Never: // a later event releases it
 	case st.AwaitsTurn(r): // see followAdmissions
 	case r.Due-now.on(r.Clock) <= releaseAhead:
@@ -151,13 +149,18 @@ func (a *timerQueue) resumed(st *store.State, id store.RunID, now clockReading) 
 func (a *timerQueue) watch(r *store.Run) {
 	a.unwatch(r)
 	if at := r.Deadline(); at != 0 {
-		at = min(at, math.MaxInt64-releaseAhead) + releaseAhead // never expire early
-		a.expiries[r.ID] = a.wheels[store.Elapsed].Set(at, timerEntry{r.ID, runExpires})
+		a.setDeadline(r.ID, at)
 	}
+}
+
+func (a *timerQueue) setDeadline(id store.RunID, at int64) {
+	at = min(at, math.MaxInt64-releaseAhead) + releaseAhead // never expire early
+	a.expiries[id] = a.wheels[store.Elapsed].Set(at, timerEntry{id, runExpires})
 }
 
 // unwatch cancels the timer for a run's expiry or total deadline.
 func (a *timerQueue) unwatch(r *store.Run) {
+	a.releaseBehind(r.ID)
 	if m := r.More; m == nil || m.ExpireAt == 0 && m.EndBy == 0 && m.Steps == nil {
 		return // it never had a deadline
 	}
@@ -183,6 +186,7 @@ func (a *timerQueue) clear(now clockReading) {
 	a.wheels[store.Elapsed].Reset(now.elapsed)
 	a.wheels[store.Wall].Reset(now.wall)
 	clear(a.expiries)
+	a.deadlines = heldDeadlines{}
 	a.schedules.disarm()
 	clear(a.waits)
 	clear(a.overQuota)
@@ -229,8 +233,12 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 				a.runIsDue(e, t.id, store.Clock(clock), due)
 			case runExpires:
 				delete(a.expiries, t.id)
+				r := e.st.LiveRun(t.id)
+				if a.holdDeadline(e, r) {
+					continue
+				}
 				expired = append(expired, t.id)
-				if r := e.st.LiveRun(t.id); r.Evicted() {
+				if r.Evicted() {
 					expiredBytes += r.PayloadBytes()
 				}
 			case tickDue:

@@ -197,6 +197,14 @@ const IncrementalBackups Gate = 3
 // handler that was declared so. Before, only a node with the handler knew the defaults.
 const TaskDefaults Gate = 3
 
+// BootClock stores when the leader's machine booted, so that a restart within that boot
+// measures its downtime. Before, only the wall clock did.
+const BootClock Gate = 6
+
+// SleepAcrossLeap ends a workflow's timer that became due during unverified downtime.
+// Before, it waited like an expiry until the clock was verified.
+const SleepAcrossLeap Gate = 6
+
 // SessionUpdates lets a node or worker change its tasks, and report a problem, while it
 // keeps its leases. Before, only a new session could have other tasks.
 const SessionUpdates Gate = 4

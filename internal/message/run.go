@@ -24,6 +24,7 @@ const (
 	KeyRateLimited     = "concurrency key %q in queue %q is rate limited to %s"
 	RateAndNextStart   = "%d per %v (next start in %v)"
 	AwaitingClockSync  = "run appears due, but is waiting up to two minutes for the system clock to synchronize after the restart"
+	WaitAwaitsClock    = "the wait appears to be over, but is on hold until the system clock is verified after the restart (automatic, for no longer than the outage)"
 	ExpiryUnverified   = "run may have expired while the scheduler was down, so it is on hold until the system clock is verified (automatic, usually within ten minutes)"
 	NoHandler          = "no live worker has a handler for task %q"
 	LockRequesterLost  = "the process that requested the lock is unreachable"

@@ -95,8 +95,9 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 
 func (r *RunService) explainWait(e *RunStateExplanation) {
 	reason, deadline := r.dependencyReason(e.Run)+r.unreadSignalReason(e.Run), r.waitDeadline(e.Run)
-	if r.replica.Meta().Leap.Passed(deadline) {
-		reason += "; " + message.ExpiryUnverified
+	_, elapsed := r.replica.Raft().Now()
+	if overdue := deadline != 0 && deadline <= elapsed; overdue && r.replica.Meta().Leap != nil {
+		reason += "; " + message.WaitAwaitsClock
 	}
 	e.setBlocked("needs", reason)
 	e.Gates[0].Until = deadline

@@ -242,3 +242,17 @@ func TestStore_Reopens(t *testing.T) {
 		}
 	})
 }
+
+func TestStore_DiscardsInterruptedCreation(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "logs.db")
+	if err := os.WriteFile(path+".new", make([]byte, 16<<10), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := runlog.NewStore(path, quiet)
+	defer s.Close()
+
+	writer(t, s, run(1), 1, 1)("first")
+	if files, err := os.ReadDir(filepath.Dir(path)); len(files) != 1 || files[0].Name() != "logs.db" {
+		t.Errorf("got files %v (%v), want only logs.db", files, err)
+	}
+}

@@ -29,6 +29,7 @@ export const messagesZh: Record<MessageID, string> = {
   KeyRateLimited: '队列 {b} 的键 {a} 已限速：{C}',
   RateAndNextStart: '每 {b} 最多启动 {a} 个，下一个在 {c} 后',
   AwaitingClockSync: '运行似乎已到期，但重启后需等待系统时钟同步，最多两分钟',
+  WaitAwaitsClock: '等待似乎已结束，但重启后需先确认系统时钟（自动完成，不超过停机时长）',
   ExpiryUnverified: '运行可能已在调度器停机期间过期，系统时钟确认之前暂缓处理（自动完成，通常在十分钟内）',
   NoHandler: '没有在线的 worker 能处理任务 {a}',
   LockRequesterLost: '请求锁的进程已失联',

@@ -302,7 +302,7 @@ var mutants = []struct {
 		{"cluster/supervisor.go", `leads, verified := check.beforeLeading()`, `leads, verified := true, true`},
 	}},
 	{"clock is trusted at boot", boots, []patch{
-		{"cluster/clocks.go", `if leap > maxUnverifiedLeap && !verified {`, `if leap < 0 && !verified {`},
+		{"cluster/clocks.go", `if leap > maxUnverifiedLeap && !trusted {`, `if leap < 0 && !trusted {`},
 	}},
 	{"installed snapshot is not loaded", snapshots, []patch{
 		{"cluster/replica.go", `r.state, r.configuration = state, configuration`, `r.configuration = configuration`},

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -25,10 +23,7 @@ func (p *process) setUpSite(opts []scheduler.Option) (run func(context.Context) 
 	link := remote.WithHub(remote.Config{Name: p.ID, Addresses: p.Hub},
 		scheduler.WithConcurrency(pick(p.rnd, 8, 1000)),
 		scheduler.WithLabel("process", deployedWorker)) // see drawRun
-
-	// On a host without NTP, a restart would hold the site's timers for longer than patience.
-	synchronized := internals.Override(bridge.TestOverrides{Clock: clock.NewSkewedClock(clock.System, 0)})
-	s, err := scheduler.New(append(opts, link, synchronized, scheduler.WithDataDir(p.Dir))...)
+	s, err := scheduler.New(append(opts, link, scheduler.WithDataDir(p.Dir))...)
 	if err != nil {
 		return nil, err
 	}
