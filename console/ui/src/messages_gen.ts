@@ -24,6 +24,7 @@ export const patterns = [
   { id: 'ExpiryUnverified', stored: false, pattern: /^run may have expired while the scheduler was down, so it is on hold until the system clock is verified \(automatic, usually within ten minutes\)$/ },
   { id: 'LintUnchanged', stored: false, pattern: /^this definition would be ignored because the schedule was edited after it was applied: version (?<a>-?\d+) stays active until you change the definition$/ },
   { id: 'SchedulesOutdated', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') in this node's files is ignored because node (?<b>"(?:[^"\\]|\\.)*"|'.+?') has changed or removed it: copy that change here, or edit the schedule to replace it$/ },
+  { id: 'WaitAwaitsClock', stored: false, pattern: /^the wait appears to be over, but is on hold until the system clock is verified after the restart \(automatic, for no longer than the outage\)$/ },
   { id: 'ConsoleOpen', stored: false, pattern: /^the console has no authentication, and a proxy on this machine would open it to anyone: set Password, Token or Authorize in console\.Config$/ },
   { id: 'SuspendedKeysHoldPermits', stored: false, pattern: /^queue (?<a>"(?:[^"\\]|\\.)*"|'.+?') is at its MaxActive limit, and keys suspended by KeyBreaker hold (?<b>-?\d+) of its (?<c>-?\d+) permits: set a lower KeyMaxActive, or raise MaxActive$/ },
   { id: 'ScheduleUndeclared', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') is not in the schedule files but still runs: add it again, or delete it in the console or with escapement schedules delete$/ },
