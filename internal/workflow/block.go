@@ -86,6 +86,7 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 	}
 
 	var timeout time.Duration
+	var watch resourceWatch
 	s := suspension{runs: runs, recheck: firstRecheck}
 	if err == nil && resumable {
 		timeout = t.inMemoryTimeout(runs)
@@ -94,6 +95,9 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 		}
 		if timeout <= 0 {
 			timeout, err = t.trySuspend(ctx, &s, len(runs) > maxAwaitedInMemory.Get())
+		} else if len(t.run.Spec.Uses) > 0 {
+			watch.left = timeout
+			timeout = watch.next()
 		}
 	}
 	if err != nil {
@@ -115,6 +119,12 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 		}
 
 		failed := time.Now().Before(due)
+		if !failed && watch.left > 0 && !t.holdsUpStep(ctx, runs) {
+			timeout = watch.next()
+			continue
+		}
+		watch.left = 0
+
 		next, suspendErr := t.trySuspend(ctx, &s, failed)
 		if timeout = next; failed || suspendErr != nil {
 			return resume, cmp.Or(suspendErr, err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 )
 
 func TestTenant_ResourceQuota(t *testing.T) {
@@ -106,4 +107,67 @@ func TestTenant_RejectedResourceQuotas(t *testing.T) {
 		}
 		apitest.WantErr(t, "level 4", s.SetTenant(t.Context(), "acme", scheduler.Tenant{MaxUsesPerRun: `{"cpu":1}`}), scheduler.ErrFormatLevel)
 	})
+}
+
+func TestLongWorkflow_ReleasesResourcesThatItsStepsNeed(t *testing.T) {
+	const workflows, takes = 40, 2 * time.Second
+	render := scheduler.NewTask[int, int]("render", scheduler.Uses("gpu", 1))
+	upload := scheduler.NewTask[int, int]("upload")
+	film := scheduler.NewTask[int, int]("film", scheduler.Uses("gpu", 1), scheduler.ForTenant("studio"))
+	quota := scheduler.Tenant{MaxUses: `{"gpu":4}`}
+
+	for name, c := range map[string]struct {
+		tenant                    scheduler.Tenant
+		gpus                      int
+		remote, indirect, replays bool
+	}{
+		"quota":              {tenant: quota, gpus: 100, replays: true},
+		"remote worker":      {tenant: quota, gpus: 100, remote: true, replays: true},
+		"through other step": {tenant: quota, gpus: 100, indirect: true, replays: true},
+		"small worker":       {gpus: 4, replays: true},
+		"enough for all":     {gpus: 100, indirect: true},
+		"enough, remote":     {gpus: 100, remote: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var calls, rendered atomic.Int32
+				worker := []scheduler.Option{
+					scheduler.WithResource("gpu", c.gpus), scheduler.WithConcurrency(100),
+					scheduler.WithHandler(upload, func(context.Context, int) (int, error) { return 0, nil }),
+					scheduler.WithHandler(render, func(context.Context, int) (int, error) {
+						time.Sleep(takes)
+						return int(rendered.Add(1)), nil
+					}),
+					scheduler.WithHandler(film, func(ctx context.Context, _ int) (int, error) {
+						calls.Add(1)
+						last := render.Step(ctx, "render", 0)
+						if c.indirect {
+							last = upload.From(ctx, "upload", last)
+						}
+						return last.Wait(ctx)
+					}),
+				}
+				opts := []scheduler.Option{scheduler.WithTenant("studio", c.tenant)}
+				if !c.remote {
+					opts = append(opts, worker...)
+				}
+				s := apitest.Start(t, opts...)
+				if c.remote {
+					remotetest.StartWorker(t, s, worker...)
+				}
+
+				began := time.Now()
+				for range workflows {
+					apitest.Enqueue(t, s, film, 0)
+				}
+				for apitest.Live(t, s) > 0 && time.Since(began) < time.Minute {
+					time.Sleep(time.Second)
+				}
+				t.Logf("took %v of virtual time", time.Since(began))
+				apitest.WantEqual(t, "unfinished runs", apitest.Live(t, s), 0)
+				apitest.WantEqual(t, "executed steps", rendered.Load(), workflows)
+				apitest.WantEqual(t, "handlers were replayed", calls.Load() > workflows, c.replays)
+			})
+		})
+	}
 }
