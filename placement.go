@@ -30,7 +30,8 @@ func Requires(label string, anyOf ...string) RunOption {
 //
 // A handler keeps its resources while it is blocked waiting for another run. During
 // a long wait, a workflow's handler is suspended: its goroutine exits, and the handler
-// is called again later. A suspended handler holds no resources.
+// is called again later. A suspended handler holds no resources, so it is suspended
+// early if the step that it awaits needs one of them and does not start.
 func Uses(resource string, n int) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.SetUses(&s.spec, resource, n))
@@ -40,8 +41,9 @@ func Uses(resource string, n int) RunOption {
 	})
 }
 
-// Preemptible allows a [Critical] run to take this run's worker slot and resources
-// when it lacks them. Use it for long tasks that can resume from a checkpoint.
+// Preemptible allows a [Critical] run to take this run's worker slot and resources,
+// and its part of a queue's or tenant's Limit or MaxUses, when it lacks them. Use it for
+// long tasks that can resume from a checkpoint.
 //
 // The handler's context is canceled with [ErrPreempted]. The handler has 10 seconds to
 // checkpoint and return. If it takes longer, it is left running and a different run is

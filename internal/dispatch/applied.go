@@ -33,6 +33,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 	}
 	d.followAdmissions(st, now)
 	d.tracker.assign()
+	d.tracker.claims.next = now.elapsed // the entry may have opened a claimant's gates
 	d.tracker.followRevoked(st, now.elapsed)
 	d.tracker.updateResuming(now.elapsed)
 	d.limits.setSlots(st.Slots())

@@ -15,7 +15,7 @@
 //     Only a fault that recurs at once halts the node. Tests fail on the first fault.
 //   - A pending run has no goroutine or runtime timer.
 //   - A blocked run reserves no permit, rate limit token or worker that another run
-//     could use.
+//     could use, except for a limited time, as with a [preemptionClaim].
 //   - A worker is penalized for failures only relative to others on the same task, and
 //     never loses runs that only it can execute.
 //   - A run is blamed for a lost process only on evidence or after controlled trials

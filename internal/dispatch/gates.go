@@ -14,8 +14,7 @@ import (
 // points into the dispatcher's data, so it is valid only while the lock is held.
 type runStartCandidate struct {
 	clockReading
-	id           store.RunID // set only for a queued run
-	slots        uint64      // [store.State.Slots]
+	slots        uint64 // [store.State.Slots]
 	at           runPartitionKey
 	queue        *queueState
 	tenant       *tenantState
@@ -34,6 +33,7 @@ type runStartCandidate struct {
 	prefetch prefetchPolicy
 
 	reservation *resourceReservation
+	claim       *preemptionClaim // the run's own; nil in the dispatch order
 
 	loadLimit int          // see [workerGroup.loadLimit]
 	worker    *workerState // chosen by the last gate
@@ -82,6 +82,15 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 	return l
 }
 
+// inputOf builds the [runStartCandidate] of a stored run, wherever it is queued.
+func (b *readyQueue) inputOf(r *store.Run, now clockReading) runStartCandidate {
+	l := b.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, isolationOf(r), now)
+	l.clock, l.due = r.Clock, r.Due
+	l.debouncing, l.avoidSession = r.Debouncing(), sessionToAvoid(r)
+	l.at.activates = l.queue.activates(r)
+	return l
+}
+
 // setKey changes l's concurrency key, so that l can be reused for a similar run.
 func (l *runStartCandidate) setKey(lim *rateAndConcurrencyLimiter, key store.KeyID) {
 	l.key, l.at.key = nil, nil
@@ -96,7 +105,7 @@ func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCandidate {
 	e := w.head()
 	return runStartCandidate{
 		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
-		id: e.id, prefetch: w.prefetch(), lastAttempt: e.lastAttempt, avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
+		prefetch: w.prefetch(), lastAttempt: e.lastAttempt, avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
@@ -201,7 +210,7 @@ var gates = [...]runStartCondition{
 		permit:  true,
 		blocker: tenantBlocker,
 		blocks: func(l *runStartCandidate) bool {
-			return l.tenant.atLimit() && !l.tenant.limitExceedsSlots(l)
+			return l.tenant.atLimit(l) && !l.tenant.limitExceedsSlots(l)
 		},
 		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots)) + l.tenant.resumingAhead()
@@ -214,7 +223,7 @@ var gates = [...]runStartCondition{
 		name:    "queue_limit",
 		permit:  true,
 		blocker: queueBlocker,
-		blocks:  func(l *runStartCandidate) bool { return l.queue.atLimit() && !l.queue.limitExceedsSlots(l) },
+		blocks:  func(l *runStartCandidate) bool { return l.queue.atLimit(l) && !l.queue.limitExceedsSlots(l) },
 		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots)) + l.queue.resumingAhead()
 		},
@@ -437,10 +446,9 @@ func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) 
 	if !d.leading {
 		return nil, false
 	}
-	l := d.ready.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, isolationOf(r), now)
-	l.clock, l.due, l.doubt, l.leases = r.Clock, r.Due, d.timers.inDoubt(r), d.tracker.leases
-	l.awaitsSync, l.debouncing = d.timers.hold.covers(r), r.Debouncing()
-	l.at.activates = l.queue.activates(r)
+	l := d.ready.inputOf(r, now)
+	l.doubt, l.awaitsSync = d.timers.inDoubt(r), d.timers.hold.covers(r)
+	l.leases, l.claim = d.tracker.leases, d.tracker.claims.active(r.ID)
 	for i := range gates {
 		if g := &gates[i]; (g.listed == nil || g.listed(l.queue)) && (!g.rare || g.blocks(&l)) {
 			all = append(all, g.evaluate(&l))

@@ -78,6 +78,7 @@ func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 // It returns false if the entry is full, so that more runs may be able to start.
 func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) (complete bool) {
 	g := d.newSchedulingPass(e)
+	g.grantClaimed()
 	for i := range calls {
 		if c := calls[i].Enqueue; c != nil {
 			g.grantEnqueued(c)

@@ -39,9 +39,9 @@ type leaseTracker struct {
 	resuming      map[store.RunID]*resumeReservation
 	limitsChanged bool // resuming may be incomplete
 
-	victims     map[store.RunID]*preemptionVictim
-	lastPreempt int64 // last preemption check, elapsed ns
-	movesDue    bool  // an overloaded worker may have runs to move
+	victims  map[store.RunID]*preemptionVictim
+	claims   claimTable
+	movesDue bool // an overloaded worker may have runs to move
 
 	heartbeats map[uint64]*heartbeatHistory // by session
 
@@ -76,6 +76,7 @@ func (r *leaseTracker) beginTerm(st *store.State, elapsed int64) {
 func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
 	r.deliveries.reset()
+	r.claims = claimTable{}
 	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
 	r.heldKeys = make(map[store.RunID]*concurrencyKeyUsage)
@@ -345,9 +346,6 @@ func (r *leaseTracker) reserve(run store.RunID, input *runStartCandidate) {
 	w.count(&l, +1)
 	input.queue.advanceTurn(w)
 	r.ready.index.failures.leased(input)
-	if input.class == store.Critical || len(w.claims) > 0 {
-		input.consumeClaim()
-	}
 }
 
 // leased records the fencing token of a committed lease, and queues the run for
@@ -518,7 +516,7 @@ func (r *leaseTracker) recallLock(run *store.Run) {
 // It also works for a lease that was proposed to the Raft log but never committed.
 func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	delete(r.leases, run)
-	r.forgetVictim(run, l.session)
+	r.forgetVictim(run)
 	delete(r.trials.leases, run)
 	r.limits.end(&l)
 	if w := r.workers[l.session]; w != nil {

@@ -223,20 +223,28 @@ func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 // count adds n (+1 or -1) to the concurrency in use by the lease's queue, tenant and key.
 func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
+	l.countShared(n)
 	if len(l.uses) > 0 {
-		l.tenant.resources.count(l.uses, n)
 		lim.fair.updateShare(l.tenant)
-	}
-	for _, q := range l.queues() {
-		if q.permits[l.place] += int32(n); l.urgent {
-			q.critical += n
-		}
 	}
 	if l.key != nil {
 		l.key.permits[l.place] += int32(n)
 	}
 	if lim.fair.contested() {
 		l.tenant.reorder(lim.elapsed)
+	}
+}
+
+// countShared adds n (+1 or -1) to the permits and resources in use by the queue and tenant.
+func (l *leaseState) countShared(n int) {
+	if len(l.uses) > 0 {
+		l.tenant.resources.count(l.uses, n)
+	}
+	for _, q := range l.queues() {
+		q.permits[l.place] += int32(n)
+		if l.urgent {
+			q.critical += n
+		}
 	}
 }
 

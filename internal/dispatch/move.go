@@ -63,18 +63,15 @@ func (r *leaseTracker) moveFrom(e *logEntryBuilder, from *workerState, h *heartb
 	}
 
 	for _, run := range r.movableRuns(e, from) {
-		to := r.destination(e, run, targets)
+		l := r.ready.inputFor(run.ID, run.Spec, run.KeyID(), run.Crashes, isolationOf(run), e.clockReading)
+		to := r.destination(&l, run, targets)
 		if to == nil {
 			continue
 		}
-		to.dropLapsedClaims(e.elapsed)
-		to.claims = append(to.claims, &preemptionClaim{run: run.ID, uses: run.Spec.Uses, until: e.elapsed + preemptTimeout})
 		h.nextMove = e.elapsed + r.moveInterval()
 		r.heartbeatsOf(to.session).nextMove = h.nextMove
 
-		victim := r.victims[run.ID]
-		victim.requested = e.elapsed
-		victim.moving = true
+		r.victims[run.ID].request(r.claims.add(run, &l, to), e.elapsed)
 		move := store.Move{Fence: run.Fence, From: from.capabilities.Node, Cause: h.last.Cause}
 		e.add(store.Command{Kind: store.KindMove, Move: &store.MoveRun{Run: run.ID, Move: move}})
 		return
@@ -98,24 +95,25 @@ func (r *leaseTracker) movableRuns(e *logEntryBuilder, w *workerState) (runs []*
 	return runs
 }
 
-// destination returns the best of the targets on which run could start at once, or nil.
-func (r *leaseTracker) destination(e *logEntryBuilder, run *store.Run, targets []*workerState) (best *workerState) {
-	l := r.ready.inputFor(run.ID, run.Spec, run.KeyID(), run.Crashes, isolationOf(run), e.clockReading)
-	l.prefetch = prefetchNone
+// destination returns the best of the targets on which run, which l describes, could start as
+// soon as it has stopped, or nil.
+func (r *leaseTracker) destination(l *runStartCandidate, run *store.Run, targets []*workerState) (best *workerState) {
+	if l.queue.owesPermit(l.queue.Limit) || l.tenant.owesPermit(l.tenant.Limit) || l.key != nil && l.key.owesPermit(l.queue.KeyLimit) {
+		return nil
+	}
 
-	// The run returns its part of the tenant's quota before it starts again.
-	l.tenant.resources.count(run.Spec.Uses, -1)
-	defer l.tenant.resources.count(run.Spec.Uses, +1)
-	for i := range gates {
-		if g := &gates[i]; !g.permit && g.blocks(&l) { // the run already has its permits
-			return nil
-		}
+	lease := r.leases[run.ID]
+	r.limits.count(&lease, -1) // including its key
+	defer r.limits.count(&lease, +1)
+	l.prefetch = prefetchNone
+	if !l.needsOnlyWorker() {
+		return nil
 	}
 
 	failures := l.group.failures.of(run.Spec.Task)
 	for _, w := range targets {
 		failing := failures != nil && failures.bySession[w.session].doubted()
-		fits := slices.Contains(l.group.workers, w) && w.accepts(&l) && !l.reservation.excludes(w, &l)
+		fits := slices.Contains(l.group.workers, w) && w.accepts(l) && !l.reservation.excludes(w, l)
 		if fits && !failing && (best == nil || l.prefers(w, best, nil)) {
 			best = w
 		}
@@ -133,5 +131,6 @@ func (r *leaseTracker) startMove(st *store.State, c *store.MoveRun) {
 }
 
 func (r *leaseTracker) moving(run store.RunID) bool {
-	return r.victims[run] != nil && r.victims[run].moving
+	g := r.victims[run]
+	return g != nil && g.claim != nil && g.claim.isMove()
 }

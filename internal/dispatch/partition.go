@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/escapement-go/scheduler/store"
@@ -171,6 +173,42 @@ func (a *queuedRun) before(b *queuedRun) bool {
 		return a.since < b.since
 	}
 	return a.id.Compare(b.id) < 0
+}
+
+// compare is the three-way form of before.
+func (a *queuedRun) compare(b *queuedRun) int {
+	return cmp.Or(cmp.Compare(a.since, b.since), a.id.Compare(b.id))
+}
+
+// inOrder yields the entries in the order in which they would be popped. Its cost depends
+// only on the number yielded. The heap must not be empty, or change meanwhile.
+func (w *runHeap) inOrder() iter.Seq[*queuedRun] {
+	compare := func(i, j int) int { return w.entries[i].compare(&w.entries[j]) }
+	return func(yield func(*queuedRun) bool) {
+		for next := []int{0}; len(next) > 0; {
+			i := next[0]
+			next = next[1:]
+			if !yield(&w.entries[i]) {
+				return
+			}
+			for kid := 2*i + 1; kid < min(2*i+3, len(w.entries)); kid++ {
+				at, _ := slices.BinarySearchFunc(next, kid, compare)
+				next = slices.Insert(next, at, kid)
+			}
+		}
+	}
+}
+
+// promote moves r's entry to the top, from where the caller must pop it at once. It reports
+// whether w has such an entry.
+func (w *runHeap) promote(r *store.Run) bool {
+	i := slices.IndexFunc(w.entries, func(e queuedRun) bool { return e.id == r.ID && w.isCurrent(&e, r) })
+	for i > 0 {
+		up := (i - 1) / 2
+		w.entries[i], w.entries[up] = w.entries[up], w.entries[i]
+		i = up
+	}
+	return i == 0
 }
 
 // count returns how many runs in the subtree rooted at w.entries[at] satisfy the

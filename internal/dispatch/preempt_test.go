@@ -187,7 +187,7 @@ func TestDrainingWorker_IsNeitherPreemptedNorReserved(t *testing.T) {
 	w.wantGranted()
 }
 
-func TestPreempt_WakesWhenUnusedSlotIsReleased(t *testing.T) {
+func TestPreempt_CanceledRunReleasesItsClaim(t *testing.T) {
 	w := newFixture(t, 1, func(c *dispatch.Config) { c.Steady = true })
 	victim := w.wantGranted(w.enqueue(spec(preemptible), 0))[0]
 	w.idle(time.Minute + time.Second)
@@ -195,12 +195,7 @@ func TestPreempt_WakesWhenUnusedSlotIsReleased(t *testing.T) {
 	w.idle(time.Second)
 	w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: critical}})
 	w.complete(victim, store.OutcomeInterrupted)
-	w.wantGranted()
-
-	if sleep := w.d.Next(); sleep > 10*time.Second {
-		t.Errorf("the loop sleeps for %v, past the end of the reservation", sleep)
-	}
-	w.idle(10 * time.Second)
+	w.idle(time.Millisecond)
 	w.wantGranted(victim.Run.ID)
 }
 

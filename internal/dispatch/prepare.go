@@ -71,7 +71,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	if complete := d.grant(e, calls); complete {
 		d.checkStalls(st, e.clockReading)
 	}
-	d.preempt(e)
+	d.tracker.preempt(e)
 	d.tracker.moveRuns(e)
 	d.ready.updateReservation(st, e.clockReading)
 	if d.pruner.due(e.elapsed) {

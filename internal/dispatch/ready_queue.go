@@ -28,6 +28,7 @@ type readyQueue struct {
 
 	partitions  map[runPartitionKey]*pendingRunPartition // non-empty partitions only
 	reservation resourceReservation
+	critical    criticalBacklog
 	strays      bool // see strayLocks
 	specs       store.Specs
 	looseKeys   keyInterner
@@ -55,6 +56,7 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 // reset discards all runs. The limiter and the fair share scheduler must be empty of them.
 func (b *readyQueue) reset(workers map[uint64]*workerState) {
 	b.looseKeys = keyInterner{}
+	b.critical = criticalBacklog{heaps: make(map[*runHeap]bool)}
 	b.partitions, b.index.interned, b.reservation = make(map[runPartitionKey]*pendingRunPartition), make(map[string]*workerRequirements), resourceReservation{}
 	b.setWorkers(workers)
 }
@@ -166,9 +168,17 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 		e.loose = b.looseKeys.retain(k)
 	}
 	l := b.partition(b.partitionOf(r, q, at))
-	l.heaps[r.Spec.Priority].push(e)
+	b.pushEntry(&l.heaps[r.Spec.Priority], e)
 	if l.group.locks && len(l.group.workers) == 0 {
 		b.strays = true // the process that requested the lock may be gone
+	}
+}
+
+func (b *readyQueue) pushEntry(w *runHeap, e queuedRun) {
+	w.push(e)
+	if w.class == store.Critical {
+		b.critical.heaps[w] = true
+		b.critical.reviewFor(e.since)
 	}
 }
 
@@ -183,7 +193,8 @@ func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStar
 	if !l.keyBlocks() {
 		return true
 	}
-	b.partition(b.partitionOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.clockReading))
+	own := b.partition(b.partitionOf(r, l.queue, key))
+	b.pushEntry(&own.heaps[r.Spec.Priority], entryOf(r, l.clockReading))
 	return false
 }
 
@@ -207,6 +218,9 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 // its limits. Otherwise the second result is nil.
 func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	e = w.pop()
+	if w.class == store.Critical && len(w.entries) == 0 {
+		delete(b.critical.heaps, w)
+	}
 	if e.loose != 0 {
 		key = b.looseKeys.release(e.loose)
 	}

@@ -80,7 +80,7 @@ func (l *runStartCandidate) nearest() (best *workerState) {
 
 // excludes reports whether the run would use resources reserved on w.
 func (s *resourceReservation) excludes(w *workerState, l *runStartCandidate) bool {
-	if s.worker != w || w.claimOf(l) >= 0 || s.partition.group == l.group && slices.Equal(s.partition.at.uses(), l.at.uses()) {
+	if s.worker != w || l.claimsWorker(w) || s.partition.group == l.group && slices.Equal(s.partition.at.uses(), l.at.uses()) {
 		return false
 	}
 	return slices.ContainsFunc(l.at.uses(), func(u store.Use) bool {

@@ -20,8 +20,7 @@ func (l *runStartCandidate) reservesAt(g *runStartCondition) bool {
 // gates, given by l, do not show. It reports whether it did.
 func (b *readyQueue) removeUnready(w *runHeap, st *store.State, l *runStartCandidate) bool {
 	head := w.head()
-	r := st.LiveRun(head.id)
-	if !w.isCurrent(head, r) || st.PausedBy(r) != nil || l.queue.Ordered && st.AwaitsTurn(r) {
+	if !w.isReady(head, st) {
 		b.pop(w) // an event queues it again if it becomes ready
 		return true
 	}
@@ -33,8 +32,15 @@ func (b *readyQueue) removeUnready(w *runHeap, st *store.State, l *runStartCandi
 	if keyed.key = b.looseKeys.keys[head.loose-1]; !keyed.keyBlocks() {
 		return false
 	}
-	_, key := b.pop(w)
-	return !b.admitKey(key, r, l)
+	e, key := b.pop(w)
+	return !b.admitKey(key, st.LiveRun(e.id), l)
+}
+
+// isReady reports whether entry e of w is current, and its run is neither paused nor behind
+// another run of an ordered key.
+func (w *runHeap) isReady(e *queuedRun, st *store.State) bool {
+	r := st.LiveRun(e.id)
+	return w.isCurrent(e, r) && st.PausedBy(r) == nil && (!w.partition.queue.Ordered || !st.AwaitsTurn(r))
 }
 
 // lastingGate returns the gate at which a run should wait, given the first closed one.

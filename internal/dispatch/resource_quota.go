@@ -21,6 +21,7 @@ type tenantResources struct {
 	partitions int            // of pending runs that use resources
 	blocked    []*runHeap
 	reserved   quotaReservation
+	claims     []*preemptionClaim // active ones
 }
 
 func quotaBlocker(w *runHeap) runStartBlocker { return &w.partition.tenant.resources }
@@ -62,7 +63,11 @@ func (l *runStartCandidate) overQuota() bool {
 
 func (l *runStartCandidate) exceedsTotal(u store.Use) bool {
 	r := &l.tenant.resources
-	return int(u.N) > quota.Limit(l.tenant.MaxUses, u.Name)-r.used[u.Name]-r.reserved.withheld(l, u.Name)
+	free := quota.Limit(l.tenant.MaxUses, u.Name) - r.used[u.Name]
+	if l.claim == nil {
+		free -= claimedAmount(r.claims, u.Name) + r.reserved.withheld(l, u.Name)
+	}
+	return int(u.N) > free
 }
 
 func (l *runStartCandidate) quotaReason() string {
@@ -73,6 +78,14 @@ func (l *runStartCandidate) quotaReason() string {
 
 	u := uses[slices.IndexFunc(uses, l.exceedsTotal)]
 	reason := fmt.Sprintf(message.TenantAtQuota, l.at.tenant, r.used[u.Name], quota.Limit(l.tenant.MaxUses, u.Name), u.Name, u.N)
+	if l.claim != nil {
+		return reason
+	}
+	for _, c := range r.claims {
+		if n := c.amount(u.Name); n > 0 {
+			return reason + fmt.Sprintf("; "+message.QuotaReserved, n, c.run.ID)
+		}
+	}
 	if n := r.reserved.withheld(l, u.Name); n > 0 {
 		reason += fmt.Sprintf("; "+message.QuotaReserved, n, r.reserved.run)
 	}

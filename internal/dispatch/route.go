@@ -86,10 +86,8 @@ func (l *runStartCandidate) prefers(w, other *workerState, failures *taskFailure
 // aversion counts the reasons to use w only as a last resort: it is unhealthy, or has just
 // failed the run. It is negative if the run is moving to w.
 func (l *runStartCandidate) aversion(w *workerState) (n int) {
-	for _, c := range w.claims {
-		if c.isMove() && c.isFor(l) {
-			return -1
-		}
+	if l.claimsWorker(w) && l.claim.isMove() {
+		return -1
 	}
 	if w.health < poorHealth {
 		n++

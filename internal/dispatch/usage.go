@@ -38,6 +38,11 @@ func (u *rateAndConcurrencyUsage) full(limit uint32) bool {
 // rejects a lease that was proposed for the same permit. See also [resumeReservation].
 func (u *rateAndConcurrencyUsage) busy() int { return int(u.permits[store.PlaceHeld]) }
 
+// owesPermit reports whether a resuming handler may take the next permit that is released.
+func (u *rateAndConcurrencyUsage) owesPermit(limit uint32) bool {
+	return u.full(limit) && u.permits[store.PlaceResuming] > 0
+}
+
 // freePermits returns how many more runs a concurrency limit allows when busy
 // permits are in use. A limit of 0 means unlimited.
 func freePermits(limit uint32, busy int) int {
@@ -76,14 +81,19 @@ type queueState struct {
 	groups   []*perQueueReadyRuns
 
 	rateShare       rateShare
-	reservedPermits int // see [resumeReservation]
+	reservedPermits int // see [resumeReservation] and [preemptionClaim]
 
 	turns map[uint64]float64 // see [queueState.turn]; by session
 	last  float64            // turn of the most recently chosen worker
 }
 
-// atLimit reports whether a new run finds no permit.
-func (q *queueState) atLimit() bool { return freePermits(q.Limit, q.busy()+q.reservedPermits) == 0 }
+// atLimit reports whether run l finds no permit.
+func (q *queueState) atLimit(l *runStartCandidate) bool {
+	if l.claim != nil {
+		return q.full(q.Limit)
+	}
+	return freePermits(q.Limit, q.busy()+q.reservedPermits) == 0
+}
 
 func (q *queueState) mayBlock() bool {
 	return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 || q.MaxActive > 0

@@ -97,7 +97,7 @@ var mutants = []struct {
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
 		{"store/table_queue.go", `t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority)`, `t.hasCapacity(queue, priority)`},
-		{"internal/dispatch/gates.go", `l.tenant.atLimit() && !l.tenant.limitExceedsSlots(l)`, `false`},
+		{"internal/dispatch/gates.go", `l.tenant.atLimit(l) && !l.tenant.limitExceedsSlots(l)`, `false`},
 	}},
 	{"lock survives a partition of its holder", clusterTests + "TestLongLock_HolderLost", []patch{
 		{"internal/node/locks.go", `Exclusive: true,`, ``},
