@@ -101,6 +101,8 @@ func (s *State) execute(c *Command) Result {
 		return s.attempts.lateResult(c.LateResult)
 	case KindMove:
 		return s.attempts.move(c.Move)
+	case KindAcquit:
+		return s.attempts.acquit(c.Acquit)
 	case KindEndLease:
 		return s.attempts.endLease(c.EndLease)
 	case KindCheckpoint:

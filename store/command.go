@@ -86,6 +86,7 @@ const (
 	KindMove
 	KindAcceptRuns
 	KindRemoveSite
+	KindAcquit
 	kindEnd
 )
 
@@ -145,6 +146,7 @@ type Command struct {
 	Move       *MoveRun        `msg:"mv,omitempty"`
 	Accept     *AcceptRuns     `msg:"ar,omitempty"`
 	RemoveSite string          `msg:"rm,omitempty"` // its name
+	Acquit     *Acquit         `msg:"aq,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -686,7 +688,7 @@ func (c *Command) hasBody() bool {
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
 		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil, KindMove: c.Move != nil,
-		KindAcceptRuns: c.Accept != nil, KindRemoveSite: c.RemoveSite != "",
+		KindAcceptRuns: c.Accept != nil, KindRemoveSite: c.RemoveSite != "", KindAcquit: c.Acquit != nil,
 		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]

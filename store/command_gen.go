@@ -473,8 +473,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(46)
-	var zb0001Mask uint64 /* 46 bits */
+	zb0001Len := uint32(47)
+	var zb0001Mask uint64 /* 47 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -655,6 +655,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.RemoveSite == "" {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
+	}
+	if z.Acquit == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1415,6 +1419,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "rm"
 			o = append(o, 0xa2, 0x72, 0x6d)
 			o = msgp.AppendString(o, z.RemoveSite)
+		}
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+			// string "aq"
+			o = append(o, 0xa2, 0x61, 0x71)
+			if z.Acquit == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Acquit.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Acquit")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -2650,6 +2667,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "RemoveSite")
 				return
 			}
+		case "aq":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Acquit = nil
+			} else {
+				if z.Acquit == nil {
+					z.Acquit = new(Acquit)
+				}
+				bts, err = z.Acquit.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Acquit")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2911,7 +2945,12 @@ func (z *Command) Msgsize() (s int) {
 	} else {
 		s += z.Accept.Msgsize()
 	}
-	s += 3 + msgp.StringPrefixSize + len(z.RemoveSite)
+	s += 3 + msgp.StringPrefixSize + len(z.RemoveSite) + 3
+	if z.Acquit == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Acquit.Msgsize()
+	}
 	return
 }
 

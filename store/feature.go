@@ -99,6 +99,7 @@ var features = append([]versionGatedFeature{
 	{"testing whether runs crash their process", format.Quarantine.Level(), func(c *Command) bool {
 		return c.Kind == KindLoseSession || c.EndLease != nil && c.EndLease.Quarantine != nil
 	}},
+	{"clearing the suspects of a process that returned", format.Acquittal.Level(), usesAcquittal},
 	{"reporting how a process died", format.CrashEvidence.Level(), func(c *Command) bool { return c.Open != nil && c.Open.Exit != nil }},
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},

@@ -24,6 +24,9 @@ func format6Records() map[string]record {
 	batch.Level = store.Level6
 	batch.Boot = meta.Boot
 
+	records["quarantined-run"].(*store.RunMore).Quarantine.Process = 7
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindAcquit, Acquit: &store.Acquit{Process: 7, Runs: []store.RunID{id(1)}}})
+
 	return records
 }
 

@@ -14,6 +14,9 @@ type Quarantine struct {
 	Losses uint32 `msg:"n,omitempty"` // without progress in between
 	At     int64  `msg:"a,omitempty"` // of the latest loss
 
+	// Process identifies the process of the latest loss; see [Acquit]. It requires format level 6.
+	Process uint64 `msg:"w,omitempty"`
+
 	Suspect bool   `msg:"u,omitempty"`
 	Group   uint64 `msg:"g,omitempty"` // suspects of one task and group share a trial
 	Guard   bool   `msg:"d,omitempty"` // runs that fail with their process wait for the trial
@@ -82,4 +85,12 @@ type LoseSession struct {
 	Explained bool         `msg:"x,omitempty"` // a run accounts for it
 	Cooldown  int64        `msg:"d,omitempty"` // ns, if a trial reproduced a crash
 	Tasks     []Quarantine `msg:"t,omitempty"` // new records; one without losses is deleted
+}
+
+// Acquit reports that a process which counted as lost is alive. It deletes the [Quarantine] of
+// each task and listed run whose latest loss was that one, which ends its pause. It is
+// idempotent, and requires format level 6.
+type Acquit struct {
+	Process uint64  `msg:"p"`
+	Runs    []RunID `msg:"r,omitempty"`
 }

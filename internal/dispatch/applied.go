@@ -69,6 +69,8 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		}
 	case c.Kind == store.KindCancel && res.Code == store.OK:
 		d.tracker.recallLock(st.LiveRun(c.Run.ID))
+	case c.Lose != nil, c.EndLease != nil, c.Acquit != nil:
+		d.quarantines.stale = true // the worker may have returned while the entry was in flight
 	case c.Move != nil && res.Code == store.OK:
 		d.tracker.startMove(st, c.Move)
 	case c.Tick != nil && res.Code != store.OK:
@@ -90,6 +92,9 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 }
 
 func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReading) {
+	if e.Run != nil {
+		d.quarantines.track(e.Run)
+	}
 	if e.Run != nil && e.Run.Key != "" {
 		d.tracker.followHeldKey(e.Run)
 	}

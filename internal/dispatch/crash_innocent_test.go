@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // In these tests no run is fatal, and every kill comes from outside.
@@ -149,5 +150,99 @@ func TestLongKills_AtRandomBlameNobody(t *testing.T) {
 				w.wantBlamed()
 			}
 		})
+	}
+}
+
+func TestLongKills_PauseForTenMinutesAtMost(t *testing.T) {
+	for _, uptime := range []time.Duration{2 * time.Minute, 6 * time.Minute, 20 * time.Minute} {
+		w := newCrashWorld(t, 1, 0)
+		w.reboots = true
+		job := w.add("report", 25, 24*time.Hour, false)
+		want := []dispatch.QuarantinedTask{{Task: "report", Run: w.pending(job)}}
+		for loss, percent := range []time.Duration{100, 70, 115, 85} {
+			w.run(uptime * percent / 100)
+			w.kill(w.hosts[0], time.Second)
+			w.run(5 * time.Second)
+			for since := w.now(); len(job.starts) < loss+2; w.run(10 * time.Second) {
+				if got := w.d.QuarantinedTasks(w.st); !slices.Equal(got, want) || w.now()-since > 10*time.Minute {
+					t.Fatalf("uptime %v: %v after loss %d, the run waits and QuarantinedTasks = %v", uptime, w.now()-since, loss+1, got)
+				}
+			}
+		}
+		w.wantBlamed()
+	}
+}
+
+// disconnect detaches a process until its leases have ended.
+func (w *crashWorld) disconnect(h *crashHost) {
+	w.d.Detach(h.session)
+	clear(h.running)
+	w.run(15 * time.Second)
+}
+
+func TestReconnect_ClearsRunsAndTasks(t *testing.T) {
+	for name, c := range map[string]struct {
+		attempts  uint32
+		newLeader bool
+	}{
+		"run":        {25, false},
+		"new leader": {25, true},
+		"task":       {1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCrashWorld(t, 1, 0)
+			for cut := range 6 {
+				if w.st.Live() == 0 {
+					w.add("report", c.attempts, time.Hour, false)
+				}
+				w.run(2 * time.Second)
+				if len(w.hosts[0].running) != 1 || len(w.d.QuarantinedTasks(w.st)) > 0 {
+					t.Fatalf("the run is withheld after %d cuts", cut)
+				}
+				w.disconnect(w.hosts[0])
+				if c.newLeader {
+					w.d.Lead(w.st, true)
+				}
+				w.attach(w.hosts[0])
+			}
+		})
+	}
+}
+
+func TestReconnect_EndsOnlyThePauseThatItCaused(t *testing.T) {
+	w := newCrashWorld(t, 0, 2)
+	id := w.pending(w.add("report", 25, time.Hour, false))
+	for range 2 {
+		w.run(time.Minute)
+		w.kill(w.busyHost(), time.Second)
+	}
+	w.run(time.Minute)
+	busy := w.busyHost()
+	other := w.hosts[1-slices.Index(w.hosts, busy)]
+	w.disconnect(busy)
+	w.disconnect(other)
+
+	w.attach(other)
+	w.run(time.Second)
+	if !w.st.LiveRun(id).Quarantine().Suspect || w.st.LiveRun(id).State != store.Scheduled {
+		t.Fatal("the return of another process ended the pause")
+	}
+	w.attach(busy)
+	w.run(time.Second)
+	if r := w.st.LiveRun(id); r.State != store.Running || r.Quarantine().Suspect {
+		t.Errorf("run is %v with %+v, want it running and cleared", r.State, r.Quarantine())
+	}
+}
+
+func TestReconnect_WritesNothingNewAtLevel5(t *testing.T) {
+	w := newFixture(t, 1)
+	w.batch(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: store.Level5}})
+	id := w.enqueue(spec(), 0)
+	w.d.Detach(w.session)
+	w.idle(15 * time.Second)
+	w.d.Attach(w.session, &w.worker, []string{"work"}, 1)
+	w.idle(time.Second)
+	if q := w.st.LiveRun(id).Quarantine(); q.Losses != 1 || q.Process != 0 {
+		t.Errorf("quarantine = %+v, want one loss and no process", q)
 	}
 }

@@ -11,9 +11,8 @@ const (
 	// minPause is the first pause of a suspect, and the shortest window of a trial.
 	minPause = int64(10 * time.Second)
 
-	maxRunPause    = int64(time.Hour)
-	maxTaskPause   = int64(10 * time.Minute)
-	maxNoisyPause  = int64(time.Minute) // see [processLoss.maxPause]
+	maxPause       = int64(10 * time.Minute)
+	maxNoisyPause  = int64(time.Minute) // see [processLoss.pauseLimit]
 	maxFirstWindow = int64(30 * time.Second)
 	maxWindow      = int64(10 * time.Minute)
 

@@ -19,7 +19,8 @@ type crashWorld struct {
 	hosts []*crashHost
 	jobs  map[store.RunID]*crashJob
 
-	slots int // of the processes that start from now on
+	slots   int  // of the processes that start from now on
+	reboots bool // each process reports that its predecessor's machine restarted
 
 	crashes    []time.Duration // since the start
 	quorumLost int             // steps in which most nodes were down
@@ -78,7 +79,15 @@ func (w *crashWorld) start(h *crashHost) {
 	if len(w.hosts) == 1 && !h.remote { // the leader restarts too
 		w.d.Lead(w.st, true)
 	}
-	h.session = w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: h.name, Worker: h.remote, Tasks: crashTasks}})[0].N
+	open := &store.OpenSession{Node: h.name, Worker: h.remote, Tasks: crashTasks}
+	if w.reboots {
+		open.Exit = &store.ProcessExit{Session: h.session, Cause: store.ExitReboot}
+	}
+	h.session = w.batch(store.Command{Kind: store.KindOpenSession, Open: open})[0].N
+	w.attach(h)
+}
+
+func (w *crashWorld) attach(h *crashHost) {
 	w.d.Attach(h.session, &h.fakeWorker, crashTasks, w.slots)
 	w.d.SetCapacity(h.session, w.slots, 0)
 }
@@ -259,6 +268,23 @@ func TestCrash_OnlyTheFatalRunFails(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCrash_RebootsDoNotHideTheFatalRun(t *testing.T) {
+	w := newCrashWorld(t, 1, 0)
+	w.reboots = true
+	w.healthy(3, "report", 10*time.Second)
+	w.add("resize", 25, time.Second, true)
+	w.finish(5 * time.Minute)
+	w.wantBlamed("resize")
+	w.wantCrashesAtMost(4)
+}
+
+func TestLongCrash_TooLateForAControlStillEnds(t *testing.T) {
+	w := newCrashWorld(t, 1, 0)
+	w.add("resize", 25, 9*time.Minute, true)
+	w.finish(4 * time.Hour)
+	w.wantCrashesAtMost(22)
 }
 
 func TestLongCrash_LateCrashIsBlamedWhileOtherWorkersAreLost(t *testing.T) {

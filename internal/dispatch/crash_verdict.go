@@ -34,11 +34,14 @@ const (
 //     runs of the process. Suspects that shared the trial are bisected.
 //  6. A suspect is guilty once [coincidence] is implausible at the background rate of losses.
 //
+// A process that attaches again was not lost after all; see [quarantineIndex.acquit].
+//
 // Rejected alternative: giving a suspect a worker of its own. That stops healthy work, and
 // proves nothing, because a machine can fail under a single run too.
 type processLoss struct {
 	session uint64
-	at, now int64 // of the loss and of the verdict, elapsed ns
+	process uint64 // see [processOf]; 0 if the format level cannot store it
+	at, now int64  // of the loss and of the verdict, elapsed ns
 
 	runs  []*observation // sorted by ID
 	tasks []*observation // sorted by name
@@ -65,7 +68,7 @@ func fragile(spec *store.Spec) bool { return spec.AtMostOnce || spec.CrashBudget
 // judge updates the records of p's observations. It returns the verdict for each run, by
 // fencing token, and the command that records the loss.
 func (p *processLoss) judge() (map[uint64]crashVerdict, *store.LoseSession) {
-	lose := &store.LoseSession{ID: p.session, At: p.at, Explained: p.exit.Task != ""}
+	lose := &store.LoseSession{ID: p.session, At: p.at, Explained: p.hasKnownCause()}
 	var culprit *store.Run
 	var blame store.Blame
 	if !p.hasKnownCause() {
@@ -90,9 +93,9 @@ func (p *processLoss) judge() (map[uint64]crashVerdict, *store.LoseSession) {
 	return verdicts, lose
 }
 
-func (p *processLoss) hasKnownCause() bool {
-	return p.exit.Task != "" || p.exit.Cause == store.ExitReboot
-}
+// hasKnownCause reports whether the process named the task that crashed it. A reboot explains
+// nothing, since some platforms answer an out-of-memory kill with one.
+func (p *processLoss) hasKnownCause() bool { return p.exit.Task != "" }
 
 // exhausts reports whether a run fails with this loss although it is not blamed. Its limit of
 // attempts applies if nothing else in the process can have been the cause.
@@ -123,7 +126,7 @@ func (p *processLoss) evaluateTrial(lose *store.LoseSession) (*store.Run, store.
 			ambiguous = true
 			p.count(o, false)
 		default: // this loss may have preceded a crash of its own, so the longest age is kept
-			o.record = store.Quarantine{Losses: 1, Shortest: o.age, Longest: max(o.age, o.record.Longest)}
+			o.record = store.Quarantine{Losses: 1, Shortest: o.age, Longest: max(o.age, o.record.Longest), Process: p.process}
 		}
 	}
 	for _, o := range triedRuns {
@@ -192,17 +195,14 @@ func (p *processLoss) lostWithout(q *store.Quarantine) uint64 {
 	return p.unexplained - min(q.Baseline, p.unexplained)
 }
 
-// maxPause limits a suspect's pause (ns). If a quarter of the other workers are lost during
+// pauseLimit limits a suspect's pause (ns). If a quarter of the other workers are lost during
 // each of its trials, a long control would show only that they die without it too.
-func (p *processLoss) maxPause(q *store.Quarantine) int64 {
+func (p *processLoss) pauseLimit(q *store.Quarantine) int64 {
 	noisy := 4*int(p.lostWithout(q)) >= int(q.Trials)*max(p.survivors, 1)
-	switch {
-	case noisy && p.coincidence(q) >= likelyBelow:
+	if noisy && p.coincidence(q) >= likelyBelow {
 		return maxNoisyPause
-	case q.Task != "":
-		return maxTaskPause
 	}
-	return maxRunPause
+	return maxPause
 }
 
 // count adds the loss to o's record.
@@ -228,14 +228,14 @@ func (p *processLoss) count(o *observation, reproduced bool) {
 		if p.isGuilty(o) { // bisection needs a control too, which a slow restart shortens
 			inconclusive = !o.controlled()
 		}
-		q.Pause = nextPause(q, inconclusive, p.maxPause(q))
+		q.Pause = nextPause(q, inconclusive, p.pauseLimit(q))
 	}
 
 	if q.Suspect && !reproduced { // its own loss is not part of the background
 		q.Baseline++
 	}
 	q.Losses++
-	q.At = p.now
+	q.At, q.Process = p.now, p.process
 	q.Fence, q.Since = 0, 0
 }
 

@@ -45,6 +45,7 @@ type Dispatcher struct {
 	canaries     canaryTracker
 	tracker      leaseTracker
 	trials       trialPlanner
+	quarantines  quarantineIndex
 	pruner       historyPruner
 	shards       broadcastShardTracker
 	stalls       stallDetector
@@ -91,6 +92,7 @@ func (d *Dispatcher) reset() {
 	d.timers.reset()
 	d.tracker.reset()
 	d.trials.reset()
+	d.quarantines.reset()
 	d.limits.reset()
 	d.fair.reset()
 	d.ready.reset(d.tracker.workers)
@@ -149,6 +151,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 			d.limits.syncKeyActive(st, d.limits.queue(r.Spec.Queue), r.KeyID())
 		}
 		d.shards.track(r)
+		d.quarantines.track(r)
 		if r.State == store.Running {
 			d.tracker.adopt(st, r, now.elapsed)
 			d.timers.watch(r)
@@ -200,6 +203,7 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 	d.mu.Lock()
 	defer d.unlock()
 	d.tracker.attach(&workerState{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
+	d.quarantines.stale = true
 	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
 }
@@ -310,6 +314,9 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 		return idle
 	}
 	if d.repairs.pending != nil || stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.correcting || d.ready.strayLocks() {
+		return 0
+	}
+	if d.quarantines.stale && (len(d.quarantines.runs) > 0 || d.index.crashing.losses != nil) {
 		return 0
 	}
 

@@ -316,7 +316,7 @@ var gates = [...]runStartCondition{
 		name: "worker",
 		blocks: func(l *runStartCandidate) bool {
 			l.worker = l.choose()
-			return l.worker == nil && len(l.group.workers) > 0 // with no workers, an earlier gate blocks the run
+			return l.worker == nil && len(l.group.workers) > 0 && !l.awaitsIsolation() // otherwise an earlier gate blocks the run
 		},
 		reason: (*runStartCandidate).busy,
 	},
@@ -363,6 +363,9 @@ func (l *runStartCandidate) busy() string {
 	for _, w := range l.group.workers {
 		if w.draining() {
 			continue
+		}
+		if w.held < w.effectiveSlots && l.isolated(w) {
+			return l.isolationReason()
 		}
 		if slots += w.slots; l.class == store.Critical {
 			slots += w.reserved

@@ -140,6 +140,9 @@ func (t *lossTracker) describe(e *logEntryBuilder, ses *store.Session, at int64)
 		p.unexplained = history.Unexplained
 		p.recent, p.frequent = RecentLosses(history, e.elapsed)
 	}
+	if format.Acquittal.Open(e.st) {
+		p.process = processOf(ses)
+	}
 	if ses.Exit != nil {
 		p.exit = *ses.Exit
 	}

@@ -53,6 +53,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	}
 	d.timers.recomputeAll(e)
 	d.timers.retryQueries(e)
+	d.quarantines.acquit(e, d.index.workers)
 	d.tracker.endOrphans(e)
 	d.tracker.endRevoked(e)
 	d.tracker.failLost(e)

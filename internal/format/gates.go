@@ -26,6 +26,10 @@ const CrashIsolation Gate = 4
 // uncharged or charge one to a waiting handler. Before, a run's first loss always counted.
 const Quarantine Gate = 5
 
+// Acquittal stores with which process a run or task was lost, and clears it if that process
+// returns. Before, a network fault counted like a crash.
+const Acquittal Gate = 6
+
 // CrashEvidence stores the record that a process left of its death. Before, the leader saw
 // only that the process was gone.
 const CrashEvidence Gate = 5

@@ -89,6 +89,8 @@ const (
 	HandlerStuck            = "handler of task %q is ignoring context cancellation (run %v, since %s); see the log for its stack trace"
 	TaskCrashing            = "task %q is the likely cause of crashes of its process in the last hour (crashes: %d); check what that process printed before it ended"
 	TaskAwaitsVoter         = "task %q crashes its process, and its runs wait because one more lost node would cost the quorum; restore the unreachable node, add a remote worker, or resume queue %q to start them anyway"
+	TaskQuarantined         = "runs of task %q lost their worker repeatedly, and are withheld to test whether they are the cause; a pause lasts 10 minutes at most"
+	MoreQuarantinedTasks    = "additional tasks with quarantined runs: %d"
 	WorkersLost             = "worker processes are being lost (%d in the last %d minutes), and no task is known to be the cause; check for evictions, failed liveness probes, reclaimed machines and stops without a grace period"
 	TaskCrashHold           = "task %q keeps crashing its process (crashes: %d) and is held: probe runs start %v apart; resume queue %q to release it"
 	OutboxRejected          = "outbox cannot enqueue task %q (attempts: %d): %s (run %v)"

@@ -30,6 +30,7 @@ type diagnosticsCollector struct {
 type dispatchInspector interface {
 	BlockedTicks() []dispatch.QuotaBlockedSchedule
 	FailingWorkers() []dispatch.FailingWorker
+	QuarantinedTasks(*store.State) []dispatch.QuarantinedTask
 	Ready() map[string]dispatch.ReadyRunStats
 	Repairs() dispatch.RepairStatus
 	StalledQueues() []dispatch.StalledQueue

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// describeCrashingTasks reports the tasks that have recently crashed a process, and frequent
-// losses that no task explains.
+// describeCrashingTasks reports the tasks that have recently crashed a process or are suspected
+// of it, and frequent losses that no task explains.
 func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Problem) {
 	_, now := d.replica.Now()
 	meta, awaitVoter := d.replica.Meta(), d.dispatch.TasksAwaitingVoter()
@@ -38,7 +38,20 @@ func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Proble
 	if lost, frequent := dispatch.RecentLosses(meta.Losses, now); frequent && !hasCulprit {
 		problems = append(problems, health.WorkersLost.New("", lost, int(dispatch.RecentLossPeriod.Minutes())))
 	}
-	return problems
+	return append(problems, d.describeQuarantines()...)
+}
+
+func (d *diagnosticsCollector) describeQuarantines() (problems []health.Problem) {
+	var tasks []dispatch.QuarantinedTask
+	d.replica.View(func(st *store.State) { tasks = d.dispatch.QuarantinedTasks(st) })
+	for _, q := range tasks {
+		p := health.TaskQuarantined.New(q.Task, q.Task)
+		if !q.Run.IsZero() {
+			p.Run = q.Run.String()
+		}
+		problems = append(problems, p)
+	}
+	return health.Summarize(problems, health.MoreQuarantinedTasks)
 }
 
 // voters lists the cluster's voters as the leader sees them.

@@ -3,6 +3,7 @@ package storetest
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -248,6 +249,12 @@ func (g *Generator) endLease(s *store.State) store.Command {
 	}
 	if format.Quarantine.Open(s) && r != nil {
 		q := store.Quarantine{Losses: uint32(e.Backoff / 7 % 4), Suspect: e.Backoff%5 > 0, Pause: e.Backoff}
+		if format.Acquittal.Open(s) {
+			q.Process = 1 + uint64(e.Backoff/11%2)
+			if e.Backoff%7 == 5 {
+				return acquit(s, q.Process)
+			}
+		}
 		switch e.Backoff % 7 {
 		case 0:
 			q.Task = r.Spec.Task
@@ -260,6 +267,18 @@ func (g *Generator) endLease(s *store.State) store.Command {
 		}
 	}
 	return store.Command{Kind: store.KindEndLease, EndLease: e}
+}
+
+// acquit generates the return of a process, for every run that has lost one.
+func acquit(s *store.State, process uint64) store.Command {
+	c := &store.Acquit{Process: process}
+	for r := range s.ScanRuns() {
+		if r.Quarantine().Process != 0 {
+			c.Runs = append(c.Runs, r.ID)
+		}
+	}
+	slices.SortFunc(c.Runs, store.RunID.Compare)
+	return store.Command{Kind: store.KindAcquit, Acquit: c}
 }
 
 // lateResult generates the outcome of the oldest lost attempt, whose run may have moved on.

@@ -434,6 +434,8 @@ export const messagesZh: Record<MessageID, string> = {
   HandlerStuck: '任务 {a} 的处理函数未响应 context 取消（运行 {b}，自 {c} 起），调用栈见日志',
   TaskCrashing: '任务 {a} 很可能在最近一小时内导致了进程崩溃（{b} 次）；请查看该进程最后的输出',
   TaskAwaitsVoter: '任务 {a} 会导致进程崩溃，而再失去一个节点就会失去多数派，因此其运行正在等待；请恢复不可达的节点、添加远程 worker，或恢复队列 {b} 以强制启动',
+  TaskQuarantined: '任务 {a} 的运行多次丢失 worker，已被暂缓以确认它们是否为原因；每次暂停最长 10 分钟',
+  MoreQuarantinedTasks: '另有 {a} 个任务的运行被隔离',
   WorkersLost: 'worker 进程不断丢失（最近 {b} 分钟内 {a} 个），尚无任务被确认为原因；请检查驱逐、存活探针失败、被回收的机器以及没有宽限期的停止',
   TaskCrashHold: '任务 {a} 反复导致进程崩溃（{b} 次），已被暂缓：每隔 {c} 放行一个探测运行；恢复队列 {d} 可立即解除',
   OutboxRejected: '发件箱无法入队任务 {a}（已尝试 {b} 次）：{c}（运行 {d}）',

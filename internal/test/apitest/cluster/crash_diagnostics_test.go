@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 )
 
 var (
@@ -93,10 +94,34 @@ func TestLongExplain_QuarantineLastsUntilRetryNow(t *testing.T) {
 		apitest.NoError(t, err)
 		hold := why.Gates[slices.IndexFunc(why.Gates, func(g scheduler.Gate) bool { return g.Name == "crash_hold" })]
 		apitest.WantEqual(t, "reason", why.Reason, fmt.Sprintf(message.RunQuarantined, hold.Until.UTC().Format(time.RFC3339)))
+		slotsFull := slices.ContainsFunc(why.Gates, func(g scheduler.Gate) bool { return g.Name == "worker" && !g.Open })
+		apitest.WantEqual(t, "the idle node is called busy", slotsFull, false)
+		apitest.WantEqual(t, "reported during the pause", f.reports("task_quarantined"), true)
 
 		apitest.NoError(t, s.RetryNow(t.Context(), id))
 		f.awaitAttempt(2 * time.Second)
+		apitest.WantEqual(t, "reported during the trial", f.reports("task_quarantined"), false)
 	})
+}
+
+func TestLongCrash_NetworkFaultsMakeNoSuspect(t *testing.T) {
+	for _, away := range []time.Duration{40 * time.Second, 15 * time.Minute} { // the latter ends its session
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t)
+			partition := remotetest.StartWorker(t, s, scheduler.WithHandler(endlessTask, new(fleet).handle))
+			id := apitest.Enqueue(t, s, endlessTask, fleetJob{Takes: time.Hour}).ID()
+			for cut := range 5 {
+				time.Sleep(time.Minute)
+				partition(true)
+				time.Sleep(away)
+				partition(false)
+				time.Sleep(30 * time.Second)
+				if r := apitest.Get(t, s, id); r.State != scheduler.Running || r.Attempt != cut+2 {
+					t.Fatalf("after %d cuts of %v, the run is %v with %d attempts", cut+1, away, r.State, r.Attempt)
+				}
+			}
+		})
+	}
 }
 
 func TestLongHealth_WorkersLost(t *testing.T) {

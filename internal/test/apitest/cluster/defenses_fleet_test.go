@@ -295,7 +295,7 @@ func (f *fleet) declare() {
 		apitest.NoError(f.t, s.SetTenant(ctx, scheduler.AnyTenant, scheduler.Tenant{MaxUses: quota}))
 	}
 	for range f.endless {
-		apitest.NoError(f.t, apitest.ErrOf(s.Enqueue(ctx, endlessTask.With(fleetJob{Takes: time.Hour}))))
+		apitest.NoError(f.t, apitest.ErrOf(s.Enqueue(ctx, endlessTask.With(fleetJob{Takes: 24 * time.Hour}, scheduler.Timeout(24*time.Hour)))))
 	}
 }
 

@@ -52,6 +52,14 @@ var hardships = map[string]hardship{
 		}
 		f.pause(20 * time.Second)
 	}},
+	"kills 20 minutes apart": {nodes: 1, slots: 6, endless: 2, takes: 30 * time.Second, load: 0.3, disturb: func(f *fleet) {
+		for range 4 {
+			time.Sleep(15 * time.Minute)
+			f.pause(5 * time.Minute)
+			f.restart(0)
+		}
+		f.pause(20 * time.Second)
+	}},
 	"nodes killed": {thorough: true, nodes: 3, slots: 5, endless: 4, takes: 3 * time.Second, load: 0.4, disturb: func(f *fleet) {
 		for range 7 {
 			f.pause(12 * time.Second)

@@ -22,8 +22,8 @@ func (v *siteViolations) addf(format string, args ...any) {
 }
 
 // await adds what pending still returns after the clusters have had time to recover.
-func (v *siteViolations) await(pending func() siteViolations) {
-	for range 20 {
+func (v *siteViolations) await(limit time.Duration, pending func() siteViolations) {
+	for began := time.Now(); time.Since(began) < limit; {
 		time.Sleep(15 * time.Second)
 		if len(pending()) == 0 {
 			return
@@ -50,25 +50,6 @@ func (w *siteSimulation) pendingCancels() (v siteViolations) {
 		}
 	})
 	return v
-}
-
-// awaitQuarantines waits out the pauses of suspects. A blocked handler whose machine is lost
-// several times in a row is paused for twice its longest attempt.
-func (w *siteSimulation) awaitQuarantines(v *siteViolations) {
-	var longest time.Duration
-	for _, c := range w.sites {
-		c.view(v, func(st *store.State) {
-			for r := range st.ScanRuns() {
-				if q := r.Quarantine(); q.Suspect && r.State == store.Scheduled {
-					longest = max(longest, time.Duration(q.At+q.Pause-st.Meta().Elapsed))
-				}
-			}
-		})
-	}
-	if longest > 0 {
-		w.t.Logf("waiting %v for a quarantine", longest)
-		time.Sleep(min(longest, time.Hour)) // the documented limit
-	}
 }
 
 func (w *siteSimulation) unfinishedWork() (v siteViolations) {

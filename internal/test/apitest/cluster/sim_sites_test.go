@@ -75,10 +75,9 @@ func simulateSites(t *testing.T, seed uint64, rounds int) {
 
 		var found siteViolations
 		w.heal()
-		found.await(w.pendingCancels)
+		found.await(5*time.Minute, w.pendingCancels)
 		close(w.release)
-		w.awaitQuarantines(&found)
-		found.await(w.unfinishedWork)
+		found.await(11*time.Minute, w.unfinishedWork) // a suspect may pause for ten
 		t.Logf("seed %d: %v", seed, w.check(&found))
 		if len(found) > 0 {
 			t.Logf("timeline of seed %d:\n%s", seed, strings.Join(w.timeline.Take(), "\n"))
