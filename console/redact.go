@@ -179,6 +179,7 @@ func (rd *redactor) redactDefinition(q *apiRequest, s *scheduler.Schedule) (fiel
 	if err = json.Unmarshal(rd.maskJSON(s.Task, s.Definition()), &fields); err != nil {
 		return nil, fmt.Errorf("decode schedule definition: %w", err)
 	}
+	fields.revealKeys(comparableDefinition(s), rd.config.Mask)
 	target := scheduleTarget(s)
 	if fields["steps"] != nil {
 		fields["steps"] = rd.redactSteps(q.authorize, target, fields["steps"])

@@ -1,7 +1,9 @@
 package console_test
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -103,4 +105,31 @@ func TestUpdateSchedule_AuthorizesNewTarget(t *testing.T) {
 		}
 		w.wantProblem(http.StatusConflict, "POST schedules", `{"id": "theirs", "task": "billing.charge", "every": "1h"}`) // ID of another tenant's schedule
 	}, daily, scheduler.WithSchedule("theirs", scheduler.Cron("0 9 * * *"), greet.With(""), scheduler.ForTenant("lotus")))
+}
+
+func TestUpdateSchedule_AuthorizesDefaultsOfNewTask(t *testing.T) {
+	payout := scheduler.WithFunc(scheduler.NewJob[any]("payout", scheduler.InQueue("payroll")), func(context.Context, any) error { return nil })
+	config := console.Config{Authorize: func(_ *http.Request, _ console.Action, on console.Target) error {
+		if on.Queue == "payroll" {
+			return errors.New("not yours")
+		}
+		return nil
+	}}
+	withConsole(t, config, func(w *fixture) {
+		w.mustDo(nil, "PUT schedules/daily", `{"queue": null}`)
+		w.wantProblem(http.StatusForbidden, "PUT schedules/daily", `{"task": "payout"}`)
+		w.mustDo(nil, "PUT schedules/daily", `{"task": "payout", "queue": "mail"}`)
+	}, daily, payout)
+}
+
+func TestGetSchedule_MasksConcurrencyKeyOnlyOnRequest(t *testing.T) {
+	for want, hidden := range map[string]string{`"shop-1"`: "other", `"••••"`: "key"} {
+		withConsole(t, console.Config{Mask: func(_, field string) bool { return field == hidden }}, func(w *fixture) {
+			var s console.Schedule
+			w.mustDo(&s, "PUT schedules/daily", `{"key": "shop-1", "meta": {"key": "private"}}`)
+			if got := s.Definition; string(got["key"]) != want || strings.Contains(string(got["meta"]), "private") {
+				t.Errorf("got %s, want the key %s and masked metadata", got, want)
+			}
+		}, daily)
+	}
 }

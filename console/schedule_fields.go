@@ -57,6 +57,26 @@ func (f Fields) pinScope(target Target) {
 	f["tenant"], _ = json.Marshal(target.Tenant)
 }
 
+// revealKeys restores the concurrency key of the masked definition f and of its steps from
+// stored, unless mask, which may be nil, hides it. The field is named like a secret, but
+// every run shows it.
+func (f Fields) revealKeys(stored Fields, mask func(task, field string) bool) {
+	if mask != nil && mask(cmp.Or(stored.text("task"), scheduler.StepsTask), "key") {
+		return
+	}
+	if stored["key"] != nil {
+		f["key"] = stored["key"]
+	}
+
+	steps, storedSteps := parseSteps(f["steps"]), parseSteps(stored["steps"])
+	for i, step := range steps {
+		step.revealKeys(storedSteps[i], mask)
+	}
+	if len(steps) > 0 {
+		f["steps"] = encodeOrMask(steps)
+	}
+}
+
 // resetOmitted turns f into a full replacement of a schedule by setting omitted
 // fields to null. The paused flag is left unchanged.
 func (f Fields) resetOmitted(current *scheduler.Schedule) {

@@ -154,6 +154,26 @@ func TestEditor_ValidatesCronWhileTyping(t *testing.T) {
 	}
 }
 
+func TestEditor_WarnsBeforeRemovingCalendars(t *testing.T) {
+	send := scheduler.NewJob[string]("email.send")
+	s, address := serve(t, console.Config{}, scheduler.WithFunc(send, func(context.Context, string) error { return nil }),
+		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * *", scheduler.Except(scheduler.Days("2040-12-25"))), send.With("")))
+	p := open(t, address)
+	p.visit("schedules/digest/edit")
+	p.press("Interval")
+	p.fill("Duration", "6h")
+	p.waitForText("Saving removes them")
+	p.waitForText("2040-12-25")
+	p.waitForText("every 6")
+	p.press("Save as version 2")
+	p.waitForText("Saved.")
+	for one, err := range s.Schedules(t.Context()) {
+		if err != nil || !strings.Contains(string(one.Definition()), `"every":"6h`) {
+			t.Errorf("the schedule is %s, %v", one.Definition(), err)
+		}
+	}
+}
+
 func TestEditor_LocatesErrorsInSteps(t *testing.T) {
 	send := scheduler.NewJob[string]("email.send")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(send, func(context.Context, string) error { return nil }))

@@ -501,6 +501,7 @@ export const zh = {
   'Selected runs': '选中的运行',
   '{who} changed this schedule while you were editing. Review its versions, then reload this page.': '{who} 在你编辑期间修改了此计划。请查看版本历史，然后刷新页面。',
   Someone: '其他用户',
+  'Intervals do not support holidays, blackouts or working days. Saving removes them from this schedule.': '固定间隔不支持节假日、禁用时段或调休工作日。保存后将从此计划中移除这些设置。',
   'Values shown as •••• are left unchanged.': '显示为 •••• 的值将保持不变。',
   ID: 'ID',
   'Start with {x}.': '请先查看 {x}。',

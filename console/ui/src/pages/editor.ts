@@ -24,9 +24,11 @@ type Form = Record<string, string>; // fields of a schedule file as they are wri
 const kinds = ['cron', 'every', 'after'] as const;
 const ways: Record<string, Key> = { cron: 'Cron', every: 'Interval', after: 'Delay after last run' };
 const plain = ['id', 'cron', 'every', 'after', 'zone', 'jitter', 'overlap', 'catch_up', 'task', 'queue', 'timeout'];
+const calendars = ['except', 'working_days']; // the editor can only remove them
 
 const formOf = (d: Definition): Form => ({
   ...Object.fromEntries(plain.map(k => [k, String(d[k] ?? '')])),
+  ...Object.fromEntries(calendars.map(k => [k, d[k] ? JSON.stringify(d[k]) : ''])),
   input: d.input === undefined ? '' : JSON.stringify(d.input, null, 2),
   steps: d.steps ? stepsText(d.steps as Record<string, unknown>[]) : '',
   note: '',
@@ -35,12 +37,12 @@ const formOf = (d: Definition): Form => ({
 
 const marked = ['id', 'jitter', 'task', 'queue', 'timeout', 'input', 'steps']; // show a fault themselves
 
-// meant leaves out what belongs to another kind of trigger, or of work: an interval has no time zone, and steps have inputs of their own.
+// meant leaves out what belongs to another kind of trigger, or of work: an interval has no time zone or calendars, and steps have inputs of their own.
 const meant = (f: Form, kind: string, steps: boolean): Form => ({
   ...f,
   ...(steps ? { task: '', input: '' } : { steps: '' }),
   ...Object.fromEntries(kinds.filter(k => kind && k !== kind).map(k => [k, ''])),
-  ...(kind && kind !== 'cron' && { zone: '' }),
+  ...(kind && kind !== 'cron' && { zone: '', except: '', working_days: '' }),
 });
 
 const trials: Record<string, { name: Key; canary?: object }> = {
@@ -126,6 +128,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
         note('amber', 'note', h('b', t('This schedule is declared in code or in a schedule file.')), ' ', t('Edits made here survive restarts, but the next deploy that changes the declaration overwrites them. To keep an edit, make it in the declaration too.')),
       !s && field('ID', 'id', f, set, faults, { class: 'mono', placeholder: 'digest', autofocus: true, spellcheck: false }),
       kind.value ? whenField(kind, f, set, preview) : note('', 'note', t('This trigger is defined in code and cannot be edited here.')),
+      calendars.some(k => before[k] && !f[k]) && note('amber', 'warn', t('Intervals do not support holidays, blackouts or working days. Saving removes them from this schedule.')),
       h('div.pair', kind.value === 'cron' && choice('Time zone', 'zone', f, zones(f.zone!), set), field('Maximum jitter', 'jitter', f, set, faults, { placeholder: '0s' })),
       h(
         'div.pair',
