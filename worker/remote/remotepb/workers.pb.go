@@ -857,20 +857,7 @@ type OpenRequest struct {
 	//
 	//	{"queue": "pay", "at_most_once": true, "timeout": "5s", "uses": {"gpu": 1}}
 	//
-	// These are written as in schedule files, with durations such as "90s":
-	//
-	//	queue, tenant, key, priority, timeout, total_timeout, expire_after, exclusive,
-	//	at_most_once, attempts, backoff, max_backoff, backoff_factor, backoff_jitter, meta,
-	//	cost, retain, retain_failed, pause_on_failure, strict_retry, shared_trace, heartbeat_timeout
-	//
-	// These are also accepted:
-	//
-	//	requires           {"label": ["value", ...]}; an empty list matches any value
-	//	uses               {"resource": amount}
-	//	preemptible        true or false
-	//	start_within       duration
-	//	unique_for         duration
-	//	unique_per_tenant  true or false
+	// docs/reference/run-options.md lists the options and their values.
 	//
 	// If workers disagree, app, generation and last decide; see docs/workers.md.
 	Defaults       map[string]string `protobuf:"bytes,30,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
