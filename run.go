@@ -211,6 +211,9 @@ type Run struct {
 	// Resolution is set if the run succeeded through [Scheduler.Resolve].
 	Resolution *Resolution `json:"resolution,omitempty"`
 
+	// LateResults holds the last ten results that arrived too late to take effect.
+	LateResults []LateResult `json:"late_results,omitempty"`
+
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`
 	Input     json.RawMessage   `json:"input,omitempty"`   // read-only
@@ -371,12 +374,17 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 				a.Outcome, a.Error = store.OutcomeCrashed, lost.Error
 			}
 		}
-		v.Attempts = append(v.Attempts, Attempt{
-			Number: int(a.Number), Fence: a.Fence, Started: timeFromNanos(a.Started), Finished: timeFromNanos(a.Finished),
-			Outcome: a.Outcome.String(), Error: a.Error, Worker: a.Worker,
-		})
+		v.Attempts = append(v.Attempts, publicAttempt(&a))
 	}
+	v.LateResults = lateResultsOf(m)
 	return v
+}
+
+func publicAttempt(a *store.Attempt) Attempt {
+	return Attempt{
+		Number: int(a.Number), Fence: a.Fence, Started: timeFromNanos(a.Started), Finished: timeFromNanos(a.Finished),
+		Outcome: a.Outcome.String(), Error: a.Error, Worker: a.Worker,
+	}
 }
 
 // withOptions fills v.Options from the stored run r. It is separate from [publicRun] so
@@ -488,7 +496,7 @@ func (s *Scheduler) Codec() Codec {
 	return componentsOf(s).cfg.codec
 }
 
-// Plain returns r with its input, result, published state and error payloads decoded by
+// Plain returns r with its input, results, published state and error payloads decoded by
 // the client's [Codec], if it has one.
 func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if c == nil {
@@ -503,6 +511,9 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 		return r, fmt.Errorf("scheduler: decode the value that run %v passed to Publish: %w", r.ID, err)
 	}
 	if r.ErrorPayloads, err = r.plainErrorPayloads(ctx, c); err != nil {
+		return r, err
+	}
+	if r.LateResults, err = r.plainLateResults(ctx, c); err != nil {
 		return r, err
 	}
 	r.Input, r.Published = trailer.Strip(input), published

@@ -312,6 +312,9 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 	}
 	if !ts.cfg.Payloads {
 		e.Run.Input, e.Run.Result, e.Run.Published, e.Run.UnreadSignals = nil, nil, nil, nil
+		for i := range e.Run.LateResults {
+			e.Run.LateResults[i].Result = nil
+		}
 	}
 
 	out := struct {

@@ -161,7 +161,7 @@ func withApprover(value json.RawMessage, user string) json.RawMessage {
 func (q *apiRequest) runSummary(r scheduler.Run) Run {
 	row := q.runDetail(r)
 	row.Input, row.Result, row.Published, row.UnreadSignals, row.Attempts = nil, nil, nil, nil, nil
-	row.ErrorPayloads = nil
+	row.ErrorPayloads, row.LateResults = nil, nil
 	row.Error, _, _ = strings.Cut(row.Error, "\n")
 	return row
 }
@@ -189,6 +189,12 @@ func (q *apiRequest) runDetail(r scheduler.Run) Run {
 	for i, signal := range r.UnreadSignals { // redacted like a result
 		r.Input, r.Result = nil, signal.Value
 		_, v.UnreadSignals[i].Value = q.payloads(&r)
+	}
+	v.LateResults = slices.Clone(r.LateResults)
+	for i, late := range r.LateResults {
+		r.Input, r.Result = nil, late.Result
+		_, v.LateResults[i].Result = q.payloads(&r)
+		v.LateResults[i].Error = maskText(late.Error)
 	}
 	v.Gist = summarizeInput(v.Input)
 	return v

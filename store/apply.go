@@ -23,6 +23,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	s.queueTable.usage.sweep()
 	s.expireOmittedSteps()
 	s.expireExits()
+	s.expireKeptNotices()
 	clear(s.events)
 	s.events = s.events[:0]
 	s.admission.changes = s.admission.changes[:0]

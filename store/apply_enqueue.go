@@ -200,6 +200,7 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand, parent *WaitUpdate)
 	n.Spec = h.specs.internSpec(n.Spec)
 	n.More = n.cloneMore()
 	n.beginRetry(h.meta.Elapsed)
+	h.dismissKeptSteps(n.ID)
 	h.runs.streams.retry(&n)
 	if old := n.More.Steps; old != nil {
 		*n.editSteps() = Steps{Added: old.Added, Tidied: old.Tidied, Signals: old.Signals, AtMostOnce: old.AtMostOnce, StrictSteps: old.StrictSteps} // unread signals survive

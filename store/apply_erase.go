@@ -48,6 +48,7 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 		s.historySegmentTable.removeRow(s.historySegmentTable.segments[d.segment()], *d)
 		s.runTable.recent.add(d.ID) // invalidates the commands that carry its row
 		s.dirty.deleteRun(d, s.meta.Index)
+		s.dismissKeptNotice(d.ID)
 		if d.Signaled {
 			signaled[d.ID] = s.meta.Index
 		}

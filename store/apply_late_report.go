@@ -62,8 +62,12 @@ func (r *Run) AcceptsLateResult(rep *Report) bool {
 	}
 }
 
-// lateResult applies a report as if its lease had not expired.
+// lateResult applies a report as if its lease had not expired, or only stores c.Keep.
 func (h *attemptCommandHandler) lateResult(c *LateResult) Result {
+	if c.Keep != nil {
+		return h.finalizer.keepResult(&c.Run, c.Keep)
+	}
+
 	id, row, rep := c.Run.ID, c.Run.Row, &c.Report
 	if row == nil || row.ID != id || row.Spec == nil || !row.AcceptsLateResult(rep) {
 		return Result{Code: CodeInvalid, Run: id, Text: "the run accepts no late result"}

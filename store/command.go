@@ -307,6 +307,10 @@ type MoveRun struct {
 type LateResult struct {
 	Run    RunCommand `msg:"r"` // Row is required even for a pending run, whose attempts may be evicted
 	Report Report     `msg:"p"`
+
+	// Keep, if set, is stored with the run in place of applying Report. Only a finished run
+	// then needs Row. It requires format level 6.
+	Keep *KeptResult `msg:"k,omitempty"`
 }
 
 // EndLease revokes the lease of a lost worker. The attempt counts as a crash, or as

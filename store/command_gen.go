@@ -1362,19 +1362,9 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.LateResult == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// map header, size 2
-				// string "r"
-				o = append(o, 0x82, 0xa1, 0x72)
-				o, err = z.LateResult.Run.MarshalMsg(o)
+				o, err = z.LateResult.MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "LateResult", "Run")
-					return
-				}
-				// string "p"
-				o = append(o, 0xa1, 0x70)
-				o, err = z.LateResult.Report.MarshalMsg(o)
-				if err != nil {
-					err = msgp.WrapError(err, "LateResult", "Report")
+					err = msgp.WrapError(err, "LateResult")
 					return
 				}
 			}
@@ -2563,39 +2553,10 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.LateResult == nil {
 					z.LateResult = new(LateResult)
 				}
-				var zb0021 uint32
-				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.LateResult.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "LateResult")
 					return
-				}
-				for zb0021 > 0 {
-					zb0021--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "LateResult")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "r":
-						bts, err = z.LateResult.Run.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "LateResult", "Run")
-							return
-						}
-					case "p":
-						bts, err = z.LateResult.Report.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "LateResult", "Report")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "LateResult")
-							return
-						}
-					}
 				}
 			}
 		case "mv":
@@ -2609,14 +2570,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Move == nil {
 					z.Move = new(MoveRun)
 				}
-				var zb0022 uint32
-				zb0022, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0021 uint32
+				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Move")
 					return
 				}
-				for zb0022 > 0 {
-					zb0022--
+				for zb0021 > 0 {
+					zb0021--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Move")
@@ -2931,7 +2892,7 @@ func (z *Command) Msgsize() (s int) {
 	if z.LateResult == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + z.LateResult.Run.Msgsize() + 2 + z.LateResult.Report.Msgsize()
+		s += z.LateResult.Msgsize()
 	}
 	s += 3
 	if z.Move == nil {
@@ -4243,20 +4204,46 @@ func (z Kind) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LateResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 2
-	// string "r"
-	o = append(o, 0x82, 0xa1, 0x72)
-	o, err = z.Run.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Run")
-		return
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Keep == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
-	// string "p"
-	o = append(o, 0xa1, 0x70)
-	o, err = z.Report.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Report")
-		return
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		o, err = z.Report.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Report")
+			return
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "k"
+			o = append(o, 0xa1, 0x6b)
+			if z.Keep == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Keep.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Keep")
+					return
+				}
+			}
+		}
 	}
 	return
 }
@@ -4291,6 +4278,23 @@ func (z *LateResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Report")
 				return
 			}
+		case "k":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Keep = nil
+			} else {
+				if z.Keep == nil {
+					z.Keep = new(KeptResult)
+				}
+				bts, err = z.Keep.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Keep")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4305,7 +4309,12 @@ func (z *LateResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LateResult) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Report.Msgsize()
+	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Report.Msgsize() + 2
+	if z.Keep == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Keep.Msgsize()
+	}
 	return
 }
 

@@ -105,6 +105,7 @@ var features = append([]versionGatedFeature{
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"Resolve", format.Resolve.Level(), func(c *Command) bool { return c.Kind == KindResolve }},
 	{"recording a late result", format.LateResults.Level(), func(c *Command) bool { return c.Kind == KindLateResult }},
+	{"keeping a late result", format.KeptResults.Level(), func(c *Command) bool { return c.LateResult != nil && c.LateResult.Keep != nil }},
 	{"attaching a site", format.Sites.Level(), func(c *Command) bool { return c.Kind == KindAcceptRuns || c.Open != nil && c.Open.Site != nil }},
 	{"RemoveSite", format.Sites.Level(), func(c *Command) bool { return c.Kind == KindRemoveSite }},
 	{"reporting a site's outcome", format.Sites.Level(), func(c *Command) bool {

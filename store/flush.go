@@ -128,6 +128,8 @@ type Meta struct {
 
 	Omitted []OmittedStep `msg:"om,omitempty"` // oldest first; immutable; level 3
 
+	Kept []KeptResultNotice `msg:"kr,omitempty"` // oldest first; immutable; level 6
+
 	Crashing []TaskCrashes `msg:"cr,omitempty"` // sorted by task; immutable; level 4
 	Exits    []ProcessExit `msg:"ex,omitempty"` // recent crashes and OOM kills without Report, oldest first; immutable; level 5
 	Losses   *LossHistory  `msg:"ls,omitempty"` // nil until a process is lost; level 5

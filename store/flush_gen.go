@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(30)
-	var zb0001Mask uint32 /* 30 bits */
+	zb0001Len := uint32(31)
+	var zb0001Mask uint32 /* 31 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -322,33 +322,37 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Crashing == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Exits == nil {
+	if z.Crashing == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Losses == nil {
+	if z.Exits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Cluster == "" {
+	if z.Losses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -492,30 +496,42 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x800000) == 0 { // if not omitted
-			// string "cr"
-			o = append(o, 0xa2, 0x63, 0x72)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
-			for za0002 := range z.Crashing {
-				o, err = z.Crashing[za0002].MarshalMsg(o)
+			// string "kr"
+			o = append(o, 0xa2, 0x6b, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
+			for za0002 := range z.Kept {
+				o, err = z.Kept[za0002].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Crashing", za0002)
+					err = msgp.WrapError(err, "Kept", za0002)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
-			// string "ex"
-			o = append(o, 0xa2, 0x65, 0x78)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
-			for za0003 := range z.Exits {
-				o, err = z.Exits[za0003].MarshalMsg(o)
+			// string "cr"
+			o = append(o, 0xa2, 0x63, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
+			for za0003 := range z.Crashing {
+				o, err = z.Crashing[za0003].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Exits", za0003)
+					err = msgp.WrapError(err, "Crashing", za0003)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+			// string "ex"
+			o = append(o, 0xa2, 0x65, 0x78)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
+			for za0004 := range z.Exits {
+				o, err = z.Exits[za0004].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Exits", za0004)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Losses == nil {
@@ -528,24 +544,24 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
-			for za0004 := range z.Nodes {
-				o, err = z.Nodes[za0004].MarshalMsg(o)
+			for za0005 := range z.Nodes {
+				o, err = z.Nodes[za0005].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0004)
+					err = msgp.WrapError(err, "Nodes", za0005)
 					return
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -560,7 +576,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -790,41 +806,60 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
-		case "cr":
+		case "kr":
 			var zb0003 uint32
 			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Kept")
+				return
+			}
+			if cap(z.Kept) >= int(zb0003) {
+				z.Kept = (z.Kept)[:zb0003]
+			} else {
+				z.Kept = make([]KeptResultNotice, zb0003)
+			}
+			for za0002 := range z.Kept {
+				bts, err = z.Kept[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Kept", za0002)
+					return
+				}
+			}
+		case "cr":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Crashing")
 				return
 			}
-			if cap(z.Crashing) >= int(zb0003) {
-				z.Crashing = (z.Crashing)[:zb0003]
+			if cap(z.Crashing) >= int(zb0004) {
+				z.Crashing = (z.Crashing)[:zb0004]
 			} else {
-				z.Crashing = make([]TaskCrashes, zb0003)
+				z.Crashing = make([]TaskCrashes, zb0004)
 			}
-			for za0002 := range z.Crashing {
-				bts, err = z.Crashing[za0002].UnmarshalMsg(bts)
+			for za0003 := range z.Crashing {
+				bts, err = z.Crashing[za0003].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Crashing", za0002)
+					err = msgp.WrapError(err, "Crashing", za0003)
 					return
 				}
 			}
 		case "ex":
-			var zb0004 uint32
-			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Exits")
 				return
 			}
-			if cap(z.Exits) >= int(zb0004) {
-				z.Exits = (z.Exits)[:zb0004]
+			if cap(z.Exits) >= int(zb0005) {
+				z.Exits = (z.Exits)[:zb0005]
 			} else {
-				z.Exits = make([]ProcessExit, zb0004)
+				z.Exits = make([]ProcessExit, zb0005)
 			}
-			for za0003 := range z.Exits {
-				bts, err = z.Exits[za0003].UnmarshalMsg(bts)
+			for za0004 := range z.Exits {
+				bts, err = z.Exits[za0004].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Exits", za0003)
+					err = msgp.WrapError(err, "Exits", za0004)
 					return
 				}
 			}
@@ -852,21 +887,21 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "m":
-			var zb0005 uint32
-			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Nodes")
 				return
 			}
-			if cap(z.Nodes) >= int(zb0005) {
-				z.Nodes = (z.Nodes)[:zb0005]
+			if cap(z.Nodes) >= int(zb0006) {
+				z.Nodes = (z.Nodes)[:zb0006]
 			} else {
-				z.Nodes = make([]NodeRecord, zb0005)
+				z.Nodes = make([]NodeRecord, zb0006)
 			}
-			for za0004 := range z.Nodes {
-				bts, err = z.Nodes[za0004].UnmarshalMsg(bts)
+			for za0005 := range z.Nodes {
+				bts, err = z.Nodes[za0005].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0004)
+					err = msgp.WrapError(err, "Nodes", za0005)
 					return
 				}
 			}
@@ -881,14 +916,14 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Origin == nil {
 					z.Origin = new(Origin)
 				}
-				var zb0006 uint32
-				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0007 uint32
+				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Origin")
 					return
 				}
-				for zb0006 > 0 {
-					zb0006--
+				for zb0007 > 0 {
+					zb0007--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Origin")
@@ -976,12 +1011,16 @@ func (z *Meta) Msgsize() (s int) {
 		s += z.Omitted[za0001].Msgsize()
 	}
 	s += 3 + msgp.ArrayHeaderSize
-	for za0002 := range z.Crashing {
-		s += z.Crashing[za0002].Msgsize()
+	for za0002 := range z.Kept {
+		s += z.Kept[za0002].Msgsize()
 	}
 	s += 3 + msgp.ArrayHeaderSize
-	for za0003 := range z.Exits {
-		s += z.Exits[za0003].Msgsize()
+	for za0003 := range z.Crashing {
+		s += z.Crashing[za0003].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0004 := range z.Exits {
+		s += z.Exits[za0004].Msgsize()
 	}
 	s += 3
 	if z.Losses == nil {
@@ -990,8 +1029,8 @@ func (z *Meta) Msgsize() (s int) {
 		s += z.Losses.Msgsize()
 	}
 	s += 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
-	for za0004 := range z.Nodes {
-		s += z.Nodes[za0004].Msgsize()
+	for za0005 := range z.Nodes {
+		s += z.Nodes[za0005].Msgsize()
 	}
 	s += 2
 	if z.Origin == nil {

@@ -27,7 +27,20 @@ func format6Records() map[string]record {
 	records["quarantined-run"].(*store.RunMore).Quarantine.Process = 7
 	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindAcquit, Acquit: &store.Acquit{Process: 7, Runs: []store.RunID{id(1)}}})
 
+	addKeptResults(records)
 	return records
+}
+
+func addKeptResults(records map[string]record) {
+	run := records["run"].(*store.Run)
+	kept := store.KeptResult{Attempt: run.More.Attempts[0], Result: []byte("7")}
+	run.More.Kept = []store.KeptResult{kept}
+	records["meta"].(*store.Meta).Kept = []store.KeptResultNotice{{Run: run.ID, Task: "t", Outcome: store.OutcomeSucceeded, Until: 1, Workflow: run.ID}}
+	for _, c := range records["batch"].(*store.Batch).Commands {
+		if c.LateResult != nil {
+			c.LateResult.Keep = &kept
+		}
+	}
 }
 
 func TestFormat6_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level6, format6Records()) }

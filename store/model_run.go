@@ -171,6 +171,7 @@ type RunMore struct {
 
 	LostFence uint64        `msg:"lf,omitempty"` // of the last lease that a remote worker lost; level 5
 	Lost      []LostAttempt `msg:"la,omitempty"` // the last attempts that lost their worker; level 5
+	Kept      []KeptResult  `msg:"kr,omitempty"` // in order of arrival; level 6
 
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
@@ -362,6 +363,9 @@ func (r *Run) storedSize() int64 {
 		n += evicted + resident
 		for i := range m.Lost {
 			n += len(m.Lost[i].Error)
+		}
+		for i := range m.Kept {
+			n += 64 + len(m.Kept[i].Attempt.Error) + len(m.Kept[i].Result)
 		}
 		if m.Resolution != nil {
 			n += 24 + len(m.Resolution.By) + len(m.Resolution.Note)

@@ -1174,8 +1174,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(41)
-	var zb0001Mask uint64 /* 41 bits */
+	zb0001Len := uint32(42)
+	var zb0001Mask uint64 /* 42 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1329,17 +1329,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Attempts == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1655,18 +1659,30 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
-			// string "a"
-			o = append(o, 0xa1, 0x61)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
-			for za0004 := range z.Attempts {
-				o, err = z.Attempts[za0004].MarshalMsg(o)
+			// string "kr"
+			o = append(o, 0xa2, 0x6b, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
+			for za0004 := range z.Kept {
+				o, err = z.Kept[za0004].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Attempts", za0004)
+					err = msgp.WrapError(err, "Kept", za0004)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
+			for za0005 := range z.Attempts {
+				o, err = z.Attempts[za0005].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Attempts", za0005)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1679,7 +1695,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2137,22 +2153,41 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
-		case "a":
+		case "kr":
 			var zb0008 uint32
 			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Kept")
+				return
+			}
+			if cap(z.Kept) >= int(zb0008) {
+				z.Kept = (z.Kept)[:zb0008]
+			} else {
+				z.Kept = make([]KeptResult, zb0008)
+			}
+			for za0004 := range z.Kept {
+				bts, err = z.Kept[za0004].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Kept", za0004)
+					return
+				}
+			}
+		case "a":
+			var zb0009 uint32
+			zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Attempts")
 				return
 			}
-			if cap(z.Attempts) >= int(zb0008) {
-				z.Attempts = (z.Attempts)[:zb0008]
+			if cap(z.Attempts) >= int(zb0009) {
+				z.Attempts = (z.Attempts)[:zb0009]
 			} else {
-				z.Attempts = make([]Attempt, zb0008)
+				z.Attempts = make([]Attempt, zb0009)
 			}
-			for za0004 := range z.Attempts {
-				bts, err = z.Attempts[za0004].UnmarshalMsg(bts)
+			for za0005 := range z.Attempts {
+				bts, err = z.Attempts[za0005].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Attempts", za0004)
+					err = msgp.WrapError(err, "Attempts", za0005)
 					return
 				}
 			}
@@ -2264,9 +2299,13 @@ func (z *RunMore) Msgsize() (s int) {
 	for za0003 := range z.Lost {
 		s += z.Lost[za0003].Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0004 := range z.Kept {
+		s += z.Kept[za0004].Msgsize()
+	}
 	s += 2 + msgp.ArrayHeaderSize
-	for za0004 := range z.Attempts {
-		s += z.Attempts[za0004].Msgsize()
+	for za0005 := range z.Attempts {
+		s += z.Attempts[za0005].Msgsize()
 	}
 	s += 3
 	if z.Steps == nil {

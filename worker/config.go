@@ -36,6 +36,9 @@ type Config struct {
 	// second. Calls are serialized. It must return when ctx is done, and must not
 	// retain the slice.
 	Report func(ctx context.Context, reports []store.Report) error
+	// ReportLost also reports an attempt whose handler returns no error although its lease
+	// was lost. That report is [store.OutcomeCanceled] and has the result, or JSON null.
+	ReportLost bool
 	// Checkpoint commits a checkpoint, or returns [ErrLeaseLost] for a stale lease.
 	// It may be called concurrently.
 	Checkpoint func(ctx context.Context, c store.Checkpoint) error

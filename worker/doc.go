@@ -38,7 +38,7 @@
 // process. If the handler's context was canceled, the cause takes precedence, in
 // this order:
 //
-//	ErrLeaseLost   nothing is reported
+//	ErrLeaseLost   nothing is reported, except with Config.ReportLost
 //	ErrCanceled    canceled, regardless of the result
 //	ErrPreempted   interrupted, unless it succeeded, failed permanently, snoozed or panicked
 //	ErrShutdown    same as ErrPreempted

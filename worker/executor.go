@@ -246,6 +246,7 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
 	abandoned := x.heartbeat != nil && p.stopHeartbeat(x)
 	x.closeLog()
+	hasResult := err == nil
 	err = x.closeStreams(err)
 	now := p.now()
 	if abandoned { // it has been reported
@@ -260,6 +261,9 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 	}
 	started, _ := x.startTime()
 	p.logFinished(x, &rep, time.Duration(now.at-started.at))
+	if hasResult && rep.Outcome != store.OutcomeSucceeded && p.cfg.ReportLost {
+		rep = x.withLostResult(rep, result)
+	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -92,6 +92,20 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	return rep
 }
 
+// withLostResult returns the report of [Config].ReportLost if the end of the lease kept
+// result out of rep, and otherwise rep.
+func (x *Execution) withLostResult(rep store.Report, result []byte) store.Report {
+	started, received := x.startTime()
+	lost := rep.Outcome == 0 || rep.Outcome == store.OutcomeFailed && x.wasRejected()
+	if !lost || !received || x.Left() || x.Task() == store.Locks {
+		return rep
+	}
+	if len(result) == 0 || len(result) > x.pool.cfg.MaxResult {
+		result = []byte("null")
+	}
+	return store.Report{Run: rep.Run, Fence: rep.Fence, Outcome: store.OutcomeCanceled, Started: started.wall, Finished: rep.Finished, Result: result}
+}
+
 // noteRejection records that a call to the scheduler failed because the lease had ended, if
 // err says so. A failure that follows is no result, and must not replace the lost attempt.
 func (x *Execution) noteRejection(err error) {

@@ -61,6 +61,8 @@ type orphanedLease struct {
 	fence   uint64
 	session uint64
 	due     int64 // when it is revoked, elapsed ns
+
+	extended bool // due was postponed; see [extendedLease]
 }
 
 // beginTerm restarts every timeout, since a worker may have been in contact with another leader.
@@ -200,7 +202,7 @@ func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 	} else if ok {
 		due += r.revokeDelay(st, &ses, run)
 	}
-	r.orphans = append(r.orphans, orphanedLease{run.ID, run.Fence, run.Session, due})
+	r.orphans = append(r.orphans, orphanedLease{run: run.ID, fence: run.Fence, session: run.Session, due: due})
 }
 
 // orphanAll sets a deadline for revoking each lease of a disconnected worker. session
@@ -209,7 +211,7 @@ func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 	had := len(r.orphans)
 	for id, l := range r.leases {
 		if l.session == session && l.fence != 0 {
-			r.orphans = append(r.orphans, orphanedLease{id, l.fence, session, due(id)})
+			r.orphans = append(r.orphans, orphanedLease{run: id, fence: l.fence, session: session, due: due(id)})
 		}
 	}
 	slices.SortFunc(r.orphans[had:], func(a, b orphanedLease) int { return a.run.Compare(b.run) })
@@ -258,6 +260,7 @@ func (r *leaseTracker) detach(session uint64) {
 // revocation of their leases. It reports whether a worker was removed or has other tasks.
 func (r *leaseTracker) sessionsChanged(st *store.State) (changed bool) {
 	changed = r.loadSessions(st)
+	r.reviewExtensions(st.Meta().Elapsed)
 	for ses := range st.Sessions() {
 		r.trackSession(&ses, st.Meta().Elapsed)
 		if !ses.Ended || r.dead[ses.ID] {
@@ -271,6 +274,7 @@ func (r *leaseTracker) sessionsChanged(st *store.State) (changed bool) {
 		}
 		now := r.cfg.now().elapsed
 		r.losses.leave(&ses, now)
+		r.orphans = slices.DeleteFunc(r.orphans, func(o orphanedLease) bool { return o.extended && o.session == ses.ID })
 		r.orphanAll(ses.ID, func(run store.RunID) int64 { return now + r.revokeDelay(st, &ses, st.LiveRun(run)) })
 	}
 	return changed
@@ -564,6 +568,7 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 // [orphanedLease] that is past its deadline, it adds a command to log entry e.
 func (r *leaseTracker) endOrphans(e *logEntryBuilder) {
 	r.losses.judgeDue(e)
+	r.extendLeases(e)
 	left := r.orphans[:0]
 	ended := 0
 	for _, o := range r.orphans {

@@ -174,6 +174,14 @@ const ResolutionTurn Gate = 5
 // such an attempt with its real outcome. Before, that outcome was discarded.
 const LateResults Gate = 5
 
+// KeptResults stores a late result that cannot replace its attempt with the run, and lists
+// it for operators. Before, it was discarded.
+const KeptResults Gate = 6
+
+// ExtendedLeases lets an attempt that cannot be repeated keep its lease for longer while its
+// remote worker is silent. Before, all leases of a worker expired together.
+const ExtendedLeases Gate = 6
+
 // Updates adds signals that expect a reply, the steps that hold the replies, and a run's
 // record of both. Before, a sender could only poll the run's published state.
 const Updates Gate = 3

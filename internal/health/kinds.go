@@ -150,6 +150,18 @@ var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, Slot
 // from the replicated state, so that it neither flickers nor ends with a restart.
 var urgent = []*Definition{TaskCrashing, TaskCrashHold, WorkersLost, WorkflowOversized, ProcessCrashed, ProcessOutOfMemory}
 
+// Outages of remote workers.
+var (
+	WorkerSilent = define("worker_silent", Warning, Peer, message.WorkerSilent)
+	LateSuccess  = define("late_result", Warning, Run, message.LateSuccess)
+	LateStep     = define("late_result/step", Warning, Run, message.LateStep)
+	LateFailure  = define("late_result/failure", Warning, Run, message.LateFailure)
+	LateReturn   = define("late_result/stopped", Warning, Run, message.LateReturn)
+
+	MoreSilentWorkers = define("omitted/worker_silent", Warning, Self, message.MoreSilentWorkers)
+	MoreLateResults   = define("omitted/late_result", Warning, Self, message.MoreLateResults)
+)
+
 // Deaths of processes that left a record.
 var (
 	TaskCrashedWith    = define("task_crashing/panic", Warning, Task, message.TaskCrashedWith)

@@ -86,6 +86,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	default:
 		err = r.explainPending(ctx, e)
 	}
+	e.Reason += r.silentWorkerNote(ctx, run) + lateResultNote(run)
 	e.Reason += r.pausedChildNote(run) + signalNotes(run) + optionNotes(run) + r.trouble.notes(run)
 	if reason := moveReason(run); reason != "" {
 		e.Reason += "; " + reason

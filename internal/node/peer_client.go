@@ -45,6 +45,14 @@ func (p *PeerClient) remoteProgress(ctx context.Context, session uint64) (list [
 	return list
 }
 
+// silence returns the leader's [dispatch.Dispatcher.Silence], or 0 if it does not respond.
+func (p *PeerClient) silence(ctx context.Context, session uint64) time.Duration {
+	if p.replica.Raft().Leading() {
+		return p.dispatch.Silence(session)
+	}
+	return p.tryRequest(ctx, "", peerRequest{Silence: session}).Silence
+}
+
 // request sends q to a node, or to the leader if node is empty.
 func (p *PeerClient) request(ctx context.Context, node string, q peerRequest) (a peerResponse, err error) {
 	encoded, err := json.Marshal(q)

@@ -41,6 +41,7 @@ type peerRequest struct {
 	HandlerWaits bool                       `json:"handler_waits,omitempty"` // for deadlock detection; any node
 	Purge        bool                       `json:"purge,omitempty"`         // progress of purges; any node
 	Connected    uint64                     `json:"connected,omitempty"`     // whether this session is attached
+	Silence      uint64                     `json:"silence,omitempty"`       // how long this session has been disconnected
 	Logged       []store.RunID              `json:"logged,omitempty"`        // which of these runs have logs; any node
 
 	SiteUpdate  *SiteUpdate `json:"site_update,omitempty"`
@@ -75,6 +76,7 @@ type peerResponse struct {
 	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
 	Purge        *storageops.PurgeStatus   `json:"purge,omitempty"`
 	Connected    bool                      `json:"connected,omitempty"`
+	Silence      time.Duration             `json:"silence,omitempty"`
 	Logged       []store.RunID             `json:"logged,omitempty"`
 
 	SitePoll     time.Duration       `json:"site_poll,omitempty"`
@@ -95,6 +97,8 @@ type peerServer struct {
 	trouble   *troubleMonitor
 	sites     *SiteMonitor
 	health    func() MemberHealth
+
+	diagnostics *diagnosticsCollector
 }
 
 func (p *peerServer) serve(data []byte) ([]byte, error) {
@@ -136,6 +140,9 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	if req.Connected != 0 {
 		res.Connected = p.sessions.Connected(req.Connected)
 	}
+	if req.Silence != 0 {
+		res.Silence = p.dispatch.Silence(req.Silence)
+	}
 	if req.Logged != nil {
 		res.Logged = p.logs.logged(context.Background(), req.Logged) //nolint:forbidigo // waits for one local write
 	}
@@ -155,7 +162,7 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 		res.Health = p.health()
 	}
 	if req.Trouble {
-		res.Trouble = p.trouble.problems()
+		res.Trouble = append(p.diagnostics.describeSilentWorkers(), p.trouble.problems()...)
 		res.SiteProblems = p.sites.problems()
 	}
 	if req.SiteUpdate != nil {

@@ -38,7 +38,7 @@ var Variables = []Variable{
 	{"STATEFULSET", "`name` of the Kubernetes StatefulSet whose pods are the cluster's nodes"},
 	{"GRPC_ADDR", "listen `address` for workers; needs WORKER_TOKEN"},
 	{"NODES", "`addresses` that a worker connects to"},
-	{"PATIENCE", "`time` for which a disconnected worker keeps its runs, from 10s (default) to 24h"},
+	{"PATIENCE", "`time` for which a disconnected worker keeps its runs, from 10s to 24h (default 10s, or 2m for runs that cannot be repeated)"},
 	{"WORKER_DIR", "`directory` in which a worker keeps undelivered results across a restart"},
 	{"HUB", "`addresses` of the hub that this node's cluster attaches to as a site"},
 	{"SITE", "`name` of this site at its hub"},

@@ -74,6 +74,33 @@ def test_result_of_lost_lease_is_delivered_before_credit(node, serve, outage, wh
     assert stream.credits.get(timeout=HANG).any > 0
 
 
+def test_result_after_lost_lease_is_reported_as_canceled(node, serve):
+    started = threading.Event()
+
+    def pay(_):
+        started.set()
+        with pytest.raises(escapement.Stopped):
+            escapement.current().sleep(HANG)
+        return "paid"
+
+    serve(pay)
+    stream = node.next("Work")
+    stream.assign(1)
+    assert started.wait(HANG)
+    stream.send(cancel=pb.Cancel(ended=[pb.Ended(run=b"\1" * 16, fence=1, why=pb.Ended.LOST)]))
+    report = node.report()
+    assert (report.outcome, report.result) == (pb.Report.CANCELED, b'"paid"')
+
+
+@pytest.mark.parametrize(("options", "want"), [({}, 0), ({"patience": 10}, 10**10)])
+def test_patience_is_sent_only_if_set(node, options, want):
+    worker = escapement.Worker(node.address, **options)
+    worker.task("task")(lambda _: worker.stop())
+    threading.Thread(target=lambda: node.next("Work").assign(1)).start()
+    worker.run()
+    assert node.next("Open").patience == want
+
+
 def test_rejected_report_does_not_withhold_credit(node, serve):
     node.faults["Report"] += [(grpc.StatusCode.RESOURCE_EXHAUSTED, "resource_exhausted")] * 1000
     serve(lambda _: "paid")

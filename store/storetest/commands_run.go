@@ -282,15 +282,19 @@ func acquit(s *store.State, process uint64) store.Command {
 }
 
 // lateResult generates the outcome of the oldest lost attempt, whose run may have moved on.
-func (g *Generator) lateResult() store.Command {
+func (g *Generator) lateResult(s *store.State) store.Command {
 	r, asOf := g.lost[0].run, g.lost[0].asOf
 	g.lost = g.lost[1:]
 	outcome := pickOf(g.rng, store.OutcomeSucceeded, store.OutcomeSucceeded, store.OutcomeFailed, store.OutcomePermanent, store.OutcomeSnoozed)
 	segment := store.SegmentKey{Time: uint32(r.ID.Time().UnixMilli() / 3_600_000)}
-	return store.Command{Kind: store.KindLateResult, LateResult: &store.LateResult{
+	late := &store.LateResult{
 		Run:    store.RunCommand{ID: r.ID, Row: cloneRun(r), Segment: segment, AsOf: asOf},
 		Report: store.Report{Run: r.ID, Fence: r.Fence, Outcome: outcome, Started: g.wall - 1000, Finished: g.wall},
-	}}
+	}
+	if format.KeptResults.Open(s) && r.Fence%3 == 0 {
+		late.Keep = &store.KeptResult{Attempt: store.Attempt{Number: r.Attempt, Fence: r.Fence, Outcome: outcome}, Result: []byte("1")}
+	}
+	return store.Command{Kind: store.KindLateResult, LateResult: late}
 }
 
 func (g *Generator) checkpoint(s *store.State) store.Command {

@@ -217,7 +217,7 @@ func (g *Generator) command(s *store.State) store.Command {
 		return g.resolve()
 	}
 	if format.LateResults.Open(s) && len(g.lost) > 0 && g.oneIn(10) {
-		return g.lateResult()
+		return g.lateResult(s)
 	}
 	if format.Streams.Open(s) && g.oneIn(30) {
 		return g.appendItems(s)

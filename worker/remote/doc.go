@@ -25,6 +25,7 @@
 //   - If no node is reachable, handlers continue and results are buffered. No
 //     attempt starts after five seconds.
 //   - If a result arrives after its run was reassigned, it is discarded with a warning.
+//     That of an attempt which cannot be repeated is kept; see [scheduler.LateResult].
 //
 // As on nodes, a run may execute twice but only one result is recorded.
 // [scheduler.Execution.Fence] distinguishes the attempts.

@@ -40,7 +40,8 @@ type Config struct {
 	// Patience is how long a disconnected worker keeps its leases. Its handlers
 	// continue, and their results are accepted on reconnect. The runs are not
 	// reassigned meanwhile, even if the worker is dead, so raise it only for
-	// unreliable networks. Range: 10 s (the default) to [MaxPatience].
+	// unreliable networks. Range: 10 s to [MaxPatience]. Default: 10 s, but two
+	// minutes for a run that is at-most-once or has one attempt, unless it is exclusive.
 	Patience time.Duration
 	// Dir is a directory for results that no node has acknowledged yet, so that
 	// they survive a restart. It also stores the generated Name and crash reports.

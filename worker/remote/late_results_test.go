@@ -19,6 +19,13 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
+// impatient configures the worker "edge" so that all its leases expire after ten seconds.
+func (w *fixture) impatient(nodes ...string) remote.Config {
+	cfg := w.config("edge", nodes...)
+	cfg.Patience = 10 * time.Second
+	return cfg
+}
+
 // outage disconnects the worker "edge" after a second, calls meanwhile after d, and then
 // gives the worker time to reconnect.
 func (w *fixture) outage(d time.Duration, meanwhile func()) {
@@ -40,7 +47,7 @@ func TestLongLateResult_ReplacesLostAttempt(t *testing.T) {
 				t.Run(fmt.Sprintf("%s/%v/restart=%t", name, d, restart), func(t *testing.T) {
 					withNode(t, func(t *testing.T, w *fixture) {
 						handler, starts := countStarts(3*time.Second, 7)
-						cfg := w.config("edge")
+						cfg := w.impatient()
 						cfg.Dir = t.TempDir()
 						first := w.startWorker(cfg, handler)
 						f := apitest.Enqueue(t, w.s, block, 0, policy)
@@ -60,6 +67,7 @@ func TestLongLateResult_ReplacesLostAttempt(t *testing.T) {
 						if r := apitest.Get(t, w.s, f.ID()); r.Crashes+len(r.Attempts) > 0 || r.OutcomeUnknown || r.Error != "" {
 							t.Errorf("run = %+v, want no trace of the loss", r)
 						}
+						w.wantProblems("late_result")
 						result(w, apitest.Enqueue(t, w.s, block, 0)) // the worker has capacity again
 					})
 				})
@@ -77,7 +85,7 @@ func TestLateResult_PrecedesNewAssignments(t *testing.T) {
 			return next(ctx, req)
 		}))
 		handler, starts := countStarts(3*time.Second, 7)
-		w.startWorker(w.config("edge"), handler)
+		w.startWorker(w.impatient(), handler)
 		f := apitest.Enqueue(t, w.s, block, 0, apitest.ExactBackoff(time.Second, 5))
 		w.outage(25*time.Second, func() {})
 		result(w, f)
@@ -89,7 +97,7 @@ func TestLongLateResult_NeedsAuthorizationWithoutSession(t *testing.T) {
 	var revoked atomic.Bool
 	withNode(t, func(t *testing.T, w *fixture) {
 		handler, _ := countStarts(3*time.Second, 7)
-		w.startWorker(w.config("edge"), handler)
+		w.startWorker(w.impatient(), handler)
 		f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce())
 		w.outage(15*time.Minute, func() { revoked.Store(true) })
 		apitest.WantState(t, w.s, f.ID(), scheduler.Failed)
@@ -104,7 +112,7 @@ func TestLongLateResult_NeedsAuthorizationWithoutSession(t *testing.T) {
 func TestLateResult_FailureFollowsRetryPolicy(t *testing.T) {
 	for attempts, policy := range map[int]scheduler.RunOption{1: scheduler.AtMostOnce(), 2: apitest.ExactBackoff(time.Second, 2)} {
 		withNode(t, func(t *testing.T, w *fixture) {
-			w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(context.Context, int) (int, error) {
+			w.startWorker(w.impatient(), scheduler.WithHandler(block, func(context.Context, int) (int, error) {
 				time.Sleep(3 * time.Second)
 				return 0, errors.New("declined")
 			}))
@@ -122,7 +130,7 @@ func TestLateResult_YieldsToAnotherWorker(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		quick, _ := countStarts(3*time.Second, 1)
 		slow, starts := countStarts(time.Minute, 2)
-		w.startWorker(w.config("edge"), quick)
+		w.startWorker(w.impatient(), quick)
 		f := apitest.Enqueue(t, w.s, block, 0, apitest.ExactBackoff(time.Second, 5))
 		w.startWorker(w.config("heir"), slow)
 		w.outage(15*time.Second, func() { apitest.WantEqual(t, "starts on the other worker", starts.Load(), 1) })
@@ -133,7 +141,7 @@ func TestLateResult_YieldsToAnotherWorker(t *testing.T) {
 func TestLateResult_LeavesCanceledRun(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		handler, _ := countStarts(3*time.Second, 1)
-		w.startWorker(w.config("edge"), handler)
+		w.startWorker(w.impatient(), handler)
 		f := apitest.Enqueue(t, w.s, block, 0)
 		w.outage(25*time.Second, func() { apitest.NoError(t, f.Cancel(t.Context())) })
 		apitest.WantState(t, w.s, f.ID(), scheduler.Canceled)
@@ -152,7 +160,7 @@ func TestLateResult_IsDiscardedAtEarlierLevel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := serveWith(t, apitest.WithMaxLevel(store.Level4))
 		handler, starts := countStarts(3*time.Second, 1)
-		w.startWorker(w.config("edge"), handler)
+		w.startWorker(w.impatient(), handler)
 		f := apitest.Enqueue(t, w.s, block, 0)
 		w.outage(25*time.Second, func() {})
 		result(w, f)
@@ -165,7 +173,7 @@ func TestLateResult_CountsForItsSchedule(t *testing.T) {
 		var recovered atomic.Int32
 		w := serveWith(t, scheduler.WithOnRecovered(func(context.Context, scheduler.Run) { recovered.Add(1) }))
 		handler, starts := countStarts(3*time.Second, 1)
-		w.startWorker(w.config("edge"), handler)
+		w.startWorker(w.impatient(), handler)
 		apitest.NoError(t, w.s.Schedule(t.Context(), "export", scheduler.Cron("0 12 * * *"), block.With(0, scheduler.AtMostOnce())))
 		apitest.NoError(t, w.s.Schedule(t.Context(), "mail", scheduler.AfterAll("export"), block.With(0)))
 		apitest.NoError(t, apitest.ErrOf(w.s.RunNow(t.Context(), "export")))
@@ -191,7 +199,7 @@ func TestLongLateResult_NeverChangesWhatAWorkflowActsOn(t *testing.T) {
 					return n, err
 				}))
 				handler, starts := countStarts(3*time.Second, 7)
-				w.startWorker(w.config("edge"), handler)
+				w.startWorker(w.impatient(), handler)
 				f := apitest.Enqueue(t, w.s, flow, shape)
 				w.outage(25*time.Second, func() {})
 				if shape == "fails" {
@@ -235,7 +243,7 @@ func TestLongLateResult_AfterOperatorAction(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withNode(t, func(t *testing.T, w *fixture) {
 				handler, starts := failsFirst(tt.late)
-				w.startWorker(w.config("edge"), handler)
+				w.startWorker(w.impatient(), handler)
 				f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce(), scheduler.Unique("k"))
 				w.outage(25*time.Second, func() { apitest.NoError(t, tt.action(w, f.ID())) })
 				apitest.WantEqual(t, "result", result(w, f), tt.result)
@@ -255,7 +263,7 @@ func TestLongLateResult_LeavesKeyWithItsNextHolder(t *testing.T) {
 				opts := []scheduler.RunOption{key, scheduler.InQueue(name), scheduler.AtMostOnce()}
 				quick, quickStarts := countStarts(3*time.Second, 1)
 				slow, slowStarts := countStarts(5*time.Minute, 2)
-				w.startWorker(w.config("edge"), quick)
+				w.startWorker(w.impatient(), quick)
 				first := apitest.Enqueue(t, w.s, block, 0, opts...)
 				w.outage(25*time.Second, func() {
 					w.startWorker(w.config("heir"), slow)
@@ -279,7 +287,7 @@ func TestLongLateResult_KeepsOrder(t *testing.T) {
 			w := serveWith(t, scheduler.WithQueue("q", scheduler.Queue{Ordered: true}))
 			opts := []scheduler.RunOption{scheduler.InQueue("q"), scheduler.Key("k"), scheduler.Exclusive(), apitest.ExactBackoff(5*time.Second, 5)}
 			handler, _ := failsFirst(late)
-			w.startWorker(w.config("edge"), handler)
+			w.startWorker(w.impatient(), handler)
 			first := apitest.Enqueue(t, w.s, block, 0, opts...)
 			second := apitest.Enqueue(t, w.s, block, 0, opts...)
 			w.outage(time.Minute, func() {})
@@ -293,7 +301,7 @@ func TestLateResult_StoppedHandlerStaysUnknown(t *testing.T) {
 	for name, opt := range map[string]scheduler.RunOption{"cutoff": scheduler.Exclusive(), "reported cancellation": scheduler.Key("k")} {
 		t.Run(name, func(t *testing.T) {
 			withNode(t, func(t *testing.T, w *fixture) {
-				w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+				w.startWorker(w.impatient(), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 					time.Sleep(3 * time.Second)
 					return 0, scheduler.Current(ctx).Checkpoint("paid")
 				}))
@@ -318,7 +326,7 @@ func TestLongLateResult_IsCompensated(t *testing.T) {
 			return 0, nil
 		}))
 		handler, starts := countStarts(3*time.Second, 7)
-		w.startWorker(w.config("edge"), handler)
+		w.startWorker(w.impatient(), handler)
 		f := apitest.Enqueue(t, w.s, flow, 0)
 		w.outage(25*time.Second, func() { apitest.NoError(t, f.Cancel(t.Context())) })
 		apitest.WantState(t, w.s, f.ID(), scheduler.Canceled)
@@ -332,7 +340,7 @@ func TestLongLateResult_ReachesEveryNode(t *testing.T) {
 		withCluster(t, func(t *testing.T, w *clusterFixture) {
 			w.s = w.Nodes[via]
 			handler, starts := countStarts(3*time.Second, 7)
-			w.startWorker(w.config("edge", via), handler, scheduler.WithConcurrency(2))
+			w.startWorker(w.impatient(via), handler, scheduler.WithConcurrency(2))
 			failed := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce())
 			pending := apitest.Enqueue(t, w.s, block, 0)
 			time.Sleep(time.Second)
@@ -362,7 +370,7 @@ func TestLateResult_RejectedStreamItemsStayUnknown(t *testing.T) {
 			return next(srv, s)
 		}))
 		events := scheduler.NewStream[string]("events")
-		w.startWorker(w.config("edge"), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+		w.startWorker(w.impatient(), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			err := events.Append(ctx, "paying")
 			time.Sleep(24 * time.Second)
 			return 0, errors.Join(err, events.Append(ctx, "paid"))
@@ -370,6 +378,7 @@ func TestLateResult_RejectedStreamItemsStayUnknown(t *testing.T) {
 		f := apitest.Enqueue(t, w.s, block, 0, scheduler.AtMostOnce())
 		w.outage(25*time.Second, func() { detached.Store(true) })
 		detached.Store(false)
+		w.wantKept(f.ID(), "1 edge canceled 0")
 		apitest.WantEqual(t, "OutcomeUnknown", apitest.Get(t, w.s, f.ID()).OutcomeUnknown, true)
 	})
 }

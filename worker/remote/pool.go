@@ -27,6 +27,7 @@ func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	cfg := set.Pool(w.tel)
 	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.logs
 	cfg.Append = w.appendItems
+	cfg.ReportLost = true
 	cfg.OnCapacity = func(int) {
 		if client := w.sessionClient.Load(); client != nil {
 			client.NotifyCapacity()
@@ -170,8 +171,9 @@ func (w *Worker) send(ctx context.Context, session uint64, reports []store.Repor
 	}
 	for _, i := range res.Late {
 		r := &reports[min(int(i), len(reports)-1)]
-		if r.Outcome != store.OutcomeReleased && r.Outcome != store.OutcomeCanceled { // those outcomes lose no work
-			w.log.Warn("result discarded: run was reassigned",
+		stopped := r.Outcome == store.OutcomeReleased || r.Outcome == store.OutcomeCanceled
+		if !stopped || returnedAfterLoss(r) {
+			w.log.Warn("result discarded: its lease had ended",
 				keyWorker, w.name, keyRun, r.Run, keyFence, r.Fence, keyOutcome, r.Outcome)
 		}
 	}

@@ -36,8 +36,8 @@ import (
 // A Worker executes runs outside the cluster. Handlers behave as they do on a node.
 type Worker struct {
 	name     string
-	patience time.Duration
-	pool     *worker.Pool // set by Run
+	patience time.Duration // 0 leaves the lease timeouts to the cluster
+	pool     *worker.Pool  // set by Run
 	spool    *runResultSpool
 	logs     *runlog.Sender
 	opts     node.Config
@@ -105,7 +105,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 		set.Recorder = postmortem.New(cfg.Dir, tel.Logger())
 	}
 	w := &Worker{
-		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, declarations: declarations, client: client,
+		name: cfg.Name, patience: cfg.Patience, opts: set, declarations: declarations, client: client,
 		spool: &runResultSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan struct{}, 1),
 		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
@@ -158,7 +158,8 @@ func (w *Worker) Client() *Client { return w.client }
 // Run waits for a reachable node and fails over as needed. Meanwhile, handlers continue
 // and results are buffered. If the worker stays disconnected for the [Config].Patience
 // timeout, its runs may be reassigned. When it reconnects, it cancels their handlers with
-// [scheduler.ErrLeaseLost]. A buffered result still counts unless its run was reassigned.
+// [scheduler.ErrLeaseLost]. A buffered result still counts unless its run has moved on;
+// see [scheduler.LateResult].
 //
 // Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
 // reports a node's rejection of the worker or its declarations, or lists stuck handlers
@@ -234,7 +235,7 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 
 	w.sessionClient.Store(session.NewClient(session.ClientConfig{
 		Dial: w.dial, Session: w.attachableSession, Pool: pool, ReportProgress: true, DeferLateRuns: true, ReportFirst: true, Now: w.opts.Clock.Now, Logger: w.log,
-		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval, Load: w.opts.Load,
+		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: cmp.Or(w.patience, minPatience) / 2, IdlePingInterval: idlePingInterval, Load: w.opts.Load,
 		OnClockSample: func(offset, roundTrip time.Duration) {
 			if roundTrip < streamTimeout { // a pong that queued behind inputs would skew the clock
 				w.clockOffset.Store(int64(offset))

@@ -191,11 +191,12 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 
 // forLiveLeases returns a copy of reports in which cancellations are failures, because a
 // run whose lease is live was not canceled. That does not hold for a late report, whose
-// handler was stopped by the loss of its lease and has no result.
+// handler was stopped by the loss of its lease. If such a lease has yet to be revoked, the
+// state machine rejects the report, which makes it late too.
 func forLiveLeases(reports []store.Report) []store.Report {
 	reports = slices.Clone(reports)
 	for i := range reports {
-		if r := &reports[i]; r.Outcome == store.OutcomeCanceled && r.Site == nil {
+		if r := &reports[i]; r.Outcome == store.OutcomeCanceled && r.Site == nil && !returnedAfterLoss(r) {
 			r.Outcome = store.OutcomeFailed
 			r.Error = cmp.Or(r.Error, "worker reported a cancellation, but the run was not canceled")
 		}

@@ -385,6 +385,17 @@ export type HealthProblem = {
   subject?: string;
 };
 
+export type LateResult = {
+  error?: string;
+  fence?: number;
+  finished?: string;
+  number: number;
+  outcome?: string;
+  result?: unknown;
+  started?: string;
+  worker?: string;
+};
+
 export type LeftAlone = {
   n: number;
   reason: string;
@@ -749,6 +760,7 @@ export type Run = {
   input?: unknown;
   interrupts?: number;
   key?: string;
+  late_results?: Array<LateResult>;
   meta?: Record<string, string>;
   needs?: Array<string>;
   nominal?: string;
@@ -953,6 +965,7 @@ export type Step = {
   interrupts?: number;
   key?: string;
   lane: number;
+  late_results?: Array<LateResult>;
   meta?: Record<string, string>;
   needs?: Array<string>;
   nominal?: string;

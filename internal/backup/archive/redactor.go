@@ -55,7 +55,7 @@ var fieldRules = map[string]redactionRule{
 	"Queue.Name": keepPrefix, "Queue.Routing": keepField, "Queue.App": keepField, "Rated.Key": keepPrefix, "Unique.Key": keepPrefix,
 	"OpenSession.Tasks": keepField, "OpenSession.Asks": keepField, "OpenSession.Uses": keepField, "OpenSession.App": keepField,
 	"TaskDefaults.Task": keepField, "TaskVersion.App": keepField, "TaskCrashes.Task": keepField, "TaskCrashes.Queue": keepField,
-	"Quarantine.Task": keepField, "ProcessExit.Task": keepField, "ProcessExit.Queue": keepField,
+	"Quarantine.Task": keepField, "ProcessExit.Task": keepField, "ProcessExit.Queue": keepField, "KeptResultNotice.Task": keepField,
 	"SessionUpdate.Tasks": keepField, "SessionUpdate.Asks": keepField, "SessionUpdate.Uses": keepField,
 	"OpenSession.Labels": keepField, "OpenSession.Resources": keepField,
 	"Session.Tasks": keepField, "Session.App": keepField, "Session.Labels": keepField, "Session.Resources": keepField,

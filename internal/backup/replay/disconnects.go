@@ -1,8 +1,7 @@
 package replay
 
 import (
-	"cmp"
-
+	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +22,8 @@ func (d *workerDisconnectDetector) beforeApply(st *store.State, b *store.Batch, 
 			if attempt := leases[cmd.EndLease.Fence]; attempt != nil {
 				const margin = 1_000_000 // ns; orders the recorded expiry before the replayed one
 				ses, _ := st.Session(attempt.session)
-				d.disconnect(&ses, b.Elapsed-cmp.Or(ses.Patience, d.lostAfter)+margin)
+				timeout := dispatch.LeaseTimeout(st, &ses, st.LiveRun(cmd.EndLease.Run), d.lostAfter)
+				d.disconnect(&ses, b.Elapsed-timeout+margin)
 			}
 		case cmd.Kind == store.KindEndSession:
 			ses, _ := st.Session(cmd.End.ID)

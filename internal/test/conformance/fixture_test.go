@@ -129,6 +129,9 @@ func (f *fixture) startWorker(c workerConfig) *process {
 	}
 	c.Name, c.Concurrency = cmp.Or(c.Name, "press"), cmp.Or(c.Concurrency, 3)
 	c.Patience, c.Drain = cmp.Or(c.Patience, time.Hour), cmp.Or(c.Drain, time.Hour)
+	if c.Patience == unsetPatience {
+		c.Patience = 0
+	}
 	c.Gates, c.Async, c.Isolated = f.gates, f.implementation == asyncPython, f.implementation == isolatedPython
 	config, err := json.Marshal(c)
 	apitest.NoError(f.T, err)

@@ -30,6 +30,9 @@ import (
 // shortestPatience is the lowest lease timeout that a worker can have.
 const shortestPatience = 10 * time.Second
 
+// unsetPatience selects the worker's own default.
+const unsetPatience = -1
+
 // certificate returns a self-signed certificate for loopback, and a file that holds it.
 func certificate(t *testing.T) (cert *tls.Certificate, file string) {
 	t.Helper()
@@ -186,6 +189,50 @@ func TestWorker_IsPartitioned(t *testing.T) {
 		f.open("ordinary")
 		apitest.WantEqual(f.T, "attempt", result(f, exclusive).Attempt, 2)
 		apitest.WantEqual(f.T, "attempt", result(f, ordinary).Attempt, 2)
+	})
+}
+
+func TestWorker_KeepsUnrepeatableRunThroughOutage(t *testing.T) {
+	conform(t, func(f *fixture) {
+		f.startNode()
+		network := f.proxyNetwork()
+		w := f.startWorker(workerConfig{Addresses: []string{network.Address("worker", "node")}, Patience: unsetPatience})
+		ordinary := f.enqueue(script{Name: "ordinary", Hold: true})
+		once := apitest.Enqueue(f.T, f.s, pay, script{Name: "once", Hold: true})
+		w.await("started ordinary 1")
+		w.await("started once 1")
+
+		network.Isolate("worker")
+		f.until("the ordinary lease to expire", func() bool { return f.get(ordinary).Crashes > 0 })
+		network.Heal()
+		w.await("stopped ordinary 1")
+		f.open("ordinary")
+		f.open("once")
+		apitest.WantEqual(f.T, "attempt", result(f, once).Attempt, 1)
+	})
+}
+
+func TestWorker_DeliversResultOfLostHandler(t *testing.T) {
+	conform(t, func(f *fixture) {
+		if f.kills() {
+			f.Skip("no handler outlives its lease")
+		}
+		f.startNode()
+		network := f.proxyNetwork()
+		w := f.startWorker(workerConfig{Addresses: []string{network.Address("worker", "node")}, Patience: shortestPatience})
+		once := apitest.Enqueue(f.T, f.s, pay, script{Name: "once", Hold: true, Stubborn: true})
+		w.await("started once 1")
+
+		network.Isolate("worker")
+		f.until("the lease to expire", func() bool { return f.get(once).OutcomeUnknown })
+		network.Heal()
+		result(f, f.enqueue(script{})) // the worker has reconnected
+		f.open("once")
+		f.until("the late result", func() bool { return len(f.get(once).LateResults) > 0 })
+
+		run := f.finished(once, scheduler.Failed)
+		apitest.NoError(f.T, apitest.ErrOf(f.s.Resolve(f.Context(), run.ID, run.LateResults[0].Result)))
+		apitest.WantEqual(f.T, "attempt", result(f, once).Attempt, 1)
 	})
 }
 

@@ -180,19 +180,21 @@ class Attempt:
         return self.reason is not None and self.reason >= Reason.CANCELED
 
     def report(self, outcome: Outcome, wall: int) -> pb.Report | None:
-        """Return the report of the ended attempt, or None if its lease is lost.
+        """Return the report of the ended attempt, or None if it is lost and has no result.
 
         wall is the leader's current Unix time in nanoseconds.
         """
         self.concluded = True
         end, reason = now(), self.reason
-        if reason is Reason.LEASE_LOST:
-            return None
         report = pb.Report(run=self.assignment.run, fence=self.assignment.fence, finished=wall)
         if self.started is not None:
             report.started = wall - math.ceil((end - self.started) * 1e9)
 
-        if reason is Reason.CANCELED:
+        if reason is Reason.LEASE_LOST:
+            if not isinstance(outcome, bytes):
+                return None
+            report.outcome, report.result = pb.Report.CANCELED, outcome or b"null"
+        elif reason is Reason.CANCELED:
             report.outcome = pb.Report.CANCELED
         elif isinstance(outcome, Unstarted):
             report.outcome, report.delay = pb.Report.RELEASED, round(outcome.delay * 1e9)

@@ -10,6 +10,10 @@ Duration = float | timedelta
 """A number is in seconds."""
 
 
+class Default(int):
+    """A parameter's default, which can be told from an argument of the same value."""
+
+
 class _CommonOptions(TypedDict, total=False):
     queue: str
     tenant: str

@@ -141,7 +141,7 @@ class Reporter:
 
 
 def _warn_discarded(subject: str, report: pb.Report) -> None:
-    if report.outcome not in (pb.Report.RELEASED, pb.Report.CANCELED):
+    if report.result or report.outcome not in (pb.Report.RELEASED, pb.Report.CANCELED):
         logger.warning("%s: result discarded, because its lease had ended", subject)
 
 

@@ -68,6 +68,7 @@ class Worker:
         labels: Labels that runs can require.
         resources: The amounts of resources, such as GPUs, that runs can use.
         patience: How long a disconnected worker keeps its runs, from 10 s to 24 h.
+            Default: 10 s, but two minutes for a run that cannot be repeated.
         directory: Where undelivered results and the worker's name are saved, so that they
             survive a restart. Each worker needs its own. Default: memory only.
         drain_timeout: How long handlers may continue at shutdown before they are stopped.
@@ -90,7 +91,7 @@ class Worker:
         capture_logs: bool | None = None,
         labels: Mapping[str, str] | None = None,
         resources: Mapping[str, int] | None = None,
-        patience: Duration = 10,
+        patience: Duration = _options.Default(10),  # noqa: B008 (it is immutable)
         directory: str | os.PathLike[str] | None = None,
         drain_timeout: Duration = 5,
         app: str = "",
@@ -114,6 +115,7 @@ class Worker:
             raise TypeError(f"label values must be strings, got {labels!r}")
         self._resources = {r: _positive(f"resource {r}", n) for r, n in (resources or {}).items()}
         self._patience = _options.seconds("patience", patience)
+        self._sets_patience = not isinstance(patience, _options.Default)
         if not 10 <= self._patience <= 24 * 3600:
             raise ValueError(f"patience must be between 10 s and 24 h, got {patience!r}")
         self._drain_timeout = _options.seconds("drain_timeout", drain_timeout)
@@ -316,7 +318,7 @@ class Worker:
             slots=self._concurrency,
             labels=self._labels,
             resources=self._resources,
-            patience=round(self._patience * 1e9),
+            patience=round(self._patience * 1e9) if self._sets_patience else 0,
             app=self._app,
             generation=self._generation,
         )

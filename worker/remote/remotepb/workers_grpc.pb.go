@@ -24,7 +24,7 @@
 //     lower one. A new session starts from 0, since the cluster may have been wiped or restored.
 //  4. Silence. Measure it from when the worker sent the last acknowledged Attach or Ping,
 //     on a monotonic clock that includes suspension. Apply Attached.ended before counting that
-//     Attach. After half of OpenRequest.patience, start no handler; report due runs as
+//     Attach. After half of the patience (10 s if 0), start no handler; report due runs as
 //     RELEASED. After 70%, stop the handlers of exclusive runs and report INTERRUPTED. Other
 //     handlers continue. Send pings from a thread that handlers cannot block.
 //  5. Stopping. The worker enforces Assignment.timeout. Report an attempt only after its
@@ -37,7 +37,8 @@
 //     Keep the report of a handler that returned before its lease was LOST: it counts unless
 //     the run was assigned again. After a silence of half the patience, therefore, offer no
 //     capacity until the reports for Attached.ended are recorded. Send reports that an earlier
-//     process saved before Open, under their own session.
+//     process saved before Open, under their own session. If a handler returns a result after
+//     its lease was LOST, report CANCELED with that result, or "null", for an operator to review.
 //  7. Shutdown. Send Retire on the current stream and any later one, and report unstarted runs
 //     as RELEASED. Keep pinging until Retired has arrived and every lease is reported, and then
 //     call Close. If a handler does not return, exit without reporting it or calling Close.

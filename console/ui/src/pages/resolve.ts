@@ -2,12 +2,12 @@ import { useSignal } from '@preact/signals';
 import { call } from '../api';
 import { dialog, dialogBody, dialogFoot, toast } from '../floats';
 import { h, type Kids } from '../h';
-import { button, facts, note, short } from '../parts';
+import { button, facts, json, note, short } from '../parts';
 import { complaint } from '../reasons';
 import { go, to } from '../router';
 import { can } from '../session';
 import { clock, ms } from '../time';
-import type { ResolvedRun, Run } from '../types';
+import type { LateResult, ResolvedRun, Run } from '../types';
 import { t } from '../words';
 import { parseInput } from './update';
 
@@ -24,6 +24,27 @@ export function resolutionNote({ resolution }: Run): Kids {
   const at = clock(ms(resolution.at));
   const text = resolution.by ? t('Resolved manually by {name} at {at}.', { name: resolution.by, at }) : t('Resolved manually at {at}.', { at });
   return h('div.gap-below', note('amber', 'warn', h('p.break', text), resolution.note && h('p.small.break', resolution.note)));
+}
+
+// lateResultNotes shows what workers reported after the run had gone on without them.
+export function lateResultNotes(run: Run): Kids {
+  return (run.late_results ?? []).map((late) => {
+    const error = late.error && h('p.small.break', late.error);
+    const result = late.result !== undefined && json(late.result);
+    return h('div.stack.tight.gap-below', note('amber', 'warn', h('p.break', describeLate(late)), error), result);
+  });
+}
+
+function describeLate(late: LateResult): string {
+  const values = { name: late.worker ?? '', at: clock(ms(late.finished)) };
+  switch (late.outcome) {
+    case 'succeeded':
+      return t('Late result: the attempt on {name} succeeded at {at}. Do not repeat its work.', values);
+    case 'canceled':
+      return t('Late result: the attempt on {name} returned at {at}, after its lease had ended. Check that its work is complete.', values);
+    default:
+      return t('Late result: the attempt on {name} failed at {at}.', values);
+  }
 }
 
 function ResolveForm({ run, reload, close }: { run: Run; reload: () => unknown; close: () => void }): Kids {

@@ -20,7 +20,7 @@ import { deleteButton } from './deletion';
 import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Log } from './log';
 import { rescheduleButton } from './reschedule';
-import { resolutionNote, resolveButton } from './resolve';
+import { lateResultNotes, resolutionNote, resolveButton } from './resolve';
 import { retryPlanButton, retryWithPlan } from './retryplan';
 import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
@@ -63,6 +63,7 @@ export function Run({ id }: { id: string }) {
     h(Command, { of: `runs/${r.id}`, topic: `run:${r.id}` }),
     r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r }) : ' '),
     resolutionNote(r),
+    lateResultNotes(r),
     error && h('div.stack.loose.run-error', error, advice),
     continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons

@@ -12,6 +12,9 @@ import (
 // them for longer than their patience. Other seeds almost never produce a late result.
 const firstOutageSeed = 1_000_000
 
+// By default, only a long outage ends the lease of an attempt that cannot be repeated.
+const briefOutage, longOutage = 30 * time.Second, 130 * time.Second
+
 func hasOutages(seed uint64) bool { return seed/firstOutageSeed == 1 }
 
 func TestLongCombinations_LateResults(t *testing.T) {
@@ -25,12 +28,13 @@ func (p *plan) drawOutages(seed uint64) {
 		return
 	}
 	p.drawn["partition"] = true
-	for range 4 {
-		p.actions = slices.Insert(p.actions, 1+p.rng.IntN(len(p.actions)), action{20 * time.Millisecond, (*world).disconnectWorkers})
+	for _, d := range []time.Duration{briefOutage, briefOutage, briefOutage, longOutage} {
+		disconnect := func(w *world) { w.disconnectWorkers(d) }
+		p.actions = slices.Insert(p.actions, 1+p.rng.IntN(len(p.actions)), action{20 * time.Millisecond, disconnect})
 	}
 }
 
-func (w *world) disconnectWorkers() {
+func (w *world) disconnectWorkers(d time.Duration) {
 	w.disturb(false, func() {
 		w.note(nil, "all workers are disconnected")
 		for _, from := range w.hosts {
@@ -38,7 +42,7 @@ func (w *world) disconnectWorkers() {
 				w.net.SetCut(from.name, to.name, from.remote != to.remote)
 			}
 		}
-		time.Sleep(30 * time.Second)
+		time.Sleep(d)
 		w.net.Heal()
 	})
 }

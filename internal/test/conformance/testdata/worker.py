@@ -37,10 +37,10 @@ worker = escapement.Worker(
     isolation="process" if CONFIG["Isolated"] else "thread",
     labels=CONFIG["Labels"],
     resources=CONFIG["Resources"],
-    patience=CONFIG["Patience"] / 1e9,
     directory=CONFIG["Dir"] or None,
     drain_timeout=CONFIG["Drain"] / 1e9,
     **access,
+    **({"patience": CONFIG["Patience"] / 1e9} if CONFIG["Patience"] else {}),
 )
 
 
