@@ -267,7 +267,8 @@ os._exit(0)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="forks")
-def test_fork_reconnects_even_during_a_call(node, monkeypatch):
+@pytest.mark.parametrize("env", [{}, {"GRPC_ENABLE_FORK_SUPPORT": "0"}])
+def test_fork_reconnects_even_during_a_call(node, monkeypatch, env):
     released, answer = threading.Event(), node._answer
 
     def hold_await(method, *args):
@@ -277,7 +278,7 @@ def test_fork_reconnects_even_during_a_call(node, monkeypatch):
 
     monkeypatch.setattr(node, "_answer", hold_await)
     try:
-        output = run_script(FORKING_CLIENT, node.address)
+        output = run_script(FORKING_CLIENT, node.address, **env)
     finally:
         released.set()
     assert output == b"enqueued " * 4

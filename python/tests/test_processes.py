@@ -312,8 +312,7 @@ def test_unknown_isolation():
     ],
     ids=["run", "run_async"],
 )
-def test_new_fork_can_be_terminated(program, monkeypatch, start):
-    monkeypatch.setenv("GRPC_ENABLE_FORK_SUPPORT", "0")  # the fork does not use gRPC
+def test_new_fork_can_be_terminated(program, start):
     p = program(f"""
         # The signal arrives before the worker's own hook has run in the fork.
         os.register_at_fork(after_in_child=lambda: os.kill(os.getpid(), signal.SIGTERM))
@@ -330,6 +329,107 @@ def test_new_fork_can_be_terminated(program, monkeypatch, start):
     """)
     assert p.result("fork") == -signal.SIGTERM
     assert p.process.poll() is None
+
+
+needs_proc = pytest.mark.skipif(
+    not os.path.exists("/proc/thread-self/children"), reason="needs Linux's /proc"
+)
+
+
+@needs_proc
+def test_grpc_does_not_run_in_a_fork(program):
+    p = program("""
+        worker = make()
+        worker.task("getenv")(os.getenv)
+
+        def threads():
+            return len(os.listdir("/proc/self/task"))
+
+        def connect():
+            import grpc
+            grpc.insecure_channel(sys.argv[1])
+
+        @worker.task("pool")
+        def pool(function):
+            with multiprocessing.get_context("fork").Pool(4) as pool:
+                return pool.apply(globals()[function])
+
+        worker.run()
+    """)
+    assert p.result("pool", "threads") == 1
+    assert "before the worker starts" in p.call("pool", "connect").error
+    assert p.result("getenv", "GRPC_ENABLE_FORK_SUPPORT") is None
+
+
+@pytest.mark.parametrize(
+    ("setup", "tls", "enabled"),
+    [
+        ("import grpc", "grpc.ssl_channel_credentials()", False),
+        ("import grpc, stubs", "grpc.ssl_channel_credentials()", True),
+        ("import stubs", "None", True),
+        ("escapement.Client(sys.argv[1]).enqueue('task')", "None", True),
+        ("os.environ['GRPC_ENABLE_FORK_SUPPORT'] = '1'", "None", True),
+    ],
+)
+def test_long_program_that_may_need_fork_support_keeps_it(program, setup, tls, enabled):
+    source = f"""
+        {setup}
+        worker = make(tls={tls})
+        worker.task("task")(print)
+        worker.stop()
+        worker.run()
+        escapement._fork_support.note_use()
+        escapement._fork_support.warn_if_enabled()
+    """
+    p = program(source, stubs="import grpc")
+    assert ("fork handlers are installed" in p.output()) == enabled
+    assert p.process.returncode == 0
+
+
+FORKS = """
+    hang = False
+    # Like a library's fork handler, this runs before the worker's own hooks.
+    os.register_at_fork(after_in_child=lambda: hang and time.sleep(600))
+    worker = make()
+    worker.task("wait")(lambda _: os.wait())
+
+    @worker.task("fork")
+    def fork(code):
+        global hang
+        hang = code == "hang"
+        return os.fork() or exec(code)
+
+    worker.run()
+"""
+
+
+@needs_proc
+def test_long_only_a_fork_that_never_starts_is_killed(program):
+    p = program(FORKS)
+    block = "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])"
+    healthy = p.result("fork", f"{block}; time.sleep(600)")
+    stuck = p.result("fork", "hang")
+    assert p.result("wait") == [stuck, signal.SIGKILL]
+    p.wait_for("hung in fork")
+
+    os.kill(healthy, signal.SIGUSR1)
+    assert p.result("wait") == [healthy, signal.SIGUSR1]
+    assert "No child processes" in p.call("wait").error
+
+
+@needs_proc
+@pytest.mark.parametrize("stop", ["terminate", "kill"])
+def test_only_daemons_outlive_their_worker(program, tmp_path, stop):
+    os.mkfifo(tmp_path / "pipe")
+    p = program(FORKS)
+    p.result("fork", "hang")
+    p.result("fork", "os.fork() or print('nested', flush=True); time.sleep(600)")
+    p.wait_for("nested")
+    p.result("fork", "os.setsid(); os.closerange(1, 3); open('pipe').read()")
+    with open(tmp_path / "pipe", "wb", buffering=0) as daemon:
+        getattr(p.process, stop)()
+        p.output()
+        assert daemon.write(b"fails without a reader")
 
 
 @pytest.mark.parametrize("isolation", ["thread", "process"])

@@ -43,6 +43,11 @@ def forget(call: Any) -> None:
     _calls.pop(call, None)
 
 
+def disable_in_forks() -> None:
+    """Record that gRPC will prepare for no fork, as if a call never ended."""
+    _calls[object()] = os.getpid()
+
+
 def grpc_usable() -> bool:
     """Return False if this process was forked during a call."""
     return set(_calls.copy().values()) <= {os.getpid()}

@@ -17,7 +17,18 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 import grpc
 
-from . import _annotations, _child, _fork, _log_capture, _options, _program, _signals, _types
+from . import (
+    _annotations,
+    _child,
+    _fork,
+    _fork_support,
+    _fork_watch,
+    _log_capture,
+    _options,
+    _program,
+    _signals,
+    _types,
+)
 from . import _pb as pb
 from ._attempt import Reason
 from ._blocking import POLL, Closed, Supervisor, in_thread, until
@@ -99,6 +110,7 @@ class Worker:
         prune: bool = False,
     ) -> None:
         self._connection = Connection(addresses, token, tls)
+        self._has_tls = tls is not None
         self._codec = codec
         self._spool = Spool(directory)
         self._name = (
@@ -246,7 +258,9 @@ class Worker:
             raise RuntimeError("the worker has no handlers; register one with @worker.task")
         self._started = True
         _log_capture.configure(self._capture_logs)
+        _fork_support.disable_if_unneeded(self._has_tls)
         _signals.guard_forks()
+        _fork_watch.install(os.getpid())
         return True
 
     def _run(self, loop: asyncio.AbstractEventLoop) -> None:
