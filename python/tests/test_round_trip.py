@@ -1,6 +1,7 @@
 """Values of generated types arrive unchanged or raise an error, as inputs and as results.
 
-Plain JSON has no tag, so a union may convert it instead, with a warning.
+Plain JSON has no tag, so a union may convert it instead, with a warning. A model writes
+a subclass in a field as its base.
 """
 
 import collections.abc
@@ -22,7 +23,7 @@ from hypothesis import strategies as st
 from typing_extensions import TypeAliasType, TypedDict
 
 import escapement
-from escapement import _invoker, _payload, _pydantic, _tags, _types
+from escapement import _invoker, _payload, _pydantic, _shapes, _tags, _types
 from escapement.testing import run_task
 
 T = TypeVar("T")
@@ -167,7 +168,11 @@ def test_round_trip(case, data):
 def check_plain(annotation, value):
     _types._cached_shape.cache_clear()  # a union warns only once
     with mock.patch.object(logging.getLogger("escapement"), "warning") as warning:
-        received = _types.read(_types.shape_of(annotation), _payload.dumps_input(value), "input")
+        try:
+            received = _types.read(_types.shape_of(annotation), _payload.dumps(value), "input")
+        except _shapes.Ambiguous:
+            assert len(_types.shape_of(annotation).classes()) > 1
+            return
     assert received == value or "fits several members" in str(warning.call_args)
 
 
@@ -178,16 +183,17 @@ def check_tagged(annotation, value):
     def handler(value: annotation):
         received.append(value)
 
-    shape, result = _types.shape_of(annotation), _invoker.encode_result(value)
-    if is_refused(value):
-        assert "z=" in repr(value) or "Crate" in repr(value)  # subclasses with more fields
-        with pytest.raises(ValueError, match="subclass"):
-            _types.read(shape, result, "result")
-    elif has_invalid_model(value):
+    with mock.patch.object(_pydantic, "_warn_once") as warning:
+        shape, result = _types.shape_of(annotation), _invoker.encode_result(value)
+    if has_invalid_model(value):
         with pytest.raises((TypeError, ValueError)):
             run_task(worker, "task", value)
         with pytest.raises((TypeError, ValueError)):
             _types.read(shape, result, "result")
+    elif any("without the fields" in str(call) for call in warning.call_args_list):
+        assert "z=" in repr(value) or "Crate" in repr(value)  # subclasses with more fields
+        run_task(worker, "task", value)
+        assert _payload.loads(_payload.dumps(received[0])) == _payload.loads(result)
     else:
         run_task(worker, "task", value)
         assert received == [value]
@@ -205,11 +211,3 @@ def has_invalid_model(value):
         value = vars(value)
     items = list(value.values()) if isinstance(value, dict) else value
     return isinstance(items, list | tuple) and any(map(has_invalid_model, items))
-
-
-def is_refused(value):
-    try:
-        _payload.dumps_input(value)
-    except ValueError:
-        return True
-    return False

@@ -98,8 +98,19 @@ class ShapeBuilder:
         if hasattr(kind, "__required_keys__"):
             return self._typed_dict(annotation, kind)
         if self._in_model:
-            return _shapes.Delegated(annotation)
+            return _shapes.Delegated(
+                annotation, self._collection(kind, typing.get_args(annotation))
+            )
         raise TypeError(f"cannot convert JSON to {annotation!r}")
+
+    def _collection(self, kind: Any, args: tuple[Any, ...]) -> Shape:
+        if not args or not isinstance(kind, type):
+            return ANY
+        if issubclass(kind, collections.abc.Mapping):
+            return _shapes.Dictionary(self.build(args[-1]))
+        if issubclass(kind, collections.abc.Collection):
+            return _shapes.Array(list, [self.build(args[0])])
+        return ANY
 
     def _try_build(self, annotation: Any, owner: Any, bindings: _Bindings) -> Shape | None:
         """Return the shape of a field whose type need not be supported."""

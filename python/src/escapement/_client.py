@@ -91,7 +91,7 @@ class Client:
             options: Override the task's defaults.
 
         Raises:
-            ValueError: The JSON of a pydantic model would lack a secret or a subclass's fields.
+            ValueError: The JSON of a pydantic model would lack a secret.
             DuplicateError: Another run holds the unique key.
             OutcomeUnknownError: No node confirmed the call in time. If its code is
                 "unavailable", none could be reached, and this call enqueued nothing.

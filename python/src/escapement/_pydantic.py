@@ -14,6 +14,8 @@ from typing import Any
 
 from ._aliases import Renamer
 
+_SELECTORS = ("Discriminator", "BeforeValidator", "PlainValidator", "WrapValidator")
+
 
 def is_model(annotation: Any) -> bool:
     return hasattr(typing.get_origin(annotation) or annotation, "__pydantic_validator__")
@@ -34,6 +36,32 @@ def fields(cls: Any) -> Mapping[str, Any]:
 def written_keys(cls: Any) -> dict[str, str]:
     """Return the JSON key of each field that is written, by name."""
     return {name: f.serialization_alias or name for name, f in fields(cls).items() if not f.exclude}
+
+
+def accepted_keys(cls: Any) -> dict[Any, str]:
+    """Return the name of the field that each JSON key may be read into."""
+    names = {key: name for name, key in written_keys(cls).items()}
+    for name, field in fields(cls).items():
+        aliases = getattr(field.validation_alias, "choices", [field.validation_alias])
+        names |= {getattr(alias, "path", [alias])[0]: name for alias in (name, *aliases)}
+    return names
+
+
+def guides(cls: Any, name: str) -> bool:
+    """Report whether a model's own code or settings may select a field's union member."""
+    decorators, field = origin(cls).__pydantic_decorators__, fields(cls)[name]
+    validators = [v for v in decorators.field_validators.values() if name in v.info.fields]
+    validators += decorators.model_validators.values()
+    if any(validator.info.mode != "after" for validator in validators):
+        return True
+
+    pending = [field, field.annotation]
+    for item in pending:
+        if type(item).__name__ in _SELECTORS or getattr(item, "union_mode", "") == "left_to_right":
+            return True
+        is_field = type(item).__name__ == "FieldInfo"
+        pending += [item.discriminator, *item.metadata] if is_field else typing.get_args(item)
+    return False
 
 
 def validation_error() -> Any:
@@ -64,7 +92,7 @@ def validate(cls: Any, value: Any) -> Any:
 def read_back(model: Any, *, warn: bool) -> tuple[Any, str]:
     """Read a model from its own JSON.
 
-    Return the copy if it differs, and the path of a secret or subclass that the JSON lacks.
+    Return the copy if it differs, and the path of a secret that the JSON lacks.
     Other changes are warnings. The model asks for them, as with an excluded field or a
     serializer, and its reader may be a handler in Go.
     """
@@ -79,15 +107,21 @@ def read_back(model: Any, *, warn: bool) -> tuple[Any, str]:
     if equal(model, copy):
         return None, ""
 
-    truncated = next(_truncated(model, written, cls.__name__), "")
-    if truncated:
-        return copy, truncated
     for path, unintended in _changes(model, copy, cls.__name__):
         if unintended and writes(copy, written):
             return copy, path
         if warn:
             _warn_once(f"{path} changes when pydantic reads it back from its JSON")
     return copy, ""
+
+
+def written_bases(model: Any) -> dict[int, type]:
+    """Return the base classes as which a model writes instances of subclasses, by their id."""
+    bases = {}
+    for path, instance, base in _truncated(model, dump(model), type(model).__name__):
+        _warn_once(f"{path} is sent as a {base.__name__}, without the fields of its subclass")
+        bases[id(instance)] = base
+    return bases
 
 
 def equal(a: Any, b: Any) -> bool:
@@ -101,8 +135,8 @@ def writes(model: Any, value: Any) -> bool:
     return _canonical(dump(model)) == _canonical(value)
 
 
-def _truncated(value: Any, form: Any, where: str) -> Iterator[str]:
-    """Yield the paths of the instances that were written with only a base class's fields."""
+def _truncated(value: Any, form: Any, where: str) -> Iterator[tuple[str, Any, type]]:
+    """Yield the instances that were written with only a base's fields: path, instance, base."""
     if getattr(value, "__pydantic_root_model__", False):
         yield from _truncated(value.root, form, where)
     elif isinstance(value, Mapping) and isinstance(form, dict):
@@ -110,21 +144,23 @@ def _truncated(value: Any, form: Any, where: str) -> Iterator[str]:
     elif isinstance(value, Collection) and isinstance(form, list):
         for item, written in zip(value, form, strict=False):
             yield from _truncated(item, written, f"{where}[...]")
-    elif isinstance(form, dict) and _is_record(type(value)):
-        keys, *inherited = map(_record_keys, filter(_is_record, type(value).__mro__))
-        if len(form) < len(keys) and len(form) in map(len, inherited):
+    elif isinstance(form, dict) and is_record(type(value)):
+        keys, lineage = record_keys(type(value)), filter(is_record, type(value).__mro__)
+        bases = [base for base in lineage if len(record_keys(base)) == len(form)]
+        bases.sort(key=lambda base: set(record_keys(base).values()) != form.keys())
+        if len(form) < len(keys) and bases:
             on_purpose = is_model(type(value)) and len(dump(value)) == len(form)
             if not on_purpose:
-                yield where
+                yield where, value, bases[0]
         for name, key in keys.items():
             yield from _truncated(getattr(value, name, None), form.get(key), f"{where}.{name}")
 
 
-def _is_record(cls: Any) -> bool:
+def is_record(cls: Any) -> bool:
     return is_model(cls) or dataclasses.is_dataclass(cls)
 
 
-def _record_keys(cls: Any) -> dict[str, str]:
+def record_keys(cls: Any) -> dict[str, str]:
     return written_keys(cls) if is_model(cls) else {name: name for name in _field_names(cls)}
 
 
@@ -136,10 +172,7 @@ def ignored_keys(model: Any, value: Any, where: str) -> Iterator[str]:
     elif is_model(type(model)) and isinstance(value, dict):
         if getattr(model, "__pydantic_root_model__", False):
             return
-        names = {key: name for name, key in written_keys(type(model)).items()}
-        for name, field in fields(type(model)).items():
-            aliases = getattr(field.validation_alias, "choices", [field.validation_alias])
-            names |= {getattr(alias, "path", [alias])[0]: name for alias in (name, *aliases)}
+        names = accepted_keys(type(model))
         for key, form in value.items():
             if key in names:
                 yield from ignored_keys(getattr(model, names[key], None), form, f"{where}.{key}")
@@ -165,7 +198,7 @@ def _changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
     if equal(sent, read):
         return
 
-    if _is_record(type(read)):
+    if is_record(type(read)):
         if not isinstance(sent, origin(type(read))):  # another member of a union; see _tags
             return
         yield from _field_changes(sent, read, where)
@@ -184,7 +217,7 @@ def _changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
 
 def _field_changes(sent: Any, read: Any, where: str) -> Iterator[tuple[str, bool]]:
     declared = fields(type(sent))
-    for name in _field_names(sent):
+    for name in _field_names(read):
         excluded = name in declared and declared[name].exclude
         if excluded and name not in getattr(sent, "model_fields_set", ()):
             continue

@@ -9,12 +9,13 @@ import abc
 import contextlib
 import dataclasses
 import enum
+import functools
 import logging
 import re
 import types
 import typing
 import uuid
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from datetime import date, datetime
 from typing import Any
 
@@ -41,6 +42,10 @@ class Mismatch(ValueError):
 
 class Unrestorable(ValueError):
     """The annotation allows the type that was sent, but the value cannot be read as it."""
+
+
+class Ambiguous(Unrestorable):
+    """The value fits two classes of a union equally, and no tag selects one."""
 
 
 _BASE_CLASS = 1 << 32  # exceeds any sum of the distances between names
@@ -115,6 +120,27 @@ class Shape:
         if reading.tag:
             reading.convert(where)
         return value
+
+    def parts(self) -> Iterable[Shape]:
+        """Return the shapes of the items, fields or members that this package may read."""
+        return ()
+
+    def reachable(self) -> list[Shape]:
+        """Return this shape and its parts at any depth."""
+        found = [self]
+        for shape in found:
+            found += [part for part in dict.fromkeys(shape.parts()) if part not in found]
+        return found
+
+    def classes(self) -> set[Any]:
+        """Return the dataclasses, models and enums that a value may contain."""
+        found = set()
+        for shape in self.reachable():
+            if isinstance(shape, Extensible):
+                found.add(_pydantic.origin(shape.cls))
+            elif isinstance(shape, Choice):
+                found |= {type(value) for value in shape.values if isinstance(value, enum.Enum)}
+        return found
 
 
 ANY = Shape()
@@ -240,6 +266,9 @@ class Array(Shape):
             raise Mismatch(f"{where} must have {len(items)} items, got {len(value)}", where)
         return cls(s.read(value[i], f"{where}[{i}]", parts[i]) for i, s in enumerate(items))
 
+    def parts(self) -> Iterable[Shape]:
+        return self.items
+
 
 @dataclasses.dataclass(eq=False)
 class Dictionary(Shape):
@@ -253,6 +282,9 @@ class Dictionary(Shape):
         parts = reading.items(_expect(dict, value, where))
         return {key: self.item.read(v, f"{where}[...]", parts[key]) for key, v in value.items()}
 
+    def parts(self) -> Iterable[Shape]:
+        return [self.item]
+
 
 class Record(Shape):
     """A class with named fields. They are added later, because they may refer to it."""
@@ -265,6 +297,9 @@ class Record(Shape):
     def set_fields(self, fields: Mapping[str, Shape]) -> None:
         """Put constants first, so that a union rejects a member before reading other fields."""
         self.fields = dict(sorted(fields.items(), key=lambda f: not isinstance(f[1], Choice)))
+
+    def parts(self) -> Iterable[Shape]:
+        return self.fields.values()
 
 
 class Extensible(Record, abc.ABC):
@@ -300,7 +335,7 @@ class Extensible(Record, abc.ABC):
         """Read a value as exactly this class."""
 
     def _read_subclass(self, position: int, value: Any, where: str, reading: Reading) -> Any:
-        """Read the subclass that was sent, or else its nearest base if that loses no field."""
+        """Read the subclass that was sent, or else its nearest base that this process has."""
         assert reading.tag
         sent = reading.tag[0].split(" ")[0]
         problem = f"{where} was sent as the subclass {sent}"
@@ -319,7 +354,7 @@ class Extensible(Record, abc.ABC):
         trial = Reading(reading.tag, reading.exact, in_union=reading.in_union)
         instance = self.construct(value, where, trial)
         keys = value if isinstance(value, dict) else ()
-        if not set(trial.ignored).isdisjoint(f"{where}.{key}" for key in keys):
+        if shape and not set(trial.ignored).isdisjoint(f"{where}.{key}" for key in keys):
             raise Unrestorable(problem)
 
         reading.ignored += trial.ignored
@@ -441,7 +476,36 @@ class Model(Extensible):
         has_more_keys = isinstance(value, dict) and value.keys() > self.always_written
         if reading.in_union or (has_more_keys and not extra):
             reading.ignored += _pydantic.ignored_keys(instance, value, where)
+        if not reading.locate(self.cls):
+            self._refuse_guesses(value, where)
         return instance
+
+    def parts(self) -> Iterable[Shape]:
+        return self._unguided.values()
+
+    @functools.cached_property
+    def _unguided(self) -> dict[str, Shape]:
+        """The fields, by name, in whose unions pydantic takes the first of equal members."""
+        keys = _pydantic.written_keys(self.cls)
+        return {n: self.fields[k] for n, k in keys.items() if not _pydantic.guides(self.cls, n)}
+
+    @functools.cached_property
+    def _guessed(self) -> dict[str, Shape]:
+        """Those that have a union of classes, by each of their keys."""
+        names = {
+            name
+            for name, field in self._unguided.items()
+            for shape in field.reachable()
+            if isinstance(shape, Union) and len(shape.members_with_classes()) > 1
+        }
+        keys = _pydantic.accepted_keys(self.cls)
+        return {key: self._unguided[name] for key, name in keys.items() if name in names}
+
+    def _refuse_guesses(self, value: Any, where: str) -> None:
+        forms = {"root": value} if getattr(self.cls, "__pydantic_root_model__", False) else value
+        for key, shape in self._guessed.items():
+            if isinstance(forms, dict) and key in forms:
+                _try_read(shape, forms[key], f"{where}.{key}", Reading())
 
     def _restore(
         self, instance: Any, tags: dict[str, _tags.Tag], value: Any, where: str, reading: Reading
@@ -472,9 +536,16 @@ class Delegated(Shape):
     """A type in a model that only pydantic supports, such as Decimal or set."""
 
     annotation: Any
+    collection: Shape = ANY
+    """A list or dict with the same items, if it has any."""
+
+    def parts(self) -> Iterable[Shape]:
+        return [self.collection]
 
     def read(self, value: Any, where: str, reading: Reading) -> Any:
         result = _validate(self.annotation, value, where)
+        if reading.tag is None:
+            _try_read(self.collection, value, where, Reading())  # raises if pydantic guessed
         tag = _tags.MODEL_FIELD.tag(result)
         if tag != reading.tag:
             if _tags.without_modules(tag) == _tags.without_modules(reading.tag):
@@ -529,6 +600,12 @@ class Union(Shape):
         self._warn_if_ambiguous(members[members.index(member) + 1 :], result, value, where)
         return result
 
+    def parts(self) -> Iterable[Shape]:
+        return self.members
+
+    def members_with_classes(self) -> list[Shape]:
+        return [member for member in self.members if member.classes()]
+
     def _warn_if_ambiguous(self, rivals: list[Shape], result: Any, value: Any, where: str) -> None:
         if self._warned or _pydantic.equal(result, value):
             return
@@ -565,7 +642,8 @@ def _read_tagged(members: list[Shape], value: Any, where: str, reading: Reading)
         return []
 
     result, trial, member = fits[0]
-    if trial.ignored and trial.distances:  # a namesake from another module, with fewer fields
+    is_base = any(_BASE_CLASS <= distance < _CONVERSION for distance in trial.distances)
+    if trial.ignored and trial.distances and not is_base:  # a namesake with fewer fields
         earlier = members[: members.index(member)]
         if any(_read_exactly(other, value, where, reading) for other in earlier):
             return []
@@ -588,6 +666,11 @@ def _read_untagged(
         classes = [earlier for earlier in members[:i] if isinstance(earlier, Extensible)]
         if is_fallback and classes:
             return _read_closest([*classes, member], value, where, reading)
+
+        if not _tags.is_plain(exact[0]):
+            for rival in members[i + 1 :]:
+                for other in _read_exactly(rival, value, where, reading):
+                    _refuse_tie((member, exact[0]), (rival, other), value, where)
         return member, exact[0]
 
     reading.tolerate(where)
@@ -596,8 +679,15 @@ def _read_untagged(
 
 def _read_exactly(member: Shape, value: Any, where: str, reading: Reading) -> list[Any]:
     """Return the one instance of a member that is written as value, or an empty list."""
+    return _try_read(member, value, where, Reading(reading.tag, exact=True, in_union=True))
+
+
+def _try_read(shape: Shape, value: Any, where: str, reading: Reading) -> list[Any]:
+    """Return the one instance, or an empty list if value does not fit. Raise Ambiguous."""
     try:
-        return [member.read(value, where, Reading(reading.tag, exact=True, in_union=True))]
+        return [shape.read(value, where, reading)]
+    except Ambiguous:
+        raise
     except Exception:  # __post_init__ may raise anything
         return []
 
@@ -611,11 +701,10 @@ def _read_closest(
         trial = Reading(reading.tag, in_union=True)
         try:
             fits.append((member.read(value, where, trial), trial.ignored, member))
+        except Ambiguous:
+            raise
         except Exception as error:
             failures.append((member, error))
-            continue
-        if not trial.ignored:
-            break
     if not fits:
         raise Mismatch("; or ".join(str(error) for _, error in failures), where)
 
@@ -624,8 +713,52 @@ def _read_closest(
     for member, failure in failures:
         if _caused_by(ignored, failure, member, where):
             raise failure
+
+    for other, other_ignored, rival in fits:
+        if rival is not chosen and len(other_ignored) == len(ignored):
+            _refuse_tie((chosen, result), (rival, other), value, where)
     reading.ignored += ignored
     return chosen, result
+
+
+def _refuse_tie(a: tuple[Shape, Any], b: tuple[Shape, Any], value: Any, where: str) -> None:
+    """Raise Ambiguous if two members' instances have different classes that fit equally."""
+    for first, second, form in _class_differences(a[1], b[1], value):
+        if _closeness(a[0], first, form) == _closeness(b[0], second, form):
+            raise Ambiguous(
+                f"{where} fits {first.__name__} and {second.__name__} equally; "
+                "give each class a Literal field, and include it in the value"
+            )
+
+
+def _class_differences(a: Any, b: Any, value: Any) -> Iterator[tuple[type, type, Any]]:
+    """Yield the pairs of classes in which two readings of value differ, with their JSON."""
+    first, second = _pydantic.origin(type(a)), _pydantic.origin(type(b))
+    are_records = _pydantic.is_record(first) and _pydantic.is_record(second)
+    are_enums = isinstance(a, enum.Enum) and isinstance(b, enum.Enum)
+    if first is not second and (are_records or are_enums):
+        yield first, second, value
+    elif are_records and isinstance(value, dict):
+        for name, key in _pydantic.record_keys(first).items():
+            fields = getattr(a, name, None), getattr(b, name, None)
+            yield from _class_differences(*fields, value.get(key))
+    elif all(isinstance(each, dict) for each in (a, b, value)):
+        for key, form in value.items():
+            yield from _class_differences(a.get(key), b.get(key), form)
+    elif all(isinstance(each, list | tuple) for each in (a, b, value)):
+        for items in zip(a, b, value, strict=False):
+            yield from _class_differences(*items)
+
+
+def _closeness(member: Shape, cls: type, value: Any) -> tuple[int, bool] | None:
+    """Return how many constants of a member's class an object has, and if it has every field."""
+    if not isinstance(value, dict):
+        return None
+    for shape in member.reachable():
+        if isinstance(shape, Extensible) and _pydantic.origin(shape.cls) is cls:
+            constants = sum(isinstance(shape.fields.get(key), Choice) for key in value)
+            return constants, shape.always_written <= value.keys()
+    return None
 
 
 def _caused_by(keys: list[str], failure: Exception, member: Shape, where: str) -> bool:

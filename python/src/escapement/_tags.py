@@ -22,7 +22,7 @@ import operator
 import re
 import uuid
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import date, datetime
 from typing import Any
 
@@ -45,6 +45,8 @@ class Tagger:
     is_input: bool = False
     in_model: bool = False
     with_keys: bool = False
+    bases: Mapping[int, type] = dataclasses.field(default_factory=dict)
+    """See _pydantic.written_bases. A tag names the class whose fields the JSON has."""
 
     def tag(self, value: Any) -> Tag:
         """Raise DataLoss if an input has a model that loses data."""
@@ -52,6 +54,7 @@ class Tagger:
         if cls in _SCALARS:
             return []
 
+        cls = self.bases.get(id(value), cls)
         name = name_of(cls)
         items: Iterable[Any] = ()
         if isinstance(value, enum.Enum):
@@ -69,7 +72,7 @@ class Tagger:
         elif _pydantic.is_model(cls):
             return [name, self._model_content(value)]
         elif dataclasses.is_dataclass(cls):
-            items = (getattr(value, field.name, None) for field in dataclasses.fields(value))
+            items = (getattr(value, field.name, None) for field in dataclasses.fields(cls))
 
         tags = list(map(self.tag, items))
         if any(tags):
@@ -83,23 +86,27 @@ class Tagger:
         copy, lost = _pydantic.read_back(model, warn=self.is_input)
         if lost and self.is_input:
             raise DataLoss(
-                f"{lost} would not arrive unchanged, as happens to a secret or a subclass; "
+                f"{lost} would not arrive unchanged, as happens to a secret; "
                 'if that is intended, pass model_dump(mode="json", by_alias=True)'
             )
         if lost:
             return lost
+
+        tagger = MODEL_FIELD
+        if copy is not None:
+            tagger = Tagger(in_model=True, bases=_pydantic.written_bases(model))
         if is_generic(type(model)):  # the reader may have other type arguments
-            return MODEL_FIELD._field_tags(model)
+            return tagger._field_tags(model)
         if copy is None:
             return {}
         return {
             name: tag
-            for name, tag in MODEL_FIELD._field_tags(model).items()
+            for name, tag in tagger._field_tags(model).items()
             if is_misread(type(model), getattr(model, name, None), getattr(copy, name, None))
         }
 
     def _field_tags(self, model: Any) -> dict[str, Tag]:
-        names = _pydantic.written_keys(type(model))
+        names = _pydantic.written_keys(self.bases.get(id(model), type(model)))
         return {name: self.tag(getattr(model, name, None)) for name in names}
 
 

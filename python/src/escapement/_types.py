@@ -13,7 +13,7 @@ from collections.abc import Callable
 from datetime import date, datetime
 from typing import Any
 
-from . import _annotations, _payload, _pydantic
+from . import _ambiguity, _annotations, _payload, _pydantic
 from ._shapes import ANY, Reading, Shape
 
 
@@ -30,9 +30,17 @@ def bind(task: str, handler: Callable[[Any], Any], typed: bool | None) -> Callab
         bound = _TypedHandler(handler)
         try:
             bound.annotation = _input_annotation(handler)
-            shape_of(bound.annotation)
+            shape = shape_of(bound.annotation)
         except (NameError, TypeError, ValueError) as error:
             raise TypeError(f"task {task!r} cannot have typed=True: {error}") from None
+        for union in _ambiguity.ambiguous_unions(shape):
+            logging.getLogger("escapement").warning(
+                "task %r cannot decode an input without a type tag, such as one from HTTP or Go, "
+                "that fits two classes of %s; give each class a field such as "
+                'kind: Literal["refund"] = "refund"',
+                task,
+                union,
+            )
         return bound
     if typed is None and _expects_conversion(handler):
         logging.getLogger("escapement").warning(
