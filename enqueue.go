@@ -176,7 +176,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHand
 		n := &e.Runs[i]
 		*n = store.NewRun{
 			ID: set.id, Spec: spec, Input: calls[i].input, Unique: set.unique, Key: cmp.Or(calls[i].key, set.spec.Key), Meta: set.meta,
-			Tried: set.tried, Trace: set.trace, ByName: set.byName(), Debounce: calls[i].storedDebounce(),
+			Tried: set.tried, Trace: set.trace, ByName: set.byName(), Debounce: calls[i].storedDebounce(), InputSchedule: set.inputSchedule,
 		}
 		n.Clock, n.Due = set.due()
 	}

@@ -43,6 +43,8 @@ type runSettings struct {
 
 	own store.ByName // which options were set; see [runSettings.byName]
 
+	inputSchedule string // see [store.NewRun]
+
 	tenants *tenantRunOptionsCache // per-tenant cache; set only on a task's defaults
 }
 

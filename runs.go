@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -271,6 +272,11 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	}
 	if r.More != nil {
 		set.meta = r.More.Meta
+		componentsOf(s).node.Replica.View(func(st *store.State) {
+			if format.InputSchedule.Open(st) {
+				set.inputSchedule = cmp.Or(r.More.Schedule, r.More.InputSchedule)
+			}
+		})
 	}
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }

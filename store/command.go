@@ -205,6 +205,9 @@ type NewRun struct {
 
 	// Debounce, if set, takes the place of Clock and Due. It requires format level 2.
 	Debounce *Debounce `msg:"db,omitempty"`
+
+	// InputSchedule sets the field of [RunMore], except in a step. It requires format level 6.
+	InputSchedule string `msg:"is,omitempty"`
 }
 
 // ByName marks a run that takes the options it does not set from its task's

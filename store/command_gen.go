@@ -4503,8 +4503,8 @@ func (z *MoveRun) Msgsize() (s int) {
 func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(13)
-	var zb0001Mask uint16 /* 13 bits */
+	zb0001Len := uint32(14)
+	var zb0001Mask uint16 /* 14 bits */
 	_ = zb0001Mask
 	if z.Spec == 0 {
 		zb0001Len--
@@ -4549,6 +4549,10 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Debounce == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
+	}
+	if z.InputSchedule == "" {
+		zb0001Len--
+		zb0001Mask |= 0x2000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -4638,6 +4642,11 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "is"
+			o = append(o, 0xa2, 0x69, 0x73)
+			o = msgp.AppendString(o, z.InputSchedule)
 		}
 	}
 	return
@@ -4767,6 +4776,12 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "is":
+			z.InputSchedule, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "InputSchedule")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4791,6 +4806,7 @@ func (z *NewRun) Msgsize() (s int) {
 	} else {
 		s += z.Debounce.Msgsize()
 	}
+	s += 3 + msgp.StringPrefixSize + len(z.InputSchedule)
 	return
 }
 

@@ -81,6 +81,9 @@ var features = append([]versionGatedFeature{
 	{"reporting overdue attempts of a canary", format.CanaryAttempts.Level(), func(c *Command) bool { return c.Expire != nil && len(c.Expire.Overdue) > 0 }},
 	{"Debounce", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.debounces() }},
 	{"skipping duplicate runs in a batch enqueue", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.SkipDuplicates }},
+	{"recording the schedule of a copied input", format.InputSchedule.Level(), func(c *Command) bool {
+		return c.Enqueue != nil && slices.ContainsFunc(c.Enqueue.Runs, func(n NewRun) bool { return n.InputSchedule != "" })
+	}},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 	{"Queue.StrictRate", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.StrictRate }},

@@ -10,6 +10,8 @@ import (
 // level 6 adds. Commands are appended in the order of their kinds.
 func format6Records() map[string]record {
 	records := format5Records()
+	records["copied-new-run"] = &store.NewRun{ID: id(1), InputSchedule: "s"}
+	records["copied-run"] = &store.RunMore{InputSchedule: "s"}
 
 	records["guarded-command"] = &store.Command{
 		Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "digest"}, Guard: &store.ScheduleGuard{ID: "digest", Version: 2},

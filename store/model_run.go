@@ -131,6 +131,10 @@ type RunMore struct {
 	Since    int64  `msg:"b,omitempty"`  // start of the time range to process, ns: Schedule.Done or the previous tick; 0 if unknown
 	Limit    int64  `msg:"l,omitempty"`  // attempt timeout in ns if the spec has none; 0 = no limit
 
+	// InputSchedule is the schedule whose input a copy of a scheduled run has. The copy
+	// does not belong to that schedule. Level 6.
+	InputSchedule string `msg:"is,omitempty"`
+
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span; see also [TraceSeparator]

@@ -263,6 +263,10 @@ const LateReportKeepsTime Gate = 4
 // replay can omit them. Before, that field of a report was ignored.
 const WorkflowLogPosition Gate = 3
 
+// InputSchedule records the schedule of a run that is run again, so that a Python worker
+// can restore the input's types. Before, the copy had no link to the schedule.
+const InputSchedule Gate = 6
+
 // SignalSender lets a workflow remember the idempotency keys of the signals that it sends.
 // Before, only the recipient did, and many senders could make it forget one.
 const SignalSender Gate = 3

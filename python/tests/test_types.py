@@ -242,7 +242,6 @@ def test_arrives_unchanged_without_a_warning(annotation, value, caplog):
         (Pause | dict, {"job": 1, "new": 2}, {"job": 1, "new": 2}, 0),
         (Size | str, "s", Size.SMALL, 1),
         (enum.Flag("Access", "READ WRITE") | int, 3, 3, 0),
-        (Pause | Resume, {"job": 1}, Pause(1), 1),
     ],
 )
 def test_untagged_value_is_the_first_member_that_fits(annotation, value, want, warnings, caplog):
@@ -322,7 +321,7 @@ def test_type_outside_the_annotation_is_converted(annotation, value, want):
 
 @pytest.mark.parametrize("annotation", [Pause, Pause | dict, Resume | Pause | None])
 @pytest.mark.parametrize("name", ["Unknown", "Pause"])
-def test_unknown_subclass_is_its_base_unless_a_field_is_lost(annotation, name, caplog):
+def test_unknown_subclass_is_its_base(annotation, name, caplog):
     _types._cached_shape.cache_clear()
     base = define(__name__, "Pause", "job")  # as another process defines it
     for _ in range(2):
@@ -331,15 +330,24 @@ def test_unknown_subclass_is_its_base_unless_a_field_is_lost(annotation, name, c
 
     urgent = define("jobs", "Urgent", bases=(base,))
     assert send(annotation, define("client", name, bases=(urgent,))(1)) == Urgent(1)
-    with pytest.raises(ValueError, match=f"subclass client.{name}; import it"):
-        send(annotation, define("client", name, "seconds", bases=(base,))(1, 2))
+    extended = define("client", name, "seconds", bases=(base,))(1, 2)
+    assert send(annotation, extended) == send(TimedPause | annotation, extended) == Pause(1)
 
 
 def test_unknown_subclass_of_a_model():
     base = pydantic.create_model("PauseModel", job=(int, ...))
     assert send(PauseModel, pydantic.create_model("Own", __base__=base)(job=1)) == PauseModel(job=1)
-    with pytest.raises(ValueError, match="import it"):
-        send(PauseModel, pydantic.create_model("Own", __base__=base, cents=(int, 5))(job=1))
+    extended = pydantic.create_model("Own", __base__=base, cents=(int, 5))
+    assert send(PauseModel, extended(job=1)) == PauseModel(job=1)
+
+
+def test_subclass_in_a_models_field_is_its_base(caplog):
+    class Signed(Debit):
+        pin: pydantic.SecretStr
+
+    entry = pydantic.create_model("Entry", lines=(list[Credit | Debit], ...))
+    assert send(entry, entry(lines=[Signed(cents=0, pin="1")])) == entry(lines=[Debit(cents=0)])
+    assert "Entry.lines[...] is sent as a Debit" in caplog.text
 
 
 def test_subclass_with_its_own_constructor_is_its_base():
@@ -451,14 +459,11 @@ class Request(pydantic.BaseModel):
     extra: dict[str, Any] = {}
 
 
-@pytest.mark.parametrize(
-    ("name", "value"),
-    [("pause", TimedPauseModel(job=1, seconds=5)), ("password", "hunter2")],
-)
-def test_model_that_loses_data_is_not_enqueued(node, name, value):
+@pytest.mark.parametrize("pause", [None, TimedPauseModel(job=1, seconds=5)])
+def test_model_that_loses_data_is_not_enqueued(node, pause):
     with escapement.Client(node.address) as client:
-        with pytest.raises(ValueError, match=f"Request.{name} would not") as error:
-            client.enqueue("task", [Request(**{name: value})])
+        with pytest.raises(ValueError, match=r"Request\.password would not") as error:
+            client.enqueue("task", [Request(pause=pause, password="hunter2")])
         assert "hunter2" not in str(error.value)
         assert node.requests["Enqueue"].empty()
         client.enqueue("task", Request(extra={"at": NOON, "pair": (ID, Pause(1))}))
@@ -561,9 +566,13 @@ def test_worker_restores_the_tag_of_its_schedule(node):
         threads.submit(worker.run)
         cleanup.callback(worker.stop)
         stream = node.next("Work")
-        for want in (Resume(1), Pause(2)):  # the second is an operator's edit
-            stream.assign(want.job, schedule="resume", input=_payload.dumps(want))
-            assert node.report().result == _payload.dumps_result(want)
+        for fence, origin in enumerate(["schedule", "input_schedule"], start=1):
+            stream.assign(fence, input=b'{"job":1}', **{origin: "resume"})
+            assert node.report().result == _payload.dumps_result(Resume(1))
+
+        stream.assign(3, schedule="resume", input=b'{"job":2}')  # an operator's edit
+        stream.assign(4, input=b'{"job":1}')
+        assert node.report().outcome == node.report().outcome == pb.Report.UNREADABLE
 
 
 def test_stored_tags_stay_readable():

@@ -144,6 +144,9 @@ func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 	}
 
 	c := g.enqueue()
+	if format.InputSchedule.Open(s) && s.Meta().Index%4 == 0 {
+		c.Enqueue.Runs[0].InputSchedule = "copied"
+	}
 	spec := g.spec()
 	spec.Task, spec.Queue, spec.AtMostOnce = tasks[0], queues[0], g.oneIn(4) // few scopes, so that keys repeat
 	c.Enqueue.Specs[0], c.Enqueue.SkipDuplicates = spec.Encode(), g.oneIn(2)

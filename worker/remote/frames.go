@@ -149,6 +149,7 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 	}
 	if m := r.More; m != nil {
 		a.Schedule, a.Traceparent, a.Checkpoint = m.Schedule, m.Traceparent(), m.Checkpoint
+		a.InputSchedule = m.InputSchedule
 		a.ScheduledAt = cmp.Or(m.Nominal, r.Due)
 		for _, p := range m.Meta {
 			if a.Meta == nil {

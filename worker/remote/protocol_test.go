@@ -225,3 +225,37 @@ func TestProtocol_OutcomesMatchStore(t *testing.T) {
 		}
 	}
 }
+
+func TestProtocol_CopyNamesScheduleOfItsInput(t *testing.T) {
+	for level, want := range map[uint16]string{store.Level5: "", store.Level6: "nightly"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &fixture{t: t, net: newNetwork(), s: apitest.Start(t, apitest.WithMaxLevel(level))}
+			w.serve("a", w.s)
+			ctx, c := w.timeout(time.Minute), w.rawClient("python", "a")
+			open, err := c.Open(ctx, &pb.OpenRequest{Name: "python", Process: 1, Tasks: []string{"echo"}, Slots: 1})
+			apitest.NoError(t, err)
+
+			apitest.NoError(t, w.s.Schedule(ctx, "nightly", scheduler.Every(24*time.Hour), echo.With("")))
+			id, err := w.s.RunNow(ctx, "nightly")
+			apitest.NoError(t, err)
+			for range 2 { // a copy of a copy
+				apitest.NoError(t, w.s.Cancel(ctx, id))
+				id, err = w.s.RunAgain(ctx, id)
+				apitest.NoError(t, err)
+			}
+
+			stream, err := c.Work(ctx)
+			apitest.NoError(t, err)
+			attach := &pb.Attach{Session: open.Session, Credit: &pb.Credit{Any: 1}}
+			apitest.NoError(t, stream.Send(&pb.FromWorker{Frame: &pb.FromWorker_Attach{Attach: attach}}))
+			var m *pb.FromLeader
+			for m.GetAssign() == nil {
+				m, err = stream.Recv()
+				apitest.NoError(t, err)
+			}
+			if got := m.GetAssign().Runs[0]; got.InputSchedule != want || got.Schedule != "" {
+				t.Errorf("level %d: got %v, want the input of schedule %q and no schedule", level, got, want)
+			}
+		})
+	}
+}

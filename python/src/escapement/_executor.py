@@ -67,7 +67,8 @@ class Executor:
             data = a.input
             if a.input_from:
                 data = await_result(self._connection, a.input_from, attempt.check)
-            plain = self._schedules.with_tag(a.schedule, _payload.unseal(self._codec, data))
+            schedule = a.schedule or a.input_schedule
+            plain = self._schedules.with_tag(schedule, _payload.unseal(self._codec, data))
             checkpoints = StoredCheckpoints(
                 attempt, self._connection, self._codec, self.max_payload
             )

@@ -2443,8 +2443,11 @@ type Assignment struct {
 	// limit. Then stop it, and report FAILED with heartbeat_timed_out. As an exception to rule 5,
 	// that report need not wait for a handler that does not return, unless the run is exclusive.
 	HeartbeatTimeout int64 `protobuf:"varint,18,opt,name=heartbeat_timeout,json=heartbeatTimeout,proto3" json:"heartbeat_timeout,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// For a scheduled run that is run again: the schedule whose input it has. A worker that
+	// declared that input can restore its types.
+	InputSchedule string `protobuf:"bytes,25,opt,name=input_schedule,json=inputSchedule,proto3" json:"input_schedule,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Assignment) Reset() {
@@ -2601,6 +2604,13 @@ func (x *Assignment) GetHeartbeatTimeout() int64 {
 		return x.HeartbeatTimeout
 	}
 	return 0
+}
+
+func (x *Assignment) GetInputSchedule() string {
+	if x != nil {
+		return x.InputSchedule
+	}
+	return ""
 }
 
 // Cancel revokes leases. Stop the handlers, and report every attempt that is not LOST.
@@ -6059,7 +6069,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\xbe\x05\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\xe5\x05\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -6084,7 +6094,8 @@ const file_workers_proto_rawDesc = "" +
 	"atMostOnce\x12\x1d\n" +
 	"\n" +
 	"input_from\x18\x11 \x01(\fR\tinputFrom\x12+\n" +
-	"\x11heartbeat_timeout\x18\x12 \x01(\x03R\x10heartbeatTimeout\x1a7\n" +
+	"\x11heartbeat_timeout\x18\x12 \x01(\x03R\x10heartbeatTimeout\x12%\n" +
+	"\x0einput_schedule\x18\x19 \x01(\tR\rinputSchedule\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
