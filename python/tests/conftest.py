@@ -13,6 +13,7 @@ from escapement import _pb as pb
 
 HANG = 120  # seconds
 RECORDED = ("Open", "SetDefaults", "Declare", "Work", "Report", "Close", "Enqueue", "Get", "Cancel")
+RECORDED += ("Signal",)
 REQUESTS = {"Await": pb.RunRequest, "Get": pb.RunRequest, "Cancel": pb.RunRequest}
 
 

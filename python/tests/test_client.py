@@ -284,3 +284,20 @@ def test_fork_reconnects_even_during_a_call(node, monkeypatch, env):
     assert output == b"enqueued " * 4
     tasks = [node.next("Enqueue").runs[0].task for _ in range(6)]
     assert tasks == ["parent", *["child"] * 4, "parent"]
+
+
+def test_signal_is_retried_with_one_key(node):
+    lost = (grpc.StatusCode.UNAVAILABLE, "no_leader")
+    overloaded = (grpc.StatusCode.RESOURCE_EXHAUSTED, "overloaded")
+    node.faults["Signal"] += [lost, None, overloaded, lost, overloaded]
+    with escapement.Client(node.address) as client:
+        client.signal("1" * 32, "paid", (5,))
+        for code in ("overloaded", "outcome_unknown"):
+            with pytest.raises(escapement.Error) as error:
+                client.signal("1" * 32, "paid")
+            assert error.value.code == code
+
+    first, retry, other = (node.next("Signal") for _ in range(3))
+    assert first == retry
+    assert first.value == b"[5]"
+    assert first.extended.key != other.extended.key

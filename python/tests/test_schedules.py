@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 from uuid import UUID
 
 import grpc
@@ -10,8 +11,10 @@ import pytest
 
 import escapement
 from escapement import _pb as pb
+from escapement import _queues, _schedules
 
 HANG = 120
+ROOT = Path(__file__).parents[2]
 
 
 @pytest.fixture
@@ -93,7 +96,12 @@ def test_worker_without_schedules_declares_nothing(node, serve):
         ("shop", "new", {"every": 1, "cron": "@daily"}, "exactly one of"),
         ("shop", "new", {"every": "1s"}, "seconds"),
         ("shop", "new", {"every": 1, "start": datetime(2030, 1, 1)}, "time zone"),
-        ("shop", "new", {"every": 1, "uses": {"gpu": 1}}, "unknown schedule option 'uses'"),
+        ("shop", "new", {"every": 1, "debounce": "a"}, "unknown schedule option 'debounce'"),
+        ("shop", "new", {"every": 1, "steps": [{"task": "a"}]}, "must be None"),
+        ("shop", "new", {"after_all": "old"}, "after_all must be a list"),
+        ("shop", "new", {"every": 1, "except_": ["2030-01-01"]}, "except_ requires a dict"),
+        ("shop", "new", {"every": 1, "except_": [{"day": []}]}, "unknown except_ option 'day'"),
+        ("shop", "new", {"every": 1, "except_": [{"days": [datetime.min]}]}, "without a time"),
     ],
 )
 def test_invalid_schedule(app, name, options, message):
@@ -102,3 +110,36 @@ def test_invalid_schedule(app, name, options, message):
         worker.schedule("old", "task", every=1)
     with pytest.raises((TypeError, ValueError), match=message):
         worker.schedule(name, "task", **options)
+
+
+def test_options_match_the_schemas():
+    files = json.loads((ROOT / "internal/schedfile/schedules.schema.json").read_bytes())["$defs"]
+    api = json.loads((ROOT / "console/dist/openapi.json").read_bytes())["components"]["schemas"]
+    schedule = files["schedule"]["properties"]
+    periods = schedule["except"]["items"]["oneOf"]
+    for options, names in {
+        escapement.ScheduleOptions: schedule.keys() - {"id", "task", "input"},
+        _schedules.Step: files["step"]["properties"],
+        _schedules.Canary: schedule["canary"]["properties"],
+        _schedules.CustomTrigger: schedule["custom"]["properties"],
+        _schedules.Period: [name for form in periods for name in form["properties"]],
+        escapement.QueueOptions: api["QueueBounds"]["properties"],
+        _queues.Rate: api["Rate"]["properties"],
+    }.items():
+        assert {name.removesuffix("_") for name in options.__annotations__} == set(names)
+
+
+def test_queue_is_declared_without_schedules(node):
+    worker = escapement.Worker(node.address, app="shop")
+    worker.task("task")(print)
+    worker.queue("mail", key_rate={"n": 2, "per": 1})
+    with pytest.raises(ValueError, match="already declared"):
+        worker.queue("mail", limit=1)
+    with pytest.raises(TypeError, match="rate requires a dict"):
+        worker.queue("other", rate=5)
+
+    node.faults["Declare"].append((grpc.StatusCode.INVALID_ARGUMENT, "invalid"))
+    with pytest.raises(escapement.Error, match="queues: invalid"):
+        worker.run()
+    sent = json.loads(node.next("Declare").queues["mail"])
+    assert sent == {"KeyRate": {"n": 2, "per": "1000000000ns"}}

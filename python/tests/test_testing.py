@@ -7,7 +7,7 @@ from uuid import UUID
 import pytest
 
 import escapement
-from escapement.testing import FakeExecution, run_task, run_task_async
+from escapement.testing import FakeClient, FakeExecution, run_task, run_task_async
 
 worker = escapement.Worker("127.0.0.1:1")  # never dialed
 
@@ -68,3 +68,18 @@ def test_fails_as_a_real_run_would():
         run_task(worker, "tag", "seven")
     with pytest.raises(ValueError, match="no task 'exprot'"):
         run_task(worker, "exprot")
+
+
+def test_fake_client_records_runs_and_signals():
+    client = FakeClient()
+    run_id = client.enqueue("order", (1, 2), debounce="cart")
+    client.enqueue("order", (1, 2), run_id=run_id)
+    for _ in range(2):
+        client.signal(run_id, "paid", {"cents": 5}, key="payment")
+        asyncio.run(client.signal_async(run_id, "nudge"))
+
+    assert client.enqueued == [("order", [1, 2])]
+    assert client.signals == [(run_id, "paid", {"cents": 5}), *[(run_id, "nudge", None)] * 2]
+    for call in (client.get, client.wait):
+        with pytest.raises(escapement.Error, match="FakeClient"):
+            call(run_id)

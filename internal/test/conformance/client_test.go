@@ -48,7 +48,11 @@ func TestClient_EnqueuesAndWaits(t *testing.T) {
 // The package's unit tests use a scripted node, which cannot check what it is sent.
 func TestClient_PythonApplication(t *testing.T) {
 	conformIn(t, []string{syncPython}, func(f *fixture) {
-		f.startNode()
+		review, verdict := scheduler.NewTask[any, string]("review"), scheduler.NewSignal[struct{ HTML string }]("verdict")
+		f.startNode(scheduler.WithHandler(review, func(ctx context.Context, _ any) (string, error) {
+			page, err := verdict.Next(ctx).Wait(ctx)
+			return page.HTML, err
+		}))
 		f.startProcess([]string{python(f.T), "testdata/application.py", f.addresses[0]}).wantExit(0)
 
 		runs := apitest.Collect(f.T, f.s.Runs(f.Context(), scheduler.RunFilter{Tasks: []string{"stamp"}}))

@@ -10,9 +10,11 @@ from ._errors import (
     Stopped,
 )
 from ._execution import Execution, current
-from ._options import RunOptions, ScheduleOptions
 from ._payload import Codec
+from ._queues import QueueOptions
 from ._run import Run
+from ._run_options import RunOptions
+from ._schedules import ScheduleOptions
 from ._worker import Worker
 
 __all__ = [
@@ -23,6 +25,7 @@ __all__ = [
     "Execution",
     "OutcomeUnknownError",
     "PermanentError",
+    "QueueOptions",
     "Run",
     "RunError",
     "RunOptions",

@@ -17,8 +17,9 @@ from ._blocking import Check, cancelable, now, until
 from ._connection import Call, Connection, M, logger
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
 from ._execution import CURRENT, check_handler, waiting
-from ._options import Duration, RunOptions
+from ._options import Duration
 from ._run import Run
+from ._run_options import EnqueueOptions
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -77,7 +78,7 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: str | None = None,
-        **options: Unpack[RunOptions],
+        **options: Unpack[EnqueueOptions],
     ) -> str:
         """Durably enqueue a run with value as its JSON input, and return its ID.
 
@@ -88,7 +89,8 @@ class Client:
             delay: Time until the run is due.
             at: When the run is due, with a time zone.
             unique: Allows only one unfinished run of the task with this key.
-            options: Override the task's defaults.
+            options: Override the task's defaults. With debounce, the ID may be that of an
+                earlier call's run, which now has this input.
 
         Raises:
             ValueError: The JSON of a pydantic model would lack a secret.
@@ -110,7 +112,7 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: str | None = None,
-        **options: Unpack[RunOptions],
+        **options: Unpack[EnqueueOptions],
     ) -> str:
         """Like enqueue. If it is canceled, the run may or may not have been enqueued."""
         (run,) = self._named_runs(task, [value], [run_id], delay, at, [unique], options)
@@ -126,7 +128,7 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: Sequence[str | None] | None = None,
-        **options: Unpack[RunOptions],
+        **options: Unpack[EnqueueOptions],
     ) -> list[str]:
         """Atomically enqueue one run per value, and return their IDs in order.
 
@@ -136,7 +138,7 @@ class Client:
         The code "unavailable" comes with a plain Error.
         """
         runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
-        return self._submit(runs, check_handler)
+        return _run_ids(self._submit(runs, check_handler))
 
     async def enqueue_many_async(
         self,
@@ -148,11 +150,11 @@ class Client:
         delay: Duration = 0,
         at: datetime | None = None,
         unique: Sequence[str | None] | None = None,
-        **options: Unpack[RunOptions],
+        **options: Unpack[EnqueueOptions],
     ) -> list[str]:
         """Like enqueue_many. If it is canceled, the runs may or may not have been enqueued."""
         runs = self._named_runs(task, values, run_ids, delay, at, unique, options)
-        return await cancelable(lambda check: self._submit(runs, check))
+        return _run_ids(await cancelable(lambda check: self._submit(runs, check)))
 
     def get(self, run_id: str) -> Run:
         """Return a run's current state, without waiting for it to finish.
@@ -181,6 +183,31 @@ class Client:
     async def cancel_async(self, run_id: str) -> bool:
         """Like cancel."""
         return await cancelable(lambda check: self._cancel(run_id, check))
+
+    def signal(
+        self, run_id: str, name: str, value: object = None, /, *, key: str | None = None
+    ) -> None:
+        """Durably send a signal to a workflow, which keeps it until it is received.
+
+        Retries after a node failure do not create duplicates.
+
+        Args:
+            key: An idempotency key. If the run has accepted a signal with this name and
+                key, the call succeeds without effect. Default: a random one.
+
+        Raises:
+            OutcomeUnknownError: No node confirmed the call in time. It is safe to repeat
+                only if it had a key.
+            Error: The run has finished ("conflict"), or as for get.
+        """
+        self._send_signal(self._signal_request(run_id, name, value, key), check_handler)
+
+    async def signal_async(
+        self, run_id: str, name: str, value: object = None, /, *, key: str | None = None
+    ) -> None:
+        """Like signal. If it is canceled, the signal may or may not have been sent."""
+        request = self._signal_request(run_id, name, value, key)
+        await cancelable(lambda check: self._send_signal(request, check))
 
     @overload
     def wait(self, run_id: str, timeout: Duration | None = None, *, result_type: type[T]) -> T: ...
@@ -228,7 +255,7 @@ class Client:
         delay: Duration,
         at: datetime | None,
         unique: Sequence[str | None] | None,
-        options: RunOptions,
+        options: EnqueueOptions,
     ) -> list[pb.NamedRun]:
         _child.refuse_repetition(f"enqueue {task!r}")
         if not isinstance(task, str):
@@ -260,7 +287,7 @@ class Client:
 
     def _enqueue(self, run: pb.NamedRun, check: Check) -> str:
         try:
-            (holder,) = self._submit([run], check)
+            response = self._submit([run], check)
         except Error as error:
             if error.code != "unavailable":
                 raise
@@ -268,11 +295,13 @@ class Client:
             outage = OutcomeUnknownError(str(error), _format_run_id(run.id))
             outage.code = error.code
             raise outage from None
-        if holder != _format_run_id(run.id):
+
+        (holder,) = _run_ids(response)
+        if holder != _format_run_id(run.id) and not _was_debounced(run, response):
             raise DuplicateError(f"run {holder} holds the unique key {run.unique!r}", holder)
         return holder
 
-    def _submit(self, runs: list[pb.NamedRun], check: Check) -> list[str]:
+    def _submit(self, runs: list[pb.NamedRun], check: Check) -> pb.EnqueueResponse:
         """Enqueue runs whose inputs the codec has not encoded yet."""
         inputs = [run.input for run in runs]
         try:
@@ -282,13 +311,15 @@ class Client:
                 raise
 
         # Type tags must not lower the limit on a value's size.
-        ids = self._send_runs(runs, list(map(_trailer.strip, inputs)), check)
+        response = self._send_runs(runs, list(map(_trailer.strip, inputs)), check)
         logger.warning("inputs of %r were too large to include their type tags", runs[0].task)
-        return ids
+        return response
 
-    def _send_runs(self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check) -> list[str]:
+    def _send_runs(
+        self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check
+    ) -> pb.EnqueueResponse:
         if not runs:
-            return []
+            return pb.EnqueueResponse()
         for run, plain in zip(runs, inputs, strict=True):
             run.input = _payload.seal(self._codec, plain)
         request = pb.EnqueueRequest(runs=runs)
@@ -298,7 +329,7 @@ class Client:
 
         call = Call(self._connection, "Runs/Enqueue", request, pb.EnqueueResponse)
         try:
-            return [_format_run_id(run_id) for run_id in self._send(call, check).runs]
+            return self._send(call, check)
         except Error as error:
             if not call.uncertain:
                 if error.code == "invalid" and self._predates_named_runs(check):
@@ -340,6 +371,35 @@ class Client:
             message = f"run {run_id} may or may not be canceled: {error}"
             raise OutcomeUnknownError(message, _format_run_id(run)) from None
         return True
+
+    def _signal_request(
+        self, run_id: str, name: str, value: object, key: str | None
+    ) -> pb.SignalRequest:
+        _child.refuse_repetition(f"send the signal {name!r}")
+        if not isinstance(name, str):
+            raise TypeError(f"name must be the signal's name, got {type(name).__name__}")
+        if key is not None and not isinstance(key, str):
+            raise TypeError(f"key must be a string, got {key!r}")
+        if "" in (name, key):
+            raise ValueError("a signal's name and key must not be empty")
+
+        plain = _trailer.strip(_payload.dumps_input(value))  # workflows read no type tags
+        return pb.SignalRequest(
+            run=parse_run_id(run_id),
+            value=_payload.seal(self._codec, plain),
+            extended=pb.ExtendedSignal(name=name, key=key or uuid.uuid4().hex),
+        )
+
+    def _send_signal(self, request: pb.SignalRequest, check: Check) -> None:
+        call = Call(self._connection, "Runs/Signal", request, pb.SignalResponse)
+        try:
+            self._send(call, check)
+        except Error as error:
+            if not call.uncertain:
+                raise
+            name, run_id = request.extended.name, _format_run_id(request.run)
+            message = f"signal {name!r} may or may not have reached run {run_id}: {error}"
+            raise OutcomeUnknownError(message, run_id) from None
 
     def _send(self, call: Call[M], check: Check) -> M:
         """Make a call that fails with the code "unavailable" after enqueue_timeout."""
@@ -395,6 +455,16 @@ def _follow(connection: Connection, method: str, run_id: bytes, check: Check) ->
         else:
             message = f"run {run.id} {run.state}" + (f": {run.error}" if run.error else "")
             raise RunError(message, run.state, run.id, run.outcome_unknown)
+
+
+def _run_ids(response: pb.EnqueueResponse) -> list[str]:
+    return [_format_run_id(run_id) for run_id in response.runs]
+
+
+def _was_debounced(run: pb.NamedRun, response: pb.EnqueueResponse) -> bool:
+    """A repeated request is not reported as merged once the run that took it has finished."""
+    options = _payload.loads(run.options.encode()) or {}
+    return bool(options.get("debounce")) or any(each.merged for each in response.existing)
 
 
 def _one_each(name: str, items: Sequence[str | None] | None, count: int) -> Sequence[str | None]:

@@ -1,65 +1,25 @@
-"""Run and schedule options, and their wire format."""
+"""The wire format of options, which follows from their annotations."""
 
+import functools
 import json
 import math
-from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
-from typing import Any, Literal, TypedDict
+import os
+import typing
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import date, datetime, timedelta
+from pathlib import Path
+from typing import Any
 
-Duration = float | timedelta
-"""A number is in seconds."""
+from . import _payload
+from ._run_options import Duration as Duration
+from ._run_options import EnqueueOptions
+
+FileText = str | os.PathLike[str]
+"""A text, or the path of a UTF-8 file that holds it."""
 
 
 class Default(int):
     """A parameter's default, which can be told from an argument of the same value."""
-
-
-class _CommonOptions(TypedDict, total=False):
-    queue: str
-    tenant: str
-    key: str
-    priority: Literal["low", "normal", "high", "critical"]
-    timeout: Duration | None
-    total_timeout: Duration
-    heartbeat_timeout: Duration
-    expire_after: Duration
-    attempts: int | Literal["unlimited"]
-    backoff: Duration
-    max_backoff: Duration
-    backoff_factor: float
-    backoff_jitter: float
-    at_most_once: bool
-    exclusive: bool
-    cost: int
-    meta: Mapping[str, str]
-    retain: Duration
-    retain_failed: Duration
-
-
-class RunOptions(_CommonOptions, total=False):
-    """Options of a task or of one run. The scheduler validates the values."""
-
-    preemptible: bool
-    requires: Mapping[str, str | Sequence[str]]
-    uses: Mapping[str, int]
-
-
-class ScheduleOptions(_CommonOptions, total=False):
-    """The fields of a schedule file's entry. One of cron, every and after is required."""
-
-    cron: str
-    every: Duration
-    after: Duration
-    zone: str
-    start: datetime
-    end: datetime
-    jitter: Duration
-    overlap: str
-    catch_up: Literal["latest", "none", "all"]
-    catch_up_age: Duration
-    catch_up_count: int
-    max_runs: int
-    paused: bool
 
 
 def seconds(name: str, value: Duration) -> float:
@@ -90,30 +50,55 @@ def unix_nanoseconds(name: str, value: datetime) -> int:
     return round(_aware(name, value).timestamp() * 1e6) * 1000
 
 
-def encode(options: Mapping[str, Any]) -> str:
-    """Return RunOptions as the JSON object that workers.proto describes."""
-    return json.dumps(_fields("run", RunOptions.__annotations__, options), allow_nan=False)
+def encode(options: Mapping[str, Any], declared: type = EnqueueOptions) -> str:
+    """Return run options as the JSON object that workers.proto describes."""
+    return json.dumps(fields("run", declared, options), allow_nan=False)
 
 
-def schedule_fields(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return ScheduleOptions as the fields of a schedule file's entry."""
-    return _fields("schedule", ScheduleOptions.__annotations__, options)
+def fields(what: str, declared: type, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert the options of a TypedDict to the values of a schedule file or the HTTP API."""
+    if not isinstance(options, Mapping):
+        raise TypeError(f"{what} requires a dict, got {options!r}")
 
-
-def _fields(what: str, types: Mapping[str, Any], options: Mapping[str, Any]) -> dict[str, Any]:
-    fields = {}
+    hints, converted = _hints(declared), {}
     for name, value in options.items():
-        if name not in types:
-            raise TypeError(f"unknown {what} option {name!r}; the options are {', '.join(types)}")
-        if name == "timeout" and value is None:
-            value = "none"
-        elif types[name] in (Duration, Duration | None):
-            value = f"{nanoseconds(name, value)}ns"
-        elif types[name] is datetime:
-            value = _aware(name, value).isoformat()
-        elif isinstance(value, Mapping):
-            value = dict(value)
-            if name == "requires":
-                value = {k: [v] if isinstance(v, str) else list(v) for k, v in value.items()}
-        fields[name] = value
-    return fields
+        if name not in hints:
+            raise TypeError(f"unknown {what} option {name!r}; the options are {', '.join(hints)}")
+        converted[name.removesuffix("_")] = _convert(name, hints[name], value)
+    return converted
+
+
+_hints = functools.cache(typing.get_type_hints)
+
+
+def _convert(name: str, hint: Any, value: Any) -> Any:
+    if hint == Duration | None and value is None:
+        return "none"
+    if hint in (Duration, Duration | None):
+        return f"{nanoseconds(name, value)}ns"
+    if hint is datetime:
+        return _aware(name, value).isoformat()
+    if hint is date and isinstance(value, datetime):
+        raise TypeError(f"{name} takes dates without a time, got {value!r}")
+    if hint == FileText and isinstance(value, os.PathLike):
+        return Path(value).read_text(encoding="utf-8")
+    if hint is object:  # an input
+        return _payload.loads(_payload.dumps_input(value))
+    return None if value is None else _convert_container(name, hint, value)
+
+
+def _convert_container(name: str, hint: Any, value: Any) -> Any:
+    kind, args = typing.get_origin(hint), typing.get_args(hint)
+    if typing.is_typeddict(hint):
+        return fields(name, hint, value)
+    if hint == str | Sequence[str]:
+        return [value] if isinstance(value, str) else list(value)
+    if kind is Mapping and isinstance(value, Mapping):
+        return {key: _convert(name, args[1], item) for key, item in value.items()}
+    if kind is Sequence:
+        if isinstance(value, str | Mapping) or not isinstance(value, Iterable):
+            raise TypeError(f"{name} must be a list, got {type(value).__name__}")
+        # A set's order would differ between workers, and look like a change.
+        items = sorted(value) if isinstance(value, set | frozenset) else value
+        return [_convert(name, args[0], item) for item in items]
+    return value

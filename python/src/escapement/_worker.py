@@ -40,11 +40,13 @@ from ._event_loop import contained_exits, private_loop
 from ._executor import Executor
 from ._invoker import Handler, Invoker
 from ._logs import LogSender
-from ._options import Duration, RunOptions, ScheduleOptions
+from ._options import Duration
 from ._payload import Codec
 from ._pool import Pool
+from ._queues import QueueOptions
 from ._reporter import Reporter
-from ._schedules import Schedules
+from ._run_options import TaskOptions
+from ._schedules import ScheduleOptions, Schedules
 from ._session import Session
 from ._spool import Spool
 
@@ -85,7 +87,7 @@ class Worker:
         drain_timeout: How long handlers may continue at shutdown before they are stopped.
         app: The application's name.
         generation: The application's release. The highest one's task defaults apply.
-        prune: Delete the schedules that app declared earlier and this worker does not.
+        prune: Delete the schedules and queue settings of app that this worker does not declare.
     """
 
     def __init__(
@@ -153,7 +155,7 @@ class Worker:
         *,
         typed: bool | None = None,
         isolation: Isolation | None = None,
-        **defaults: Unpack[RunOptions],
+        **defaults: Unpack[TaskOptions],
     ) -> Callable[[H], H]:
         """Return a decorator that registers a sync or async function as a task's handler.
 
@@ -164,7 +166,7 @@ class Worker:
         """
         if not isinstance(name, str):
             raise TypeError('task requires a name, as in @worker.task("image.resize")')
-        encoded = _options.encode(defaults)
+        encoded = _options.encode(defaults, TaskOptions)
         isolated = (
             _check_isolation(self._isolation if isolation is None else isolation) == "process"
         )
@@ -185,17 +187,36 @@ class Worker:
         return register
 
     def schedule(
-        self, name: str, task: str, value: object = None, /, **options: Unpack[ScheduleOptions]
+        self,
+        name: str,
+        task: str | None,
+        value: object = None,
+        /,
+        **options: Unpack[ScheduleOptions],
     ) -> None:
         """Declare the schedule with the ID name, which enqueues task with value as its input.
 
-        It requires the worker's app, and one of the options cron, every and after. The
+        It requires the worker's app, and one trigger, such as cron or every. The
         cluster stores it when the worker starts; if it is invalid, run raises Error.
+        With the option steps, task is None.
         """
         if self._started:
             raise RuntimeError(f"schedule {name!r} was declared after the worker started")
         self._schedules.add(name, task, value, options)
-        self._note_options(task, options)
+        if task is not None:
+            self._note_options(task, options)
+        for step in options.get("steps") or ():
+            self._note_options(step.get("task", ""), step)
+
+    def queue(self, name: str, /, **settings: Unpack[QueueOptions]) -> None:
+        """Declare a queue's limits, which apply across all workers.
+
+        It requires the worker's app. The cluster stores them when the worker starts; if
+        they are invalid, run raises Error.
+        """
+        if self._started:
+            raise RuntimeError(f"queue {name!r} was declared after the worker started")
+        self._schedules.add_queue(name, settings)
 
     def run(self) -> None:
         """Execute runs until stop is called, then shut down gracefully.

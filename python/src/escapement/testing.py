@@ -1,11 +1,13 @@
-"""Unit tests of handlers, without a node."""
+"""Unit tests of handlers and of code that uses a client, without a node."""
 
 from __future__ import annotations
 
 import asyncio
 import contextvars
 import inspect
+import threading
 import time
+import uuid
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any
@@ -14,13 +16,15 @@ from . import _options, _payload, _types
 from . import _pb as pb
 from ._attempt import Attempt, Reason
 from ._blocking import Check
-from ._client import new_run_id, parse_run_id
+from ._client import Client, new_run_id, parse_run_id
+from ._connection import Call, M
+from ._errors import Error
 from ._execution import CURRENT, Execution
 from ._invoker import encode_result
 from ._options import Duration
 from ._worker import Worker
 
-__all__ = ["FakeExecution", "run_task", "run_task_async"]
+__all__ = ["FakeClient", "FakeExecution", "run_task", "run_task_async"]
 
 
 class _Recorder:
@@ -118,6 +122,50 @@ class FakeExecution(Execution):
     def progress(self, fraction: float, note: str = "") -> None:
         super().progress(fraction, note)
         self.reported.append((fraction, note))
+
+
+class FakeClient(Client):
+    """A client that records runs and signals instead of sending them. Nothing executes.
+
+    A repeated run ID or signal key is recorded once; other options have no effect. Calls
+    that need a node, such as wait, raise Error with the code "unimplemented".
+    """
+
+    enqueued: list[tuple[str, Any]]
+    """The task and JSON input of each run."""
+    signals: list[tuple[str, str, Any]]
+    """The run ID, name and JSON value of each signal."""
+
+    def __init__(self) -> None:
+        super().__init__("fake.invalid:0")
+        self.close()
+        self.enqueued, self.signals = [], []
+        self._lock = threading.Lock()
+        self._seen: set[object] = set()
+
+    def _send_runs(
+        self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check
+    ) -> pb.EnqueueResponse:
+        for run, plain in zip(runs, inputs, strict=True):
+            self._record(self.enqueued, run.id, (run.task, _payload.loads(plain)))
+        return pb.EnqueueResponse(runs=[run.id for run in runs])
+
+    def _send_signal(self, request: pb.SignalRequest, check: Check) -> None:
+        run_id, name = str(uuid.UUID(bytes=request.run)), request.extended.name
+        identity = (run_id, name, request.extended.key)
+        self._record(self.signals, identity, (run_id, name, _payload.loads(request.value)))
+
+    def _record(self, calls: list[Any], identity: object, call: object) -> None:
+        with self._lock:
+            if identity not in self._seen:
+                self._seen.add(identity)
+                calls.append(call)
+
+    def _send(self, call: Call[M], check: Check) -> M:
+        raise Error("a FakeClient has no node to answer this call", "unimplemented")
+
+    def _wait(self, run_id: str, timeout: Duration | None, result_type: Any, check: Check) -> Any:
+        raise Error("a FakeClient executes no runs", "unimplemented")
 
 
 def run_task(

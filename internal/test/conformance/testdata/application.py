@@ -84,6 +84,14 @@ def check(client):
     assert client.cancel(ids[0])
     assert [client.get(run_id).state for run_id in ids[1:]] == ["canceled", "scheduled"]
 
+    (merged,) = {client.enqueue("copy", text, debounce="k", debounce_delay=3600) for text in "ab"}
+    assert client.get(merged).input == "b"
+
+    review = client.enqueue("review")
+    for _ in range(2):  # the key outlasts the run
+        client.signal(review, "verdict", Page("fine"), key="first")
+        assert client.wait(review) == "fine"
+
 
 if __name__ == "__main__":
     with concurrent.futures.ThreadPoolExecutor() as threads, escapement.Client(ADDRESS) as client:
