@@ -35,6 +35,9 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "ce73d4f1", path: "store/testdata/format3"},
 	{commit: "9bc8fd90", path: "store/boltstore/testdata/format4"},
 	{commit: "9bc8fd90", path: "store/testdata/format4"},
+	{commit: "3dd86e94", path: "python/tests/testdata/version1.result"},
+	{commit: "3dd86e94", path: "store/boltstore/testdata/format5"},
+	{commit: "3dd86e94", path: "store/testdata/format5"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
@@ -45,6 +48,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "c8322b05", path: "internal/backup/objstore/testdata/format4.json"},
 	{commit: "c8322b05", path: "internal/test/releasedata/testdata/9bc8fd90"},
 	{commit: "c8322b05", path: "schedulertest/testdata/night-9bc8fd90.log"},
+	{commit: "bf4af55a", path: "internal/test/releasedata/testdata/3dd86e94"},
+	{commit: "bf4af55a", path: "schedulertest/testdata/night-3dd86e94.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
