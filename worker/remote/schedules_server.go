@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -46,6 +47,9 @@ func (s schedulesServer) manager(ctx context.Context, method string) (none recon
 	}), nil
 }
 
+// timePerEdit extends serverTimeout for a batch. The client's timeout grows faster.
+const timePerEdit = 5 * time.Millisecond
+
 var scheduleActions = []reconcile.Action{reconcile.Set, reconcile.Pause, reconcile.Resume, reconcile.Run, reconcile.Delete}
 
 func (s schedulesServer) EditSchedules(ctx context.Context, q *pb.EditSchedulesRequest) (*pb.EditSchedulesResponse, error) {
@@ -62,6 +66,8 @@ func (s schedulesServer) EditSchedules(ctx context.Context, q *pb.EditSchedulesR
 	for i, e := range q.Edits {
 		edits[i] = readEdit(e)
 	}
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout+time.Duration(len(edits))*timePerEdit)
+	defer cancel()
 	results, err := m.Apply(ctx, action, edits)
 	if err != nil {
 		return nil, statusOf(err)
@@ -123,6 +129,8 @@ func (s schedulesServer) ReadSchedules(ctx context.Context, q *pb.ReadSchedulesR
 	if q.ByPaused {
 		query.Paused = &q.Paused
 	}
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
 	page, more, err := m.Read(ctx, reconcile.Selection{ID: q.Id, Query: query, Failing: q.Failing, Limit: int(q.Limit)})
 	if err != nil {
 		return nil, statusOf(err)
