@@ -7,6 +7,7 @@ from ._errors import (
     OutcomeUnknownError,
     PermanentError,
     RunError,
+    ScheduleError,
     Stopped,
 )
 from ._execution import Execution, current
@@ -14,6 +15,7 @@ from ._payload import Codec
 from ._queues import QueueOptions
 from ._run import Run
 from ._run_options import RunOptions
+from ._schedule_client import Schedule, ScheduleClient, ScheduleResult, ScheduleSpec
 from ._schedules import ScheduleOptions
 from ._worker import Worker
 
@@ -29,7 +31,12 @@ __all__ = [
     "Run",
     "RunError",
     "RunOptions",
+    "Schedule",
+    "ScheduleClient",
+    "ScheduleError",
     "ScheduleOptions",
+    "ScheduleResult",
+    "ScheduleSpec",
     "Stopped",
     "Worker",
     "current",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import time
 import uuid
@@ -20,6 +21,7 @@ from ._execution import CURRENT, check_handler, waiting
 from ._options import Duration
 from ._run import Run
 from ._run_options import EnqueueOptions
+from ._schedule_client import ScheduleClient
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -67,6 +69,11 @@ class Client:
     def close(self) -> None:
         """Close the connection. Calls then raise Error."""
         self._connection.close()
+
+    @functools.cached_property  # unlike a property, it lets a subclass use the name
+    def schedules(self) -> ScheduleClient:
+        """Creates, lists and changes schedules at run time."""
+        return ScheduleClient(self, new_run_id)
 
     def enqueue(
         self,
@@ -400,6 +407,26 @@ class Client:
             name, run_id = request.extended.name, _format_run_id(request.run)
             message = f"signal {name!r} may or may not have reached run {run_id}: {error}"
             raise OutcomeUnknownError(message, run_id) from None
+
+    def _edit_schedules(
+        self, request: pb.EditSchedulesRequest, check: Check
+    ) -> tuple[pb.EditSchedulesResponse, bool]:
+        if (size := request.ByteSize()) > _MAX_BATCH:
+            message = f"a schedule takes {size} bytes, but a call is limited to {_MAX_BATCH}"
+            raise Error(message, "payload_too_large")
+        call = Call(self._connection, "Schedules/EditSchedules", request, pb.EditSchedulesResponse)
+        try:
+            return self._send(call, check), call.failure is not None
+        except Error as error:
+            if not call.uncertain:
+                raise
+            raise OutcomeUnknownError(f"schedules may or may not be changed: {error}") from None
+
+    def _read_schedules(
+        self, request: pb.ReadSchedulesRequest, check: Check
+    ) -> pb.ReadSchedulesResponse:
+        call = Call(self._connection, "Schedules/ReadSchedules", request, pb.ReadSchedulesResponse)
+        return self._send(call, check)
 
     def _send(self, call: Call[M], check: Check) -> M:
         """Make a call that fails with the code "unavailable" after enqueue_timeout."""

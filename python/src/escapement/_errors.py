@@ -55,6 +55,18 @@ class RunError(Error):
         self.outcome_unknown = outcome_unknown
 
 
+class ScheduleError(Error):
+    """A schedule's definition is invalid.
+
+    ``field`` names the invalid option, such as ``cron`` or ``zone``, or is empty. The
+    message describes the mistake in English, and can be shown beside that field.
+    """
+
+    def __init__(self, message: str, field: str = "") -> None:
+        super().__init__(message, "invalid")
+        self.field = field
+
+
 class PermanentError(Exception):
     """Raised by a handler to fail its run without further attempts."""
 

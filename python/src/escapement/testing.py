@@ -20,6 +20,7 @@ from ._client import Client, new_run_id, parse_run_id
 from ._connection import Call, M
 from ._errors import Error
 from ._execution import CURRENT, Execution
+from ._fake_schedules import FakeSchedules
 from ._invoker import encode_result
 from ._options import Duration
 from ._worker import Worker
@@ -129,6 +130,9 @@ class FakeClient(Client):
 
     A repeated run ID or signal key is recorded once; other options have no effect. Calls
     that need a node, such as wait, raise Error with the code "unimplemented".
+
+    Schedules are stored as they are given, and never tick; run_now adds to enqueued. Only a
+    node validates them, so use reject_schedules to test the handling of a ScheduleError.
     """
 
     enqueued: list[tuple[str, Any]]
@@ -142,6 +146,23 @@ class FakeClient(Client):
         self.enqueued, self.signals = [], []
         self._lock = threading.Lock()
         self._seen: set[object] = set()
+        self._schedules = FakeSchedules(
+            lambda run, task, value: self._record(self.enqueued, run, (task, value))
+        )
+
+    def reject_schedules(self, field: str, value: object, message: str = "invalid value") -> None:
+        """Make schedules in which field has this JSON value fail with a ScheduleError."""
+        self._schedules.rejected.append((field, value, message))
+
+    def _edit_schedules(
+        self, request: pb.EditSchedulesRequest, check: Check
+    ) -> tuple[pb.EditSchedulesResponse, bool]:
+        return self._schedules.edit(request), False
+
+    def _read_schedules(
+        self, request: pb.ReadSchedulesRequest, check: Check
+    ) -> pb.ReadSchedulesResponse:
+        return self._schedules.read(request)
 
     def _send_runs(
         self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check
