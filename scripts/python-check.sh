@@ -50,10 +50,10 @@ if [ "$(cat "$cache/installed" 2>/dev/null)" != "$inputs" ]; then
 fi
 
 echo 'lint'
-typed=(python/src bench/peers/python examples/remote/worker.py scripts/schemathesis/hooks.py scripts/compat/python_api.py scripts/kubernetes-scenarios)
+typed=(python/src bench/peers/python bench/schedulesync examples/remote/worker.py scripts/schemathesis/hooks.py scripts/compat/python_api.py scripts/kubernetes-scenarios)
 tests=(python/tests internal/test/conformance/testdata scripts/guide-check)
 "$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
-"$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python examples/remote scripts/compat scripts/kubernetes-scenarios scripts/live-model "${tests[@]}"
+"$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python bench/schedulesync examples/remote scripts/compat scripts/kubernetes-scenarios scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"
 # The converter's libraries are too large to install for their types alone.
 "$venv/bin/mypy" --config-file python/pyproject.toml --ignore-missing-imports scripts/live-model
@@ -100,3 +100,6 @@ fi
 
 echo 'conformance'
 ESCAPEMENT_PYTHON=$venv/bin/python "${GO:-go}" test -count 1 -parallel 12 ./internal/test/conformance "$@"
+
+echo 'guide'
+ESCAPEMENT_PYTHON=$venv/bin/python "${GO:-go}" test -count 1 -run '^TestLongCustomers_/python' ./docs
