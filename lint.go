@@ -114,28 +114,27 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	if err != nil {
 		return Schedule{}, nil, err
 	}
-	all, err := s.lint(ctx, p, true)
+	all, err := s.lint(ctx, p, true, id)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
 
 	wall, elapsed := componentsOf(s).node.Replica.Now()
-	for i := range p.Schedules {
-		if p.Schedules[i].ID == id {
-			sc = publicSchedule(s, p.Schedules[i].Schedule, wall, elapsed)
-		}
+	for planned := range p.Schedules(ctx, id) {
+		sc = publicSchedule(s, planned.Schedule, wall, elapsed)
 	}
 	return sc, slices.DeleteFunc(all, func(f Finding) bool { return f.Schedule != id }), nil
 }
 
-func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (found []Finding, err error) {
+// lint checks the proposed schedules, and the stored ones in ids, or all without ids.
+func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool, ids ...string) (found []Finding, err error) {
 	if started {
 		if p.History.Durations, err = componentsOf(s).reconciler.RecentDurations(ctx); err != nil {
 			return nil, err
 		}
 	}
 
-	findings, err := forecast.Lint(ctx, p.Schedules, time.Unix(0, p.Wall), p.History)
+	findings, err := forecast.Lint(ctx, p.Schedules(ctx, ids...), time.Unix(0, p.Wall), p.History)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
-	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/ledger"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -258,15 +257,11 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 		return nil, err
 	}
 
-	minutes, err := forecast.Ticks(ctx, p.Schedules, from.Truncate(time.Minute), to)
-	if err != nil {
-		return nil, err
-	}
-
+	minutes, err := p.Forecast(ctx, from.Truncate(time.Minute), to)
 	for _, m := range minutes {
 		counts = append(counts, Count{Time: m.Time, N: m.Ticks, Schedules: m.Schedules, Minute: m.Time, Ticks: m.Ticks})
 	}
-	return counts, p.TriggerErrors()
+	return counts, err
 }
 
 // WithOnMissed sets a hook for schedule ticks that did not run: [TickSkipped],

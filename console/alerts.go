@@ -20,11 +20,15 @@ type alertRuleInput struct {
 	baseline      map[string]int // failures by cause in the last 24 hours
 	verdicts      failing.Verdicts
 	jobs          map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
-	schedules     []Schedule                     // with their recent ticks
+	schedules     []Schedule                     // those that may need attention, with their recent ticks
+	groups        map[string]int                 // by task, how many need it if schedules has only a sample
+	next          []NextTick
 	queues        []Queue
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
 	proposals     []unreviewedAIProposal
+
+	ticksIncomplete bool // more schedules may have ticks that did not run
 }
 
 // workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
@@ -37,10 +41,12 @@ var alertLevels = []string{"failed", "blocked", "warn", "person"}
 // evaluateAlerts returns deduplicated alerts, most severe first.
 func evaluateAlerts(in *alertRuleInput) []Need {
 	alerts := withoutRedundant(allAlerts(in))
-	slices.SortStableFunc(alerts, func(a, b Need) int {
-		return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
-	})
+	slices.SortStableFunc(alerts, compareLevels)
 	return alerts
+}
+
+func compareLevels(a, b Need) int {
+	return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
 }
 
 func allAlerts(in *alertRuleInput) []Need {
@@ -72,7 +78,8 @@ func (n *Need) covers(other *Need) bool {
 	case other.Kind == "cause":
 		return byJob
 	case other.Kind == "ticks":
-		return byJob && sameSchedule || byCause && other.Values.Outcome == "failed"
+		byGroup := n.Values.Schedules > 0 && other.Values.Schedules == 0
+		return byGroup || byJob && sameSchedule || byCause && other.Values.Outcome == "failed"
 	case p.Is(health.TaskFailing):
 		return byJob || byCause
 	case p.Is(health.ScheduleFailed): // or ScheduleRetrying, which has the same kind
@@ -171,7 +178,7 @@ func tickAlerts(in *alertRuleInput) (alerts []Need) {
 		n.Title, n.Text = ticksTitle(&n), plural(n.Values.Count, "tick")+" failed or did not run since the last success."
 		alerts = append(alerts, n)
 	}
-	return alerts
+	return append(alerts, groupAlerts(in, alerts)...)
 }
 
 func ticksTitle(n *Need) string {

@@ -59,6 +59,8 @@ type NeedAbout struct {
 	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
 	Gate     string          `json:"gate,omitempty"`  // for queue, the start condition that blocks most runs, such as queue_rate
 
+	Schedules int `json:"schedules,omitempty"` // for ticks, the number of the task's schedules if over 100 share this alert
+
 	Problem string `json:"problem,omitempty"` // for health, the kind of problem, such as backup_failed
 	Subject string `json:"subject,omitempty"` // for health, the subject of the problem
 }

@@ -175,6 +175,10 @@ type Tasks struct {
 	Tasks []Task `json:"tasks"`
 }
 
+type tasksQuery struct {
+	Schedules int `query:"schedules"` // the most schedule IDs to list for each task; default all
+}
+
 // A Task summarizes a task's runs over the last day.
 type Task struct {
 	Task      string   `json:"task"`

@@ -74,11 +74,15 @@ type Finding struct {
 	Rule     string `json:"rule"`
 	Severity string `json:"severity"` // note, warning, fault
 	Text     string `json:"text"`
+
+	ComputedAt time.Time `json:"computed_at,omitzero"` // set in the findings of a stored schedule
 }
 
 // Findings lists the lint findings of all schedules, most severe first.
 type Findings struct {
 	Findings []Finding `json:"findings"`
+
+	ComputedAt time.Time `json:"computed_at,omitzero"` // results are shared for a minute, or longer with very many schedules
 }
 
 type schedulePathParams struct {

@@ -106,6 +106,8 @@ type forecastQuery struct {
 type Forecast struct {
 	Counts []Load `json:"counts"`
 	Most   Load   `json:"most,omitzero"` // the busiest minute
+
+	ComputedAt time.Time `json:"computed_at,omitzero"` // with many schedules, the default period is shared for a minute or longer
 }
 
 // A Load counts the schedule ticks due in one minute.

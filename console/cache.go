@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -51,6 +52,10 @@ func (c *untypedCachedValue) get(q *apiRequest, ttl time.Duration, load func(con
 			c.mu.Unlock()
 			return value, nil
 		}
+		wait := cmp.Or(q.cacheWait, maxCacheWait)
+		if ttl > 0 && requested.Sub(c.loadedAt) <= c.ttlLocked(ttl)+2*maxTTL {
+			wait = min(wait, briefCacheWait)
+		}
 		startsRefresh := refreshDone == nil
 		if startsRefresh {
 			refreshDone = make(chan struct{})
@@ -69,7 +74,7 @@ func (c *untypedCachedValue) get(q *apiRequest, ttl time.Duration, load func(con
 			}
 		}
 
-		switch finished := q.awaitRefresh(refreshDone); {
+		switch finished := q.awaitRefresh(refreshDone, wait); {
 		case !finished:
 			return c.stale()
 		case err != nil:
@@ -90,9 +95,9 @@ func (c *untypedCachedValue) stale() (any, error) {
 }
 
 // ttlLocked returns how long to cache the value: ttl, or longer if refreshing that
-// often would exceed cpuBudget.
+// often would exceed cpuBudget. Beyond maxTTL, a refresh may take a tenth of the time.
 func (c *untypedCachedValue) ttlLocked(ttl time.Duration) time.Duration {
-	return max(ttl, min(time.Duration(float64(c.cost)/cpuBudget), maxTTL))
+	return max(ttl, min(time.Duration(float64(c.cost)/cpuBudget), maxTTL), min(10*c.cost, 10*maxTTL))
 }
 
 // refresh reloads the cached value. It converts a panic to an error, since a panic
@@ -141,15 +146,19 @@ func cachedIfUnrestricted[T any](q *apiRequest, c *cachedValue[T], ttl time.Dura
 	return load(replica.SkipCorrupt(q.ctx(), nil))
 }
 
-// maxCacheWait is the total time a request waits for cache refreshes.
-const maxCacheWait = 2 * time.Second
+const (
+	// maxCacheWait is the total time a request waits for cache refreshes.
+	maxCacheWait = 2 * time.Second
+	// briefCacheWait replaces it for a value that has only just expired.
+	briefCacheWait = 200 * time.Millisecond
+)
 
 // awaitRefresh reports whether a cache refresh finished within the request's wait limit.
-func (q *apiRequest) awaitRefresh(refreshDone <-chan struct{}) bool {
+func (q *apiRequest) awaitRefresh(refreshDone <-chan struct{}, wait time.Duration) bool {
 	if chansync.IsClosed(refreshDone) {
 		return true
 	}
-	timeout := time.NewTimer(maxCacheWait - time.Since(q.started))
+	timeout := time.NewTimer(wait - time.Since(q.started))
 	defer timeout.Stop()
 	select {
 	case <-refreshDone:
@@ -158,6 +167,13 @@ func (q *apiRequest) awaitRefresh(refreshDone <-chan struct{}) bool {
 	case <-q.ctx().Done():
 	}
 	return false
+}
+
+// waitingAtMost returns a copy of q that waits no longer than d from now for cache refreshes.
+func (q *apiRequest) waitingAtMost(d time.Duration) *apiRequest {
+	brief := *q
+	brief.started, brief.cacheWait = time.Now(), d
+	return &brief
 }
 
 func (q *apiRequest) allowPartial(err error) error {

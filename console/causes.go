@@ -67,14 +67,14 @@ func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher,
 // refineCause scans runs to complete c, a group of failures whose times are known
 // only to the hour. It adds the newest run and, if c is recent, its exact start time.
 func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filters ...scheduler.RunFilter) error {
-	scanHour := func(hour time.Time, limit int) error {
+	scanHour := func(hour time.Time, visit runVisitor) error {
 		for _, f := range filters {
-			f.Cause, f.Limit = c.Cause, limit
+			f.Cause = c.Cause
 			f.From = maxTime(f.From, hour)
 			if end := hour.Add(time.Hour); f.To.IsZero() || f.To.After(end) {
 				f.To = end
 			}
-			if err := forEachRun(ctx, sched, f, c.observe); err != nil {
+			if err := visit(ctx, sched, f, c.observe); err != nil {
 				return err
 			}
 		}
@@ -85,10 +85,10 @@ func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filt
 	if time.Since(first) < 4*time.Hour {
 		c.First = time.Time{}
 	}
-	if err := scanHour(c.Last, 1); err != nil || !c.First.IsZero() && c.First.Equal(first) {
+	if err := scanHour(c.Last, visitNewest); err != nil || !c.First.IsZero() && c.First.Equal(first) {
 		return err
 	}
-	return scanHour(first, 0)
+	return scanHour(first, visitOldest)
 }
 
 // scanCauses groups runs by failure cause, for filters that require reading each run.

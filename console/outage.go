@@ -25,13 +25,13 @@ func recentCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher)
 
 // outageStart returns the enqueue time of the first run that failed with cause c. It
 // steps back from c.First, one [overviewWindow] at a time, until a window has no such
-// failure. It reads one run per window, and all of the earliest.
+// failure. It reads one run per window, and then the oldest of the earliest.
 func outageStart(ctx context.Context, sched *scheduler.Scheduler, f scheduler.RunFilter, c *Cause) (time.Time, error) {
 	f.Cause, f.States, f.FinishedSince = c.Cause, []scheduler.RunState{scheduler.Failed}, time.Time{}
 	start := c.First
-	readWindow := func(end time.Time, limit int) (found bool, err error) {
-		f.From, f.To, f.Limit = end.Add(-overviewWindow), end, limit
-		err = forEachRun(ctx, sched, f, func(r *scheduler.Run) {
+	readWindow := func(end time.Time, visit runVisitor) (found bool, err error) {
+		f.From, f.To = end.Add(-overviewWindow), end
+		err = visit(ctx, sched, f, func(r *scheduler.Run) {
 			if found = true; r.ID.Time().Before(start) {
 				start = r.ID.Time()
 			}
@@ -41,7 +41,7 @@ func outageStart(ctx context.Context, sched *scheduler.Scheduler, f scheduler.Ru
 
 	var earliestEnd time.Time
 	for end := c.First; c.First.Sub(end) < maxOutage; end = end.Add(-overviewWindow) {
-		found, err := readWindow(end, 1)
+		found, err := readWindow(end, visitNewest)
 		if err != nil {
 			return start, err
 		}
@@ -53,6 +53,36 @@ func outageStart(ctx context.Context, sched *scheduler.Scheduler, f scheduler.Ru
 	if earliestEnd.IsZero() {
 		return start, nil
 	}
-	_, err := readWindow(earliestEnd, 0)
+	_, err := readWindow(earliestEnd, visitOldest)
 	return start, err
+}
+
+// A runVisitor calls visit for some of the runs that match f, newest first.
+type runVisitor func(ctx context.Context, sched *scheduler.Scheduler, f scheduler.RunFilter, visit func(*scheduler.Run)) error
+
+func visitNewest(ctx context.Context, sched *scheduler.Scheduler, f scheduler.RunFilter, visit func(*scheduler.Run)) error {
+	f.Limit = 1
+	return forEachRun(ctx, sched, f, visit)
+}
+
+// visitOldest ends with a run of the earliest millisecond between f.From and f.To that has
+// one. Runs are listed newest first, so it bisects a range that has more than a page.
+func visitOldest(ctx context.Context, sched *scheduler.Scheduler, f scheduler.RunFilter, visit func(*scheduler.Run)) error {
+	f.Limit = 200
+	for oldest := f.To; oldest.Sub(f.From) >= time.Millisecond; {
+		n := 0
+		err := forEachRun(ctx, sched, f, func(r *scheduler.Run) {
+			n++
+			oldest = r.ID.Time()
+			visit(r)
+		})
+		if err != nil || 0 < n && n < f.Limit {
+			return err
+		}
+		if n == 0 {
+			f.From = f.To
+		}
+		f.To = f.From.Add(max(oldest.Sub(f.From)/2, time.Millisecond)).Truncate(time.Millisecond)
+	}
+	return nil
 }

@@ -54,7 +54,8 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 	s.proposals = h.openProposals(q)
 	out.Needs = slices.DeleteFunc(evaluateAlerts(s), func(n Need) bool { return h.hasBanner && n.problem().Is(health.ConsoleOpen) })
 
-	if out.Next = nextTicks(s.schedules); q.scope.unrestricted() {
+	out.Next = s.next
+	if q.scope.unrestricted() {
 		if out.Nodes, err = clusterMembers(q, h.sched, s.health); err != nil {
 			return out, err
 		}
@@ -72,8 +73,6 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		return err
 	}
 
-	s.verdicts = failing.Judge(internals.Node(h.sched).Replica)
-
 	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
 
@@ -89,11 +88,9 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		return err
 	}
 
-	all, err := h.schedules.list(q, schedulesQuery{})
-	if err != nil {
+	if err := h.loadSchedules(q, s); err != nil {
 		return err
 	}
-	s.schedules = all.Schedules
 
 	f.FinishedSince, f.States = time.Time{}, []scheduler.RunState{scheduler.Blocked}
 	steps, err := cachedIfUnrestricted(q, &h.signalWaits, shortTTL, func(ctx context.Context) (steps []stepAwaitingSignal, err error) {
@@ -127,18 +124,6 @@ func backloggedQueues(queues []Queue) []Queue {
 	backlogged := slices.DeleteFunc(slices.Clone(queues), func(q Queue) bool { return q.Oldest == nil })
 	slices.SortFunc(backlogged, func(a, b Queue) int { return a.Oldest.Due.Compare(b.Oldest.Due) })
 	return backlogged
-}
-
-// nextTicks returns the next tick of the ten schedules due soonest.
-func nextTicks(schedules []Schedule) []NextTick {
-	next := []NextTick{}
-	for _, s := range schedules {
-		if !s.Next.IsZero() {
-			next = append(next, NextTick{Schedule: s.ID, Task: s.Task, At: s.Next})
-		}
-	}
-	slices.SortStableFunc(next, func(a, b NextTick) int { return a.At.Compare(b.At) })
-	return next[:min(len(next), 10)]
 }
 
 func (h *overviewHTTPHandler) longestRunning(q *apiRequest) ([]Run, error) {
@@ -198,9 +183,7 @@ func (h *overviewHTTPHandler) openProposals(q *apiRequest) []unreviewedAIProposa
 	}
 
 	const maxWait = 100 * time.Millisecond
-	shortWait := *q
-	shortWait.started = time.Now().Add(maxWait - maxCacheWait)
-	list, err := h.proposals.get(&shortWait, shortTTL, func(ctx context.Context) ([]unreviewedAIProposal, error) {
+	list, err := h.proposals.get(q.waitingAtMost(maxWait), shortTTL, func(ctx context.Context) ([]unreviewedAIProposal, error) {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout) // a hung call would block all later refreshes
 		defer cancel()
 

@@ -37,7 +37,8 @@ type apiRequest struct {
 
 	budget        *cacheRefreshBudget
 	started       time.Time
-	partial       bool // some statistics are still loading
+	cacheWait     time.Duration // replaces maxCacheWait, if set
+	partial       bool          // some statistics are still loading
 	authorize     func(Action, Target) error
 	authorizeLive func(Action, Target) error // in a historical view, authorizes against the present
 	acquireSearch func() error               // blocks until the user may start a text search

@@ -24,7 +24,7 @@ type scheduleReadHTTPHandler struct {
 	ticks    *tickHTTPHandler
 	shutdown *serverShutdownWatcher
 
-	lintCache cachedValue[[]Finding]
+	lintCache sharedScan[lintResults]
 	stats     cacheMap[scheduleStatsKey, scheduleStats]
 }
 
@@ -81,10 +81,6 @@ const (
 	defaultRecentTicks   = 40
 	defaultUpcomingTicks = 6
 )
-
-func filterFindings(all []Finding, id string) []Finding {
-	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Schedule != id })
-}
 
 func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	row, err := h.summarize(q, in.schedule, defaultRecentTicks, defaultUpcomingTicks)
@@ -174,34 +170,6 @@ func (h *scheduleReadHTTPHandler) versions(q *apiRequest, in scheduleHistoryPara
 		out.Versions = append(out.Versions, row)
 	}
 	slices.Reverse(out.Versions)
-	return out, nil
-}
-
-// findings returns the schedule linter's results. They are cached for a minute,
-// because linting reads up to 10,000 runs.
-func (h *scheduleReadHTTPHandler) findings(q *apiRequest) ([]Finding, error) {
-	return h.lintCache.get(q, time.Minute, func(ctx context.Context) ([]Finding, error) {
-		all, err := h.sched.Lint(ctx)
-		found := []Finding{}
-		for _, f := range all {
-			found = append(found, newFinding(f))
-		}
-		return found, err
-	})
-}
-
-func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
-	all, err := h.findings(q)
-	if err != nil || q.scope.unrestricted() {
-		return Findings{Findings: all}, err
-	}
-	out := Findings{Findings: []Finding{}}
-	for s, err := range schedulesInScope(q, h.sched) {
-		if err != nil {
-			return out, err
-		}
-		out.Findings = append(out.Findings, filterFindings(all, s.ID)...)
-	}
 	return out, nil
 }
 

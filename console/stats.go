@@ -92,7 +92,7 @@ func (h *statsHTTPHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, 
 
 // tasks lists every task that had a run in the last day, has a schedule, or has
 // been registered by a worker.
-func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
+func (h *statsHTTPHandler) tasks(q *apiRequest, in tasksQuery) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f := q.scopeMatcher()
 	f.From = h.now().AddDate(0, 0, -1)
@@ -135,14 +135,17 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 		}
 	}
 
-	for s, err := range schedulesInScope(q, h.sched) {
-		if err != nil {
-			return out, err
+	n := internals.Node(h.sched)
+	for name := range node.Walk(n, (*store.State).ScheduledTasks) {
+		filter := scheduler.ScheduleFilter{Tasks: []string{name}, Tenants: q.scope.Tenants, Queues: q.scope.Queues, Limit: in.Schedules}
+		for s, err := range h.sched.FindSchedules(q.ctx(), filter) {
+			if err != nil {
+				return out, err
+			}
+			task(name).Schedules = append(task(name).Schedules, s.ID)
 		}
-		task(s.Task).Schedules = append(task(s.Task).Schedules, s.ID)
 	}
 
-	n := internals.Node(h.sched)
 	if q.scope.unrestricted() {
 		workers, err := h.sched.Workers(q.ctx())
 		if err != nil {

@@ -8,11 +8,15 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 type tickHTTPHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
+
+	nextDay     sharedScan[Forecast]
+	forecasting chansync.Mutex // held while counting the ticks of many schedules in another period
 }
 
 // maxTicks is the most ticks in one response. For schedules that fire often, clients

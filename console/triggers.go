@@ -128,28 +128,3 @@ func (t *triggerFields) applyOptions(trigger scheduler.Trigger, jitter time.Dura
 func newFinding(f scheduler.Finding) Finding {
 	return Finding{Schedule: f.Schedule, Rule: string(f.Rule), Severity: f.Severity.String(), Text: f.Text}
 }
-
-func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, error) {
-	if in.From.IsZero() {
-		in.From = h.now()
-	}
-	if in.To.IsZero() {
-		in.To = in.From.Add(24 * time.Hour)
-	}
-	counts, err := h.sched.Forecast(q.ctx(), in.From, in.To)
-	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
-		return Forecast{}, err
-	}
-
-	out := Forecast{Counts: []Load{}}
-	if !q.scope.unrestricted() {
-		return out, nil // the counts include out-of-scope schedules
-	}
-	for _, c := range counts {
-		load := Load{Time: c.Time, N: c.N, Schedules: c.Schedules}
-		if out.Counts = append(out.Counts, load); c.N > out.Most.N {
-			out.Most = load
-		}
-	}
-	return out, nil
-}

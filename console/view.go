@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/records"
@@ -73,7 +74,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		runs:      &runHTTPHandler{sched: s, now: now, stats: stats},
 		enqueues:  &enqueueHTTPHandler{sched: s, keys: newIdempotencyTable(s)},
 		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, node.OperationRecords), operations: make(map[scheduler.RunID]*bulkOperation)},
-		ticks:     &tickHTTPHandler{sched: s, now: now},
+		ticks:     &tickHTTPHandler{sched: s, now: now, forecasting: chansync.NewMutex()},
 		workflows: &workflowHTTPHandler{sched: s, index: workflowTaskCache{sched: s, now: now, isWorkflow: make(map[string]bool)}},
 		queues:    &queueHTTPHandler{sched: s, now: now, stats: stats},
 		tenants:   &tenantHTTPHandler{sched: s},

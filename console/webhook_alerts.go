@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -98,6 +99,9 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		if sites.Undetermined(a.problem()) {
 			return true
 		}
+		if a.Kind == "ticks" && (in.ticksIncomplete || in.groups[a.Values.Task] > 0) {
+			return true // its schedule may not have been read
+		}
 		if reportsJobs && a.reportsFailedJob() && in.now.Sub(a.Since) < jobQuietPeriod {
 			return true // a retry has succeeded, but the next run may need one too
 		}
@@ -149,7 +153,7 @@ func (n *Need) removeRunErrors() {
 // key identifies the problem behind an alert, regardless of counts and times.
 func (n *Need) key() string {
 	subject := map[string]string{
-		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": n.Values.Schedule,
+		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": cmp.Or(n.Values.Schedule, "\x00"+n.Values.Task),
 		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
 	}[n.sentKind()]
 	return fmt.Sprintf("%s.%.12x", n.sentKind(), sha256.Sum256([]byte(subject)))

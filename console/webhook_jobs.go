@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +22,7 @@ const (
 	jobQuietPeriod = time.Hour
 
 	// jobAlertPeriod keeps an alert open until its last failure can have been sent.
-	jobAlertPeriod = jobQuietPeriod + 2*maxCheckInterval
+	jobAlertPeriod = jobQuietPeriod + 4*time.Minute
 )
 
 // loadJobs sets in.jobs, under "escapement serve".
@@ -30,9 +32,24 @@ func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error
 		return nil
 	}
 
+	ctx = replica.SkipCorrupt(ctx, nil)
+	byTask, err := failing.RecentSchedules(ctx, n.Replica, jobAlertPeriod)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(byTask, func(_ string, ids []string) bool { return len(ids) > failing.MaxPerTask }) // causeAlerts reports them
+	for _, s := range in.schedules {
+		if !slices.Contains(byTask[s.Task], s.ID) {
+			byTask[s.Task] = append(byTask[s.Task], s.ID)
+		}
+	}
+	maps.DeleteFunc(byTask, func(task string, _ []string) bool { return in.groups[task] > 0 })
+
 	var jobs []failing.Job
-	for i := range in.schedules {
-		jobs = append(jobs, failing.Job{Schedule: in.schedules[i].ID})
+	for _, ids := range byTask {
+		for _, id := range ids {
+			jobs = append(jobs, failing.Job{Schedule: id})
+		}
 	}
 	for task := range n.Commands().All() {
 		jobs = append(jobs, failing.Job{Task: task})
@@ -40,7 +57,7 @@ func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error
 
 	in.jobs = make(map[failing.Job]failing.Recent)
 	for _, job := range jobs {
-		recent, err := in.verdicts.Recent(replica.SkipCorrupt(ctx, nil), n.Replica, job, jobAlertPeriod)
+		recent, err := in.verdicts.Recent(ctx, n.Replica, job, jobAlertPeriod)
 		if err != nil {
 			return err
 		}

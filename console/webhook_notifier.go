@@ -27,7 +27,7 @@ const (
 
 	// The pause between checks grows with their cost, within these limits.
 	minCheckInterval = 10 * time.Second
-	maxCheckInterval = 2 * time.Minute
+	maxCheckInterval = 20 * time.Second
 
 	// takeoverDelay lets the previous leader finish and record its last request.
 	takeoverDelay = notify.SendTimeout

@@ -160,6 +160,7 @@ func (h *scheduleCommandHandler) recordLateSuccess(r *Run) {
 		r.More.Failing = old.Failing
 	}
 	h.advanceLastSuccess(&n, nominal)
+	h.schedules.attention.Succeed(n.Number, r.More.Nominal)
 	h.schedules.set(&n)
 	h.notifyDependents(n.ID)
 }

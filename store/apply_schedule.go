@@ -447,6 +447,7 @@ func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 		switch r.State {
 		case Succeeded:
 			n.Failing = 0
+			h.schedules.attention.Succeed(n.Number, r.More.Nominal)
 			h.advanceLastSuccess(&n, h.nominalTime(&n, r))
 		case Failed:
 			n.Failing = r.More.Failing

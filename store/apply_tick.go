@@ -40,6 +40,7 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 	}
 
 	n := *old
+	n.Spec = s.specs.share(n.Spec) // unpacking may have copied it
 	for _, d := range t.Spans {
 		s.tickRecorder.record(&n, Tick{From: d.From, To: d.To, Outcome: d.Outcome, Reason: d.Reason})
 	}

@@ -1,11 +1,14 @@
 package store
 
+import "github.com/escapement-go/scheduler/internal/attention"
+
 // tickOutcomeRecorder records what happened at each of a schedule's ticks, exactly once.
 // It adds the outcome to the history and marks the tick as processed in
 // [Schedule].Decided. Its methods modify a copy of the schedule, which the caller stores.
 type tickOutcomeRecorder struct {
 	*stateMachineContext
-	history *historySegmentTable
+	history   *historySegmentTable
+	attention *attention.Index
 }
 
 // record writes t, the outcome of one or more ticks, to the history of schedule n.
@@ -48,6 +51,9 @@ func (r *tickOutcomeRecorder) emitTick(n *Schedule, t *Tick) {
 	t.Decided, t.Index = r.meta.Wall, r.meta.Index
 	if t.Version == 0 {
 		t.Version = n.Version
+	}
+	if t.Lapsed() {
+		r.attention.Lapse(n.Number, t.To)
 	}
 	r.emit(Event{Kind: EventTick, Schedule: n, Tick: t})
 }

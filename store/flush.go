@@ -39,6 +39,7 @@ type Flush struct {
 	finished finishedRunIndex          // index of Runs
 	runsHint int                       // initial capacity of Runs
 	packed   map[string]*scheduleEntry // see Rest
+	encoder  *scheduleEncoder          // for Rest; only one flush uses it at a time
 
 	payloadBytes int // see [State.DirtyBytes]
 	evictNext    int // position of [State.Evict] in Runs
@@ -201,7 +202,7 @@ func (s *State) TakeFlush() *Flush {
 
 	f := s.dirty
 	s.queueTable.usage.addToFlush(f)
-	f.Meta = s.meta
+	f.Meta, f.encoder = s.meta, &s.scheduleTable.encoder
 	s.sessionTable.addToFlush(f)
 	s.historySegmentTable.addToFlush(f)
 	s.streams.addToFlush(f)

@@ -3,6 +3,7 @@ package store
 //msgp:ignore Spec Specs
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -278,11 +279,19 @@ func (c *Specs) Intern(raw []byte) (*Spec, error) {
 	if err := s.decode(append([]byte(nil), raw...)); err != nil {
 		return nil, err
 	}
+	return c.share(s), nil
+}
+
+// share returns the shared instance of the immutable s, which becomes that if there is none.
+func (c *Specs) share(s *Spec) *Spec {
+	if shared, ok := c.byRaw[string(s.raw)]; ok || s.raw == nil {
+		return cmp.Or(shared, s)
+	}
 	if c.byRaw == nil || len(c.byRaw) >= maxSharedSpecs.Get() {
 		c.byRaw = make(map[string]*Spec)
 	}
 	c.byRaw[string(s.raw)] = s
-	return s, nil
+	return s
 }
 
 func (c *Specs) internAll(raws [][]byte) ([]*Spec, error) {

@@ -60,7 +60,7 @@ func NewState() *State {
 	s.stepIndex = newStepIndex(s.runTable)
 
 	s.audit = &auditLog{stateMachineContext: shared}
-	s.tickRecorder = &tickOutcomeRecorder{shared, s.historySegmentTable}
+	s.tickRecorder = &tickOutcomeRecorder{shared, s.historySegmentTable, s.scheduleTable.attention}
 	s.scheduleHandler = &scheduleCommandHandler{shared, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.tickRecorder}
 	s.finalizer = &runFinalizer{stateMachineContext: shared, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleHandler: s.scheduleHandler}
 	s.enqueuer = &enqueueCommandHandler{shared, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleHandler, s.finalizer}
@@ -84,7 +84,6 @@ func (s *State) Load(img *Image) error {
 	s.dirty.Meta.Index = img.Meta.Index
 	s.scheduleTable.byID = make(map[string]*scheduleEntry, img.NumSchedules)
 
-	var encoder scheduleEncoder
 	var arrivals []*Arrivals
 	if err := img.Arrivals(func(a *Arrivals) error { arrivals = append(arrivals, a); return nil }); err != nil {
 		return err
@@ -95,7 +94,7 @@ func (s *State) Load(img *Image) error {
 		img.Queues(func(q *Queue) error { s.queueTable.setConfig(s.queueTable.ensure(q.Name), *q); return nil }),
 		img.Paces(func(r *Rated) error { s.queueTable.usage.load(r); return nil }),
 		s.loadRuns(img),
-		img.Schedules(func(row []byte) error { return s.scheduleTable.load(row, &encoder) }),
+		img.Schedules(s.scheduleTable.load),
 		img.Sessions(func(rec *Session) error { s.sessionTable.load(rec); return nil }),
 		img.Uniques(func(u *Unique) error { s.uniqueKeyTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/attention"
 )
 
 func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
@@ -139,7 +141,7 @@ func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
 
 func TestLedger_GivesTickOneOutcome(t *testing.T) {
 	b := newStateMachineContext()
-	l := &tickOutcomeRecorder{b, newHistorySegmentTable(b)}
+	l := &tickOutcomeRecorder{b, newHistorySegmentTable(b), attention.New()}
 	sc := &Schedule{ID: "report", Number: 1}
 
 	l.record(sc, Tick{From: 10, To: 20, Outcome: TickMissed})

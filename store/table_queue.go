@@ -14,8 +14,10 @@ import (
 // change to a live run passes through [queueTable.count].
 type queueTable struct {
 	*stateMachineContext
-	byName map[string]*queueState
-	freed  []*queueState // may have free permits for [attemptCommandHandler.resumeHandlers]; empty between commands
+	byName       map[string]*queueState
+	queuesOnly   map[string]*queueState // byName without the tenants
+	unconfigured map[string]*queueState // includes all that evictIdle may remove
+	freed        []*queueState          // may have free permits for [attemptCommandHandler.resumeHandlers]; empty between commands
 
 	usage     rateAndConcurrencyTable
 	resources resourceUsage
@@ -66,6 +68,7 @@ type concurrencyPermitWaiter struct {
 func newQueueTable(shared *stateMachineContext) *queueTable {
 	t := &queueTable{
 		stateMachineContext: shared, usage: rateAndConcurrencyTable{stateMachineContext: shared},
+		queuesOnly: make(map[string]*queueState), unconfigured: make(map[string]*queueState),
 		byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage),
 		tenantResources: make(tenantResourceUsage),
 	}
@@ -313,6 +316,7 @@ func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID
 }
 
 func (t *queueTable) setConfig(current *queueState, rec Queue) {
+	t.unconfigured[current.Name] = current // it may have been reset
 	t.configureAdmission(current, &rec)
 	current.Queue = rec
 	t.revision++
@@ -337,7 +341,10 @@ func (t *queueTable) ensure(name string) *queueState {
 	q := t.byName[name]
 	if q == nil {
 		q = &queueState{Queue: NewQueue(name)}
-		t.byName[name] = q
+		t.byName[name], t.unconfigured[name] = q, q
+		if _, isTenant := q.OfTenant(); !isTenant {
+			t.queuesOnly[name] = q
+		}
 	}
 	return q
 }
@@ -419,9 +426,14 @@ func (t *queueTable) evictIdle() {
 	if len(t.byName) <= maxIdleQueues {
 		return
 	}
-	for name, q := range t.byName { // order does not matter
-		if q.Queue == (Queue{Name: name}) && q.waiting+q.leased == 0 && q != t.defaultTenant {
+	for name, q := range t.unconfigured { // order does not matter
+		if q.waiting+q.leased > 0 {
+			continue
+		}
+		delete(t.unconfigured, name)
+		if q.Queue == (Queue{Name: name}) && q != t.defaultTenant {
 			delete(t.byName, name)
+			delete(t.queuesOnly, name)
 		}
 	}
 	t.last.spec = nil
@@ -464,7 +476,11 @@ func (t *queueTable) AllTenants() iter.Seq[QueueStats] { return t.all(true) }
 
 func (t *queueTable) all(tenants bool) iter.Seq[QueueStats] {
 	return func(yield func(QueueStats) bool) {
-		for _, q := range t.byName {
+		states := t.queuesOnly
+		if tenants {
+			states = t.byName
+		}
+		for _, q := range states {
 			if _, isTenant := q.OfTenant(); isTenant == tenants && !yield(q.stats()) {
 				return
 			}

@@ -8,18 +8,23 @@ import (
 	"slices"
 
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/internal/attention"
+	"github.com/escapement-go/scheduler/internal/sortedset"
 )
 
 // scheduleTable holds the schedules and the tombstones of deleted ones. Idle
 // schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
 	*stateMachineContext
-	byID    map[string]*scheduleEntry
-	deleted map[string]*Schedule // tombstones by ID
-	stalled map[string]struct{}  // IDs, see [State.Silenced]
-	active  map[string]struct{}  // IDs, see [State.ActiveSchedules]
-	index   scheduleIndex
-	graph   scheduleDependencyGraph
+	byID      map[string]*scheduleEntry
+	deleted   map[string]*Schedule // tombstones by ID
+	stalled   sortedset.Set        // IDs, see [State.Silenced]
+	active    map[string]struct{}  // IDs, see [State.ActiveSchedules]
+	index     scheduleIndex
+	graph     scheduleDependencyGraph
+	attention *attention.Index
+	encoder   scheduleEncoder
 
 	prunedDependents map[string]struct{} // IDs in deleted that were pruned and have a TriggerAfterAll
 }
@@ -27,8 +32,8 @@ type scheduleTable struct {
 func newScheduleTable(shared *stateMachineContext) *scheduleTable {
 	return &scheduleTable{
 		stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
-		stalled: make(map[string]struct{}), active: make(map[string]struct{}), index: newScheduleIndex(),
-		prunedDependents: make(map[string]struct{}),
+		active: make(map[string]struct{}), index: newScheduleIndex(),
+		prunedDependents: make(map[string]struct{}), attention: attention.New(),
 	}
 }
 
@@ -45,13 +50,24 @@ func (t *scheduleTable) set(sc *Schedule) {
 
 // put stores and indexes a schedule in memory, without marking it for writing to disk.
 func (t *scheduleTable) put(sc *Schedule) {
-	t.index.update(sc.ID, t.byID[sc.ID].runSpec(), sc.Spec, sc.Paused)
-	t.byID[sc.ID] = &scheduleEntry{sc: sc}
+	t.putEntry(sc, &scheduleEntry{sc: sc})
+}
+
+// putEntry is like put, and stores sc in the form of entry.
+func (t *scheduleTable) putEntry(sc *Schedule, entry *scheduleEntry) {
+	old := t.byID[sc.ID]
+	t.byID[sc.ID] = entry
+	was := old.names()
+	t.index.update(sc.ID, was, entry.names(), sc.Paused)
+	t.attention.Put(sc.Number, sc.summary(), was.Task, sc.Spec.Task)
+	if old == nil && sc.mayHaveLapsed() {
+		t.attention.MarkUnverified(sc.Number)
+	}
 	_ = t.graph.set(sc.ID, sc.Trigger.After) // cycles were already rejected
 	if sc.Skips >= ManySkips {
-		t.stalled[sc.ID] = struct{}{}
-	} else if len(t.stalled) > 0 {
-		delete(t.stalled, sc.ID)
+		t.stalled.Add(sc.ID)
+	} else {
+		t.stalled.Remove(sc.ID)
 	}
 	if len(sc.Live) > 0 || sc.Failing > 0 {
 		t.active[sc.ID] = struct{}{}
@@ -61,9 +77,11 @@ func (t *scheduleTable) put(sc *Schedule) {
 }
 
 func (t *scheduleTable) remove(tombstone *Schedule) {
-	t.index.update(tombstone.ID, t.byID[tombstone.ID].runSpec(), nil, false)
+	was := t.byID[tombstone.ID].names()
+	t.index.update(tombstone.ID, was, scheduleNames{}, false)
+	t.attention.Remove(tombstone.Number, was.Task)
 	delete(t.byID, tombstone.ID)
-	delete(t.stalled, tombstone.ID)
+	t.stalled.Remove(tombstone.ID)
 	delete(t.active, tombstone.ID)
 	_ = t.graph.set(tombstone.ID, nil)
 	t.setDeleted(tombstone)
@@ -160,23 +178,15 @@ type Armed struct {
 // schedules that are already decoded.
 func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
-		var buf []byte
-		for id, entry := range t.byID {
-			if entry.sc != nil {
+		for number, s := range t.attention.All() {
+			if entry := t.byID[s.ID]; s.Next == 0 || s.Paused || entry == nil || entry.sc != nil {
 				continue
 			}
-			buf = entry.template.restore(buf, entry.row[1:])
-
-			n, fields, err := msgp.ReadMapHeaderBytes(buf)
-			var summary scheduleSummary
-			if err == nil {
-				err = summary.read(n, fields)
+			armed := Armed{s.ID, number, s.Next, Wall}
+			if s.Elapsed {
+				armed.Clock = Elapsed
 			}
-			if err != nil {
-				panic("store: read schedule: " + err.Error()) // the row is a valid encoding
-			}
-
-			if summary.next != 0 && !summary.paused && !yield(Armed{id, summary.number, summary.next, summary.clock}) {
+			if !yield(armed) {
 				return
 			}
 		}
@@ -216,17 +226,33 @@ func (t *scheduleTable) rearmable(matches func(*Schedule) bool) iter.Seq[*Schedu
 // reported by [State.Silenced].
 const ManySkips = 3
 
-// Silenced yields, in no order, the schedules that have skipped at least [ManySkips]
+// Silenced yields, by ID, the schedules that have skipped at least [ManySkips]
 // ticks in a row because an earlier run has not finished.
-func (t *scheduleTable) Silenced() iter.Seq[*Schedule] { return t.withIDs(t.stalled) }
+func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
+	return func(yield func(*Schedule) bool) {
+		for id := t.silencedAfter(""); id != ""; id = t.silencedAfter(id) { // the set may change during a yield
+			if !yield(t.Schedule(id)) {
+				return
+			}
+		}
+	}
+}
+
+func (t *scheduleTable) silencedAfter(id string) string {
+	for next := range sortedset.Union([]*sortedset.Set{&t.stalled}, id+"\x00") {
+		return next
+	}
+	return ""
+}
+
+// NumSilenced returns the number of schedules that [State.Silenced] yields.
+func (t *scheduleTable) NumSilenced() int { return t.stalled.Len() }
 
 // ActiveSchedules yields, in no order, the schedules that have an unfinished run or
 // have failed since their last success. It does not scan the others.
-func (t *scheduleTable) ActiveSchedules() iter.Seq[*Schedule] { return t.withIDs(t.active) }
-
-func (t *scheduleTable) withIDs(ids map[string]struct{}) iter.Seq[*Schedule] {
+func (t *scheduleTable) ActiveSchedules() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for id := range ids {
+		for id := range t.active {
 			if !yield(t.Schedule(id)) {
 				return
 			}
@@ -246,42 +272,31 @@ func (t *scheduleTable) installPacked(f *Flush) {
 
 // load adds a schedule that was read from disk to the table. A schedule with no work
 // now or soon (see [Schedule.idle]) is kept in serialized form to save memory.
-func (t *scheduleTable) load(row []byte, encoder *scheduleEncoder) error {
-	id, raw, n, fields, err := splitScheduleRow(row)
-	var summary scheduleSummary
+func (t *scheduleTable) load(row []byte) error {
+	sc, e := new(Schedule), &t.encoder
+	id, spec, n, fields, err := splitScheduleRow(row)
 	if err == nil {
-		err = summary.read(n, fields)
+		e.buf = append(msgp.AppendMapHeader(e.buf[:0], n), fields...)
+		_, err = sc.UnmarshalMsg(e.buf)
 	}
-	if err == nil && !summary.needsDecode && summary.dormant(&t.meta) {
-		var spec *Spec
-		if spec, err = t.specs.Intern(raw); err == nil {
-			key := string(id) // shared with the index
-			t.byID[key] = encoder.entry(spec, false, summary.declared, n, fields)
-			t.index.update(key, nil, spec, summary.paused)
-			return nil
-		}
-	}
-
-	// The schedule is active, or the summary is inconclusive.
-	sc := new(Schedule)
-	if err == nil {
-		_, err = sc.UnmarshalMsg(row)
+	if err == nil && (sc.Deleted == 0 || spec != nil) {
+		sc.Spec, err = t.specs.Intern(spec)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, id, err)
 	}
 
-	if sc.Deleted != 0 {
-		t.putDeleted(sc)
-		return nil
-	}
-
-	sc.Spec = t.specs.internSpec(sc.Spec)
+	sc.ID = string(id)
 	if sc.Canary != nil {
 		sc.Canary.Spec = t.specs.internSpec(sc.Canary.Spec)
 	}
-	if t.put(sc); sc.idle(&t.meta) {
-		t.byID[sc.ID] = encoder.pack(sc)
+	switch {
+	case sc.Deleted != 0:
+		t.putDeleted(sc)
+	case sc.idle(&t.meta):
+		t.putEntry(sc, e.entry(sc, n, fields))
+	default:
+		t.put(sc)
 	}
 	return nil
 }

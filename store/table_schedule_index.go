@@ -25,8 +25,8 @@ func newScheduleIndex() scheduleIndex {
 	return scheduleIndex{byTask: make(scheduleSets), byTenant: make(scheduleSets), byQueue: make(scheduleSets)}
 }
 
-// update records a change of a schedule. from is nil if it is new, and to if it was deleted.
-func (x *scheduleIndex) update(id string, from, to *Spec, paused bool) {
+// update records a change of a schedule. from is zero if it is new, and to if it was deleted.
+func (x *scheduleIndex) update(id string, from, to scheduleNames, paused bool) {
 	if paused {
 		x.paused.Add(id)
 	} else {
@@ -36,12 +36,12 @@ func (x *scheduleIndex) update(id string, from, to *Spec, paused bool) {
 		return
 	}
 
-	if from != nil {
+	if from != (scheduleNames{}) {
 		x.byTask.remove(from.Task, id)
 		x.byTenant.remove(from.Tenant, id)
 		x.byQueue.remove(from.Queue, id)
 	}
-	if to != nil {
+	if to != (scheduleNames{}) {
 		x.byTask.add(to.Task, id)
 		x.byTenant.add(to.Tenant, id)
 		if to.Queue != unindexedQueue {
@@ -164,6 +164,6 @@ func (t *scheduleTable) matches(q *ScheduleQuery, id string) bool {
 	hasText := func(s string) bool {
 		return q.Text == "" || strings.Contains(strings.ToLower(s), strings.ToLower(q.Text))
 	}
-	spec := t.byID[id].runSpec()
+	spec := t.byID[id].names()
 	return among(q.Tenants, spec.Tenant) && among(q.Tasks, spec.Task) && among(q.Queues, spec.Queue) && (hasText(id) || hasText(spec.Task))
 }

@@ -1,6 +1,9 @@
 package store
 
 import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
 	"slices"
 
 	"github.com/tinylib/msgp/msgp"
@@ -13,7 +16,7 @@ type scheduleEntry struct {
 	sc *Schedule // nil if packed
 
 	template *scheduleTemplate
-	row      string // a flag byte, then the differences from the template
+	row      string // a flag byte, the tenant after its length as a uvarint, and the differences from the template
 }
 
 // Schedule properties that can be read without decoding the schedule.
@@ -33,23 +36,52 @@ func (e *scheduleEntry) schedule(id string) *Schedule {
 	case e.sc != nil:
 		return e.sc
 	}
+	tenant, delta := e.split()
 	sc := new(Schedule)
-	if _, err := sc.UnmarshalMsg(e.template.restore(nil, e.row[1:])); err != nil {
+	if _, err := sc.UnmarshalMsg(e.template.restore(nil, delta)); err != nil {
 		panic("store: unpack schedule: " + err.Error()) // the row is a valid encoding
 	}
-	sc.ID, sc.Spec = id, e.template.spec
+	sc.ID, sc.Spec = id, e.template.spec.forTenant(tenant)
 	return sc
 }
 
-// runSpec returns the schedule's run options without decoding it, or nil if e is nil.
-func (e *scheduleEntry) runSpec() *Spec {
+func (e *scheduleEntry) split() (tenant, delta string) {
+	length, n := binary.Uvarint([]byte(e.row[1:min(len(e.row), 1+binary.MaxVarintLen32)]))
+	rest := e.row[1+n:]
+	return rest[:length], rest[length:]
+}
+
+// scheduleNames are the run options by which schedules are indexed.
+type scheduleNames struct{ Task, Queue, Tenant string }
+
+// names does not decode the schedule. The result is zero if e is nil.
+func (e *scheduleEntry) names() scheduleNames {
 	switch {
 	case e == nil:
-		return nil
+		return scheduleNames{}
 	case e.sc != nil:
-		return e.sc.Spec
+		return scheduleNames{e.sc.Spec.Task, e.sc.Spec.Queue, e.sc.Spec.Tenant}
 	}
-	return e.template.spec
+	tenant, _ := e.split()
+	return scheduleNames{e.template.spec.Task, e.template.spec.Queue, tenant}
+}
+
+// appendForTenant appends the encoding of s with another tenant. s must have one.
+func (s *Spec) appendForTenant(b []byte, tenant string) []byte {
+	value := seekField(s.raw, "n")
+	rest, _ := msgp.Skip(value) // it was decoded before
+	b = append(b, s.raw[:len(s.raw)-len(value)]...)
+	return append(msgp.AppendString(b, tenant), rest...)
+}
+
+// forTenant returns s, or a copy of it if tenant differs.
+func (s *Spec) forTenant(tenant string) *Spec {
+	if tenant == s.Tenant {
+		return s
+	}
+	n := *s
+	n.Tenant, n.raw = tenant, s.appendForTenant(make([]byte, 0, len(s.raw)+len(tenant)-len(s.Tenant)), tenant)
+	return &n
 }
 
 // mayRearm reports whether the schedule's next tick may need recomputing after a
@@ -71,10 +103,17 @@ func (t *Trigger) hasWallClockBounds() bool {
 	return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0)
 }
 
+// A scheduleEncoder packs schedules. They share templates across tenants and flushes.
 type scheduleEncoder struct {
-	buf, row, fields []byte
-	templates        map[templateKey]*scheduleTemplate
+	buf, row, fields, key []byte
+
+	specs     map[string]*Spec // by their encoding with an empty tenant
+	templates map[templateKey]*scheduleTemplate
+	size      int // bytes in templates
 }
+
+// maxTemplateBytes limits the memory that an encoder keeps in use.
+const maxTemplateBytes = 8 << 20
 
 type templateKey struct {
 	spec   *Spec
@@ -87,32 +126,57 @@ func (e *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
 	if err != nil {
 		panic("store: pack schedule: " + err.Error())
 	}
-	return e.entry(sc.Spec, sc.mayRearm(), sc.Declared != 0, n, fields)
+	return e.entry(sc, n, fields)
 }
 
-func (e *scheduleEncoder) entry(spec *Spec, mayRearm, declared bool, n uint32, fields []byte) *scheduleEntry {
+// sharedSpec returns run options from which [Spec.forTenant] restores s.
+func (e *scheduleEncoder) sharedSpec(s *Spec) *Spec {
+	if s.Tenant == "" || s.raw == nil {
+		return s
+	}
+	e.key = s.appendForTenant(e.key[:0], s.Tenant)
+	if !bytes.Equal(e.key, s.raw) { // a client used another encoding, which must be kept
+		return s
+	}
+
+	e.key = s.appendForTenant(e.key[:0], "")
+	if shared := e.specs[string(e.key)]; shared != nil {
+		return shared
+	}
+	if e.specs == nil || len(e.specs) >= maxSharedSpecs.Get() {
+		e.specs = make(map[string]*Spec)
+	}
+	e.specs[string(e.key)] = s
+	return s
+}
+
+// entry packs sc, given its n encoded fields other than ID and Spec.
+func (e *scheduleEncoder) entry(sc *Schedule, n uint32, fields []byte) *scheduleEntry {
 	e.row = append(e.row[:0], 0)
-	if mayRearm {
+	if sc.mayRearm() {
 		e.row[0] |= flagMayRearm
 	}
-	if declared {
+	if sc.Declared != 0 {
 		e.row[0] |= flagDeclared
 	}
+	e.row = append(binary.AppendUvarint(e.row, uint64(len(sc.Spec.Tenant))), sc.Spec.Tenant...)
+	spec, header := e.sharedSpec(sc.Spec), len(e.row)
 	e.fields = append(msgp.AppendMapHeader(e.fields[:0], n), fields...)
 
 	key := templateKey{spec, len(e.fields)}
 	if template := e.templates[key]; template != nil {
 		e.row = template.appendDelta(e.row, e.fields)
-		if len(e.row) < len(e.fields)*3/4 {
+		if len(e.row)-header < len(e.fields)*3/4 {
 			return &scheduleEntry{template: template, row: string(e.row)}
 		}
 	}
 
-	if e.templates == nil || len(e.templates) >= maxSharedSpecs.Get() {
-		e.templates = make(map[templateKey]*scheduleTemplate)
+	if e.templates == nil || len(e.templates) >= maxSharedSpecs.Get() || e.size > maxTemplateBytes {
+		e.templates, e.size = make(map[templateKey]*scheduleTemplate), 0
 	}
+	e.size += len(e.fields)
 	e.templates[key] = &scheduleTemplate{spec, string(e.fields)}
-	return &scheduleEntry{template: e.templates[key], row: string(e.row[:1])}
+	return &scheduleEntry{template: e.templates[key], row: string(e.row[:header])}
 }
 
 // splitScheduleRow splits an encoded schedule into its ID, its run options and the
@@ -137,86 +201,18 @@ func splitScheduleRow(row []byte) (id, spec []byte, n uint32, fields []byte, err
 	return id, spec, n - 2, row, err
 }
 
-// A scheduleSummary holds the fields that are read without decoding a schedule.
-type scheduleSummary struct {
-	number      uint64
-	next        int64
-	clock       Clock
-	paused      bool
-	declared    bool
-	needsDecode bool // has fields that require full decoding
-}
-
-func (s *scheduleSummary) read(n uint32, b []byte) error {
-	for range n {
-		key, rest, err := msgp.ReadMapKeyZC(b)
-		if err != nil {
-			return err
-		}
-		switch string(key) {
-		case "#":
-			s.number, b, err = msgp.ReadUint64Bytes(rest)
-		case "x":
-			s.next, b, err = msgp.ReadInt64Bytes(rest)
-		case "dc":
-			s.declared = true
-			b, err = msgp.Skip(rest)
-		case "z":
-			s.paused, b, err = msgp.ReadBoolBytes(rest)
-		case "t":
-			b, err = s.readTrigger(rest)
-		case "e", "l", "wt", "et", "cn", "fl":
-			s.needsDecode = true
-			b, err = msgp.Skip(rest)
-		default:
-			b, err = msgp.Skip(rest)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
-	n, b, err := msgp.ReadMapHeaderBytes(b)
-	for ; n > 0 && err == nil; n-- {
-		var key []byte
-		if key, b, err = msgp.ReadMapKeyZC(b); err != nil {
-			return b, err
-		}
-		switch string(key) {
-		case "k":
-			var t Trigger
-			b, err = t.Kind.UnmarshalMsg(b)
-			s.clock = t.TickClock()
-			s.needsDecode = s.needsDecode || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // needed by scheduleDependencyGraph
-		case "x", "f", "u":
-			s.needsDecode = true
-			b, err = msgp.Skip(b)
-		default:
-			b, err = msgp.Skip(b)
-		}
-	}
-	return b, err
-}
-
-// dormant reports whether the schedule will not fire for at least [packHorizon] (10s).
-func (s *scheduleSummary) dormant(m *Meta) bool {
-	now := m.Elapsed
-	if s.clock == Wall {
-		now = m.Wall
-	}
-	return s.paused || s.next == 0 || s.next-now > packHorizon
-}
-
 // idle reports whether the schedule is inactive enough to be kept encoded, which
 // saves memory. A schedule with a custom trigger is never idle, because the trigger
 // may be evaluated at any time. Nor is one with iCalendar exclusions: their parsed
-// form is cached by pointer, so every decoded copy would miss the cache.
+// form is cached by pointer, so every decoded copy would miss the cache. One unfinished
+// run is allowed, since all schedules may be waiting in the same backlog.
 func (sc *Schedule) idle(m *Meta) bool {
-	o := scheduleSummary{next: sc.Next, clock: sc.Trigger.TickClock(), paused: sc.Paused}
-	return o.dormant(m) && len(sc.Live) == 0 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&
+	now := m.Elapsed
+	if sc.Trigger.TickClock() == Wall {
+		now = m.Wall
+	}
+	dormant := sc.Paused || sc.Next == 0 || sc.Next-now > packHorizon
+	return dormant && len(sc.Live) <= 1 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&
 		!slices.ContainsFunc(sc.Trigger.Except, func(x Exclusion) bool { return len(x.ICS) > 0 })
 }
 
@@ -225,7 +221,7 @@ func (sc *Schedule) idle(m *Meta) bool {
 // memory. Rest does not need the state's lock.
 func (f *Flush) Rest() {
 	f.packed = make(map[string]*scheduleEntry)
-	var p scheduleEncoder
+	p := cmp.Or(f.encoder, new(scheduleEncoder))
 	for id, sc := range f.Schedules {
 		if sc != nil && sc.Deleted == 0 && sc.idle(&f.Meta) {
 			f.packed[id] = p.pack(sc)

@@ -3,6 +3,7 @@ package store_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -122,7 +123,7 @@ func TestPacking_SkipsActiveSchedules(t *testing.T) {
 		"with an iCalendar": {next: far, except: []store.Exclusion{{ICS: []byte("BEGIN:VCALENDAR")}}},
 		"near its tick":     {next: func(m *machine) int64 { return m.wall + 1e9 }},
 		"paused near it":    {next: func(m *machine) int64 { return m.wall + 1e9 }, before: func(m *machine) { m.mustApply(pause) }, rests: true},
-		"with a live run":   {next: far, before: func(m *machine) { m.fire(m.wall+minute, m.wall+2*minute) }},
+		"with a live run":   {next: far, before: func(m *machine) { m.fire(m.wall+minute, m.wall+2*minute) }, rests: true},
 		"changed meanwhile": {next: far, meanwhile: func(m *machine) { m.mustApply(pause) }},
 		"deleted meanwhile": {next: far, meanwhile: func(m *machine) {
 			m.mustApply(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
@@ -229,5 +230,21 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 	}
 	if rest == 0 || rest == len(before) || armed == 0 || armed == rest {
 		t.Errorf("%d of %d packed and %d armed, want a mix", rest, len(before), armed)
+	}
+}
+
+func TestPacking_PreservesTenantsThatShareOptions(t *testing.T) {
+	m := newMachine(t)
+	for _, tenant := range []string{"north", "s", "", strings.Repeat("long", 50), "north"} {
+		c := put(0, m.wall+minute)
+		sc := &c.Schedule.Schedule
+		sc.Spec = sc.Spec.Copy()
+		sc.Spec.Tenant = tenant
+		m.mustApply(c)
+		digest := m.s.Digest()
+		m.flush(func() {})
+		if got := m.s.Schedule("s").Spec.Tenant; !m.packed("s") || got != tenant || m.s.Digest() != digest {
+			t.Errorf("tenant %q: got %q, packed %t, digest %x, want %x", tenant, got, m.packed("s"), m.s.Digest(), digest)
+		}
 	}
 }

@@ -136,7 +136,7 @@ func (l *scheduleLinter) lintFile(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	for _, sc := range plan.Schedules {
+	for sc := range plan.Schedules(ctx) {
 		l.Schedules = append(l.Schedules, scheduleLintResult{ID: sc.ID, Description: sc.Where, Next: sc.Upcoming(l.from, int(l.ticks))})
 	}
 	return nil

@@ -175,6 +175,9 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.Ti
 		}
 	}
 	e.add(store.Command{Kind: store.KindTick, Tick: t})
+	if t.Next-t.Armed >= int64(time.Hour) { // a cached trigger keeps its decoded schedule in memory
+		a.triggers.forget(sc.Number)
+	}
 
 	if t.Nominal != 0 && !sc.Contended() {
 		e.fresh = append(e.fresh, uncommittedRun{t.Run, sc.Spec, sc.Spec.KeyID(sc.Spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
@@ -188,8 +191,12 @@ func (a *timerQueue) mint(schedule string, nominal int64) store.RunID {
 			return id
 		}
 	}
-	random := a.cfg.Random
-	return store.NewRunID(time.Unix(0, max(nominal, 0)), store.Entropy(uint16(random()), random()))
+
+	// Simultaneous ticks get roughly ascending IDs. With random ones, each flush of a large
+	// burst would rewrite the blocks of all its earlier runs.
+	order := a.minted / 256
+	a.minted++
+	return store.NewRunID(time.Unix(0, max(nominal, 0)), store.Entropy(uint16(order), a.cfg.Random()))
 }
 
 // tickRejected resets a schedule's timers after State.Apply rejected its tick command.

@@ -31,6 +31,7 @@ type timerQueue struct {
 	overQuota   map[uint64]QuotaBlockedSchedule // by schedule number; a subset of waits
 	held        []deferredTick                  // ticks that must not be decided early
 	toRecompute []uint64                        // schedule numbers whose next tick must be recomputed
+	minted      uint64                          // run IDs created for ticks
 	triggers    triggerCache
 	queries     pendingTriggerEvaluations
 

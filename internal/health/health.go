@@ -142,10 +142,16 @@ const MaxListed = 10
 // Summarize sorts problems and keeps the first ten. It counts the rest in a problem
 // of definition more, whose subject is that definition's variant.
 func Summarize(problems []Problem, more *Definition) []Problem {
+	return SummarizeSample(problems, 0, more)
+}
+
+// SummarizeSample is like [Summarize] for a list that already omits some problems.
+func SummarizeSample(problems []Problem, omitted int, more *Definition) []Problem {
 	slices.SortFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Reason, b.Reason) })
-	if n := len(problems) - MaxListed; n > 0 {
+	kept := min(len(problems), MaxListed)
+	if n := len(problems) - kept + omitted; n > 0 {
 		_, variant, _ := strings.Cut(more.id, "/")
-		problems = append(problems[:MaxListed], more.New(variant, n))
+		problems = append(problems[:kept], more.New(variant, n))
 	}
 	return problems
 }

@@ -80,7 +80,7 @@ func (a *alertQueue) withInput(r *store.Run) *store.Run {
 }
 
 func (a *alertQueue) addForTick(sc *store.Schedule, t *store.Tick) {
-	if a == nil || a.missed == nil || t.Outcome != store.TickSkipped && t.Outcome != store.TickMissed && t.Outcome != store.TickBlocked {
+	if a == nil || a.missed == nil || !t.Lapsed() {
 		return
 	}
 	a.add(alertCallback{"WithOnMissed", slog.String(keySchedule, sc.ID), func(ctx context.Context) { a.missed(ctx, sc, t) }})

@@ -43,14 +43,11 @@ type dispatchInspector interface {
 // describeStalls describes the schedules, queues and runs that cannot make progress. Some
 // are visible only on the leader.
 func (d *diagnosticsCollector) describeStalls() []health.Problem {
-	var blocked, skipping, noUpstream, incompatible, undecodable, tripped []health.Problem
+	var blocked, noUpstream, incompatible, undecodable, tripped []health.Problem
 	for _, u := range d.dispatch.StalledSchedules() {
 		blocked = append(blocked, health.ScheduleBlocked.New(u.Schedule, u.Schedule, describeStall(u)))
 	}
 
-	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).Silenced) {
-		skipping = append(skipping, forecast.DescribeSkips(sc, d.runs.BlockingStep(sc)))
-	}
 	for l := range cluster.Walk(d.replica.Raft(), (*store.State).Lacks) {
 		noUpstream = append(noUpstream, health.ScheduleMissingUpstream.New(l.Schedule, l.Schedule, l.After))
 	}
@@ -73,8 +70,21 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 	}
 
 	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describeStarvedQueues(), d.describePausedWorkflows(), health.Summarize(tripped, health.MoreBreakers), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
-		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), health.Summarize(skipping, health.MoreSkippingSchedules), health.Summarize(noUpstream, health.MoreMissingUpstream),
+		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), d.describeSkips(), health.Summarize(noUpstream, health.MoreMissingUpstream),
 		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
+}
+
+// describeSkips describes the schedules that keep skipping ticks.
+func (d *diagnosticsCollector) describeSkips() (problems []health.Problem) {
+	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).Silenced) {
+		if len(problems) == health.MaxListed {
+			var total int
+			d.replica.View(func(st *store.State) { total = st.NumSilenced() })
+			return health.SummarizeSample(problems, total-len(problems), health.MoreSkippingSchedules)
+		}
+		problems = append(problems, forecast.DescribeSkips(sc, d.runs.BlockingStep(sc)))
+	}
+	return health.Summarize(problems, health.MoreSkippingSchedules)
 }
 
 // describeRepairs reports the faults that made this node rebuild its dispatcher, until a

@@ -49,20 +49,11 @@ func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealt
 	}
 	wall, elapsed := d.replica.Now()
 	for _, declared := range []bool{true, false} {
-		for ref := range cluster.Walk(d.replica.Raft(), (*store.State).Schedules) {
-			if ref.Declared() != declared {
+		for _, sc := range d.replica.Attention().All() {
+			if sc.Declared != declared || sc.Paused {
 				continue
 			}
-			sc := ref.Schedule()
-			if sc.Paused {
-				continue
-			}
-
-			now := wall
-			if sc.Trigger.TickClock() == store.Elapsed {
-				now = elapsed
-			}
-			age := min(now-sc.Done, wall-sc.CreatedAt) // initially, Done precedes the schedule's creation
+			age := wall - max(sc.WallTime(sc.Done, wall-elapsed), sc.Created) // initially, Done precedes the schedule's creation
 			if !yield(telemetry.ScheduleHealthMetrics{Schedule: sc.ID, SuccessAge: time.Duration(max(age, 0)), Failures: sc.Failing, Skips: sc.Skips}) {
 				return
 			}
@@ -76,7 +67,7 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 		return nil
 	}
 	ready := d.dispatch.Ready()
-	upcoming := d.upcoming.estimate(gaugeLead)
+	upcoming := d.upcoming.forGauges()
 	var gauges []telemetry.QueueGauge
 	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
 		r, soon := ready[q.Name], upcoming[q.Name]

@@ -1,10 +1,8 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -23,8 +21,6 @@ const (
 	// growthTime, which exempts one wide fan-out. With hugeSteps it always is.
 	growthTime = 5 * time.Minute
 	hugeSteps  = store.MaxSteps / 10
-
-	maxStarvedChecks = 100 // each scans all leases
 )
 
 // A troubleDetector turns the verdicts of package failing into health problems, and finds
@@ -46,65 +42,86 @@ type scheduleFailure struct {
 
 // find applies all rules. It must run on the leader, and may read history.
 func (d *troubleDetector) find(ctx context.Context) []health.Problem {
-	schedules, tasks := d.describeVerdicts(ctx, failing.Judge(d.replica))
+	found := d.judgeSchedules()
 	return slices.Concat(
 		d.checkSlots(ctx),
-		health.Summarize(schedules, health.MoreFailingSchedules),
-		health.Summarize(d.checkStarvation(), health.MoreStarvedSchedules),
-		health.Summarize(tasks, health.MoreFailingTasks),
+		d.describeSchedules(ctx, found),
+		health.Summarize(d.checkStarvation(&found.waiting), health.MoreStarvedSchedules),
+		health.Summarize(d.describeTasks(found.stepTasks), health.MoreFailingTasks),
 		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
 	)
 }
 
-// describeVerdicts returns a problem for each failing schedule and task.
-func (d *troubleDetector) describeVerdicts(ctx context.Context, verdicts failing.Verdicts) (schedules, tasks []health.Problem) {
-	failed := make(map[string]*store.Schedule)
-	stepTasks := make(map[string]bool) // reported with their schedule
-	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).ActiveSchedules) {
-		v := verdicts[failing.Job{Schedule: sc.ID}]
-		if f := v.Retries; f != nil {
-			schedules = append(schedules, aboutRun(f.Run, health.ScheduleRetrying.New(sc.ID, sc.ID, f.Run, f.Failures, errorExcerpt(f.Error))))
-			stepTasks[f.Task] = stepTasks[f.Task] || v.InStep
-		} else if v.Streak > 0 {
-			failed[sc.ID] = sc
-		}
-	}
-
-	for job, v := range verdicts {
-		if f := v.Retries; job.Task != "" && !stepTasks[job.Task] {
-			tasks = append(tasks, aboutRun(f.Run, health.TaskFailing.New(f.Task, f.Task, f.Runs, f.Run, errorExcerpt(f.Error))))
-		}
-	}
-	return append(schedules, d.describeFailedSchedules(ctx, failed)...), tasks
+// troubledSchedules holds the unpaused schedules that fail or wait.
+type troubledSchedules struct {
+	failed    failing.Sample[struct{}]
+	retrying  failing.Sample[*store.Failing]
+	waiting   failing.Sample[*store.Run] // a run or step that has been ready for [failing.MaxWait]
+	stepTasks map[string]bool            // reported with their schedule
 }
 
-// longWaits returns, by schedule, a run or step that has been ready for [failing.MaxWait].
-func (d *troubleDetector) longWaits() map[*store.Schedule]*store.Run {
+// judgeSchedules decodes only the schedules that have an unfinished run.
+func (d *troubleDetector) judgeSchedules() *troubledSchedules {
+	found := &troubledSchedules{stepTasks: make(map[string]bool)}
+	wall, elapsed := d.replica.LeaderNow()
+	for _, s := range d.replica.Attention().All() {
+		switch {
+		case s.Paused:
+		case s.Live:
+			d.replica.View(func(st *store.State) { found.judge(st, st.Schedule(s.ID), wall, elapsed) })
+		case s.Failing > 0:
+			found.failed.Add(s.ID, struct{}{})
+		}
+	}
+	return found
+}
+
+func (t *troubledSchedules) judge(st *store.State, sc *store.Schedule, wall, elapsed int64) {
+	if sc == nil {
+		return
+	}
+	if v := failing.JudgeSchedule(st, sc, wall, elapsed); v.Retries != nil {
+		t.retrying.Add(sc.ID, v.Retries)
+		t.stepTasks[v.Retries.Task] = t.stepTasks[v.Retries.Task] || v.InStep
+	} else if v.Streak > 0 {
+		t.failed.Add(sc.ID, struct{}{})
+	}
+
 	const wait = int64(failing.MaxWait)
-	waits := make(map[*store.Schedule]*store.Run)
-	wall, elapsed := d.replica.Now()
-	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).ActiveSchedules) {
-		if sc.Paused {
+	for r := range failing.DelayedRuns(st, sc, wall) {
+		if r.Phase(wall-wait, elapsed-wait) == store.Ready && !st.Queue(r.Spec.Queue).Paused {
+			t.waiting.Add(sc.ID, r)
+			return
+		}
+	}
+}
+
+func (d *troubleDetector) describeSchedules(ctx context.Context, found *troubledSchedules) []health.Problem {
+	problems := d.describeFailedSchedules(ctx, found.failed.IDs)
+	for i, f := range found.retrying.Items {
+		id := found.retrying.IDs[i]
+		problems = append(problems, aboutRun(f.Run, health.ScheduleRetrying.New(id, id, f.Run, f.Failures, errorExcerpt(f.Error))))
+	}
+	omitted := found.failed.Count - len(found.failed.IDs) + found.retrying.Count - len(found.retrying.IDs)
+	return health.SummarizeSample(problems, omitted, health.MoreFailingSchedules)
+}
+
+func (d *troubleDetector) describeTasks(except map[string]bool) (problems []health.Problem) {
+	for job, v := range failing.Judge(d.replica) {
+		if f := v.Retries; !except[job.Task] {
+			problems = append(problems, aboutRun(f.Run, health.TaskFailing.New(f.Task, f.Task, f.Runs, f.Run, errorExcerpt(f.Error))))
+		}
+	}
+	return problems
+}
+
+// checkStarvation reports the schedules whose run cannot start. Each check scans all leases.
+func (d *troubleDetector) checkStarvation(waiting *failing.Sample[*store.Run]) (problems []health.Problem) {
+	for i, run := range waiting.Items {
+		sc := d.replica.Schedule(waiting.IDs[i])
+		if sc == nil {
 			continue
 		}
-		d.replica.View(func(st *store.State) {
-			for r := range failing.DelayedRuns(st, sc, wall) {
-				if r.Phase(wall-wait, elapsed-wait) == store.Ready && !st.Queue(r.Spec.Queue).Paused {
-					waits[sc] = r
-					return
-				}
-			}
-		})
-	}
-	return waits
-}
-
-// checkStarvation reports the schedules whose run cannot start.
-func (d *troubleDetector) checkStarvation() (problems []health.Problem) {
-	waits := d.longWaits()
-	schedules := slices.SortedFunc(maps.Keys(waits), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) })
-	for _, sc := range schedules[:min(len(schedules), maxStarvedChecks)] {
-		run := waits[sc]
 		if blocker := d.starvedBy(sc, run); blocker != "" {
 			problems = append(problems, aboutRun(run.ID, health.ScheduleStarved.New(sc.ID, sc.ID, run.ID, blocker)))
 		}
@@ -143,11 +160,14 @@ func tickedSince(sc *store.Schedule, run *store.Run) bool {
 }
 
 // describeFailedSchedules reports the schedules, given by ID, whose last run failed.
-func (d *troubleDetector) describeFailedSchedules(ctx context.Context, failed map[string]*store.Schedule) (problems []health.Problem) {
+func (d *troubleDetector) describeFailedSchedules(ctx context.Context, failed []string) (problems []health.Problem) {
 	cached := d.lastFailures
 	d.lastFailures = make(map[scheduleFailure]health.Problem)
-	for _, id := range slices.Sorted(maps.Keys(failed)) {
-		sc := failed[id]
+	for _, id := range failed {
+		sc := d.replica.Schedule(id)
+		if sc == nil || sc.Failing == 0 {
+			continue
+		}
 		if len(problems) >= health.MaxListed { // it is only counted, so do not read its error
 			problems = append(problems, health.ScheduleFailed.New(id, id, sc.Failing, ""))
 			continue

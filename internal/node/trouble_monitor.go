@@ -10,11 +10,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
-const troubleInterval = 10 * time.Second
+const (
+	// The pause between checks is troubleDuty times their duration, within these limits.
+	troubleInterval    = 10 * time.Second
+	maxTroubleInterval = time.Minute
+	troubleDuty        = 20
+
+	lapsesPerCheck = 50_000 // see [failing.VerifyLapses]
+)
 
 // A troubleMonitor keeps the verdicts of the leader's [troubleDetector] on every node.
 // Health, Explain and the log read them here, and alerts follow from Health. The checks
@@ -43,7 +51,12 @@ func (m *troubleMonitor) run(ctx context.Context, detector *troubleDetector) {
 	mayIdle := clock.Steady(m.replica.Clock()) && m.replica.SingleNode()
 	changed := time.Now()
 	for {
+		failing.VerifyLapses(ctx, m.replica, lapsesPerCheck)
+		started, pause := time.Now(), troubleInterval
 		m.refresh(ctx, detector)
+		if m.replica.Raft().Leading() {
+			pause = min(max(troubleDuty*time.Since(started), pause), maxTroubleInterval)
+		}
 
 		select {
 		case <-m.applied:
@@ -57,7 +70,7 @@ func (m *troubleMonitor) run(ctx context.Context, detector *troubleDetector) {
 				}
 			}
 		}
-		if !clock.Sleep(ctx, troubleInterval) {
+		if !clock.Sleep(ctx, pause) {
 			return
 		}
 	}

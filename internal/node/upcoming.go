@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -51,6 +52,26 @@ type upcomingEstimator struct {
 	mu       sync.Mutex
 	recorded map[string]time.Duration // durations from the history, by task; 0 if unknown
 	expires  int64                    // of recorded, elapsed ns
+
+	costly atomic.Pointer[costlyEstimate] // see forGauges
+}
+
+type costlyEstimate struct {
+	work    map[string]upcoming.Work
+	expires time.Time
+}
+
+// forGauges returns the estimate for gaugeLead. One that took long is reused for a minute.
+func (e *upcomingEstimator) forGauges() map[string]upcoming.Work {
+	started := time.Now()
+	if last := e.costly.Load(); last != nil && started.Before(last.expires) {
+		return last.work
+	}
+	work := e.estimate(gaugeLead)
+	if time.Since(started) > 250*time.Millisecond {
+		e.costly.Store(&costlyEstimate{work, started.Add(time.Minute)})
+	}
+	return work
 }
 
 func (e *upcomingEstimator) estimate(lead time.Duration) map[string]upcoming.Work {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -24,14 +25,12 @@ func collectStatus(n *node.Node, failures map[uint64]failureCount) sitestatus.St
 		}
 	}
 
-	for ref := range node.Walk(n, (*store.State).Schedules) {
-		if !ref.Declared() && len(failures) == 0 { // avoids decoding it
-			continue
-		}
-		sc := ref.Schedule()
-		if count, failed := failures[sc.Number]; failed || ref.Declared() {
-			s.Schedules = append(s.Schedules, describeSchedule(n, sc, count))
-		}
+	reported := func(number uint64, sc *attention.Summary) bool {
+		_, failed := failures[number]
+		return failed || sc.Declared
+	}
+	for sc := range n.Replica.SchedulesWhere(reported) {
+		s.Schedules = append(s.Schedules, describeSchedule(n, sc, failures[sc.Number]))
 	}
 	slices.SortFunc(s.Schedules, func(a, b sitestatus.Schedule) int {
 		return cmp.Or(cmp.Compare(b.LastFailure, a.LastFailure), cmp.Compare(a.ID, b.ID))

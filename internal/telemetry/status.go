@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -60,11 +61,15 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 	}
 
 	// Schedules beyond the cardinality limit share a series with their worst values.
-	worst := make(map[*metricSeries]ScheduleHealthMetrics)
+	worst := make(map[*metricSeries]*ScheduleHealthMetrics)
+	var last *metricSeries
+	var w *ScheduleHealthMetrics // worst[last]
 	for sc := range g.Schedules {
-		series := m.schedules.get(sc.Schedule)
-		w := worst[series]
-		worst[series] = ScheduleHealthMetrics{SuccessAge: max(w.SuccessAge, sc.SuccessAge), Failures: max(w.Failures, sc.Failures), Skips: max(w.Skips, sc.Skips)}
+		if series := m.schedules.get(sc.Schedule); series != last {
+			last, w = series, cmp.Or(worst[series], new(ScheduleHealthMetrics))
+			worst[series] = w
+		}
+		w.SuccessAge, w.Failures, w.Skips = max(w.SuccessAge, sc.SuccessAge), max(w.Failures, sc.Failures), max(w.Skips, sc.Skips)
 	}
 	for series, sc := range worst {
 		o.ObserveFloat64(m.successAge, sc.SuccessAge.Seconds(), series.observeOptions...)

@@ -41,7 +41,7 @@ function Palette({ close }: { close: () => void }) {
   const list = useRef<HTMLUListElement>(null);
   const schedules = useSchedules(query.value);
   const queues = useData<{ queues: Queue[] }>('queues', '').value?.queues ?? [];
-  const tasks = useData<Tasks>('tasks', '').value?.tasks ?? [];
+  const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
 
   const q = query.value.trim().toLowerCase();
   const pool: Found[] = [

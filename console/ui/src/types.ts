@@ -337,6 +337,7 @@ export type Figures = {
 };
 
 export type Finding = {
+  computed_at?: string;
   rule: string;
   schedule?: string;
   severity: string;
@@ -344,10 +345,12 @@ export type Finding = {
 };
 
 export type Findings = {
+  computed_at?: string;
   findings: Array<Finding>;
 };
 
 export type Forecast = {
+  computed_at?: string;
   counts: Array<Load>;
   most?: Load;
 };
@@ -476,6 +479,7 @@ export type NeedAbout = {
   retrying?: number;
   run?: string;
   schedule?: string;
+  schedules?: number;
   signal?: string;
   subject?: string;
   task?: string;

@@ -8,7 +8,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-const maxCountedRuns = 1000
+const (
+	maxCountedRuns = 1000   // of one job
+	maxScannedRuns = 20_000 // of all jobs
+)
 
 // Recent describes a job's latest failures, for notifications that report each one.
 type Recent struct {
@@ -21,9 +24,8 @@ type Recent struct {
 
 // Recent reads the failures of job from history, even if a success has followed them.
 func (v Verdicts) Recent(ctx context.Context, r *replica.Replica, job Job, period time.Duration) (recent Recent, err error) {
-	q := &store.Query{Schedule: job.Schedule, States: store.StatesOf(store.Failed), Retrying: true}
-	q.Wall, q.Elapsed = r.Now()
-	q.FinishedSince = q.Wall - int64(period)
+	q := failuresIn(r, period)
+	q.Schedule = job.Schedule
 	if job.Schedule == "" {
 		q.Tasks = []string{job.Task}
 	}
@@ -46,6 +48,30 @@ func (v Verdicts) Recent(ctx context.Context, r *replica.Replica, job Job, perio
 		recent.Run, err = LastFailure(ctx, r, job.Schedule)
 	}
 	return recent, err
+}
+
+func failuresIn(r *replica.Replica, period time.Duration) *store.Query {
+	q := &store.Query{States: store.StatesOf(store.Failed), Retrying: true}
+	q.Wall, q.Elapsed = r.Now()
+	q.FinishedSince = q.Wall - int64(period)
+	return q
+}
+
+// RecentSchedules returns, by task, the schedules of the newest runs that failed in the
+// period or are being retried.
+func RecentSchedules(ctx context.Context, r *replica.Replica, period time.Duration) (map[string][]string, error) {
+	byTask, listed, seen := make(map[string][]string), make(map[string]bool), 0
+	for run, err := range r.Runs().List(ctx, failuresIn(r, period)) {
+		seen++
+		if err != nil || seen > maxScannedRuns {
+			return byTask, err
+		}
+		if m := run.More; m != nil && !listed[m.Schedule] && r.Schedule(m.Schedule) != nil {
+			listed[m.Schedule] = true
+			byTask[run.Spec.Task] = append(byTask[run.Spec.Task], m.Schedule)
+		}
+	}
+	return byTask, nil
 }
 
 func (r *Recent) add(run *store.Run) {

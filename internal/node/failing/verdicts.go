@@ -46,8 +46,8 @@ type Verdict struct {
 // Verdicts holds the verdict of each failing job.
 type Verdicts map[Job]Verdict
 
-// Judge returns the current verdicts. It reads no history.
-func Judge(r *replica.Replica) Verdicts {
+// Judge returns the current verdicts on all tasks and on the given schedules. It reads no history.
+func Judge(r *replica.Replica, schedules ...string) Verdicts {
 	verdicts := make(Verdicts)
 	wall, elapsed := r.LeaderNow()
 	for f := range cluster.Walk(r.Raft(), (*store.State).FailingTasks) {
@@ -56,11 +56,15 @@ func Judge(r *replica.Replica) Verdicts {
 		}
 	}
 
-	for sc := range cluster.Walk(r.Raft(), (*store.State).ActiveSchedules) {
+	for _, id := range schedules {
 		var v Verdict
-		r.View(func(st *store.State) { v = JudgeSchedule(st, sc, wall, elapsed) })
+		r.View(func(st *store.State) {
+			if sc := st.Schedule(id); sc != nil {
+				v = JudgeSchedule(st, sc, wall, elapsed)
+			}
+		})
 		if v != (Verdict{}) {
-			verdicts[Job{Schedule: sc.ID}] = v
+			verdicts[Job{Schedule: id}] = v
 		}
 	}
 	return verdicts

@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -31,41 +30,12 @@ type PerMinuteLoad struct {
 
 // Ticks counts the upcoming ticks in [from, to) in one-minute buckets aligned to
 // from. It omits empty buckets, and fails only if ctx is done.
-func Ticks(ctx context.Context, schedules []Schedule, from, to time.Time) ([]PerMinuteLoad, error) {
-	return countByMinute(ctx, schedules, (*Schedule).ticks, from, to)
-}
-
-func countByMinute(ctx context.Context, schedules []Schedule, timesOf func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]PerMinuteLoad, error) {
-	minutes := make([]PerMinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
-	for i := range minutes {
-		minutes[i].Time = from.Add(time.Duration(i) * time.Minute)
+func Ticks(ctx context.Context, schedules iter.Seq[*Schedule], from, to time.Time) ([]PerMinuteLoad, error) {
+	counter := newLoadCounter((*Schedule).ticks, from, to)
+	for sc := range schedules {
+		counter.add(ctx, sc)
 	}
-
-	counted := make([]int, len(minutes)) // 1-based index of the last schedule counted
-	for k := range schedules {
-		sc := &schedules[k]
-		if sc.Paused || sc.Rule == nil {
-			continue
-		}
-		for at := range timesOf(sc, from.UnixNano(), to.UnixNano()) {
-			i := int((at - from.UnixNano()) / int64(time.Minute))
-			minutes[i].Ticks++
-			if counted[i] == k+1 {
-				continue
-			}
-
-			// A schedule may have millions of ticks, so check ctx once per bucket.
-			minutes[i].Schedules++
-			counted[i] = k + 1
-			if ctx.Err() != nil {
-				break
-			}
-		}
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-	}
-	return slices.DeleteFunc(minutes, func(m PerMinuteLoad) bool { return m.Ticks == 0 }), nil
+	return counter.result(ctx)
 }
 
 // Upcoming returns up to n ticks, starting at from, in the trigger's zone.

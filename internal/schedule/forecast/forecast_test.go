@@ -3,6 +3,7 @@ package forecast_test
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"testing"
 	"time"
 
@@ -54,6 +55,11 @@ func TestTicks(t *testing.T) {
 		{"counts ticks and schedules per minute", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *")), schedule(t, "b", at("0,1 9 * * *")),
 		}, []string{"09:00 2 ticks of 2", "09:01 1 ticks of 1"}},
+		{"equal triggers", []forecast.Schedule{
+			schedule(t, "a", at("0,1 9 * * *")), schedule(t, "b", at("0,1 9 * * *")),
+			schedule(t, "c", at("0,1 9 * * *"), func(sc *store.Schedule) { sc.MaxRuns = 1 }),
+			schedule(t, "d", at("0,1 9 * * *"), func(sc *store.Schedule) { sc.Next += int64(time.Minute) }),
+		}, []string{"09:00 3 ticks of 3", "09:01 3 ticks of 3"}},
 		{"interval on the elapsed clock", []forecast.Schedule{
 			schedule(t, "a", every(25*time.Minute)),
 		}, []string{"08:25 1 ticks of 1", "08:50 1 ticks of 1", "09:15 1 ticks of 1", "09:40 1 ticks of 1"}},
@@ -66,7 +72,7 @@ func TestTicks(t *testing.T) {
 		}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			minutes, err := forecast.Ticks(t.Context(), tc.all, now, now.Add(2*time.Hour))
+			minutes, err := forecast.Ticks(t.Context(), each(tc.all), now, now.Add(2*time.Hour))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -122,7 +128,7 @@ func TestLint(t *testing.T) {
 		}, forecast.LintRuntimeData{Undeclared: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			found, err := forecast.Lint(t.Context(), tc.all, now, tc.past)
+			found, err := forecast.Lint(t.Context(), each(tc.all), now, tc.past)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -134,5 +140,15 @@ func TestLint(t *testing.T) {
 				t.Errorf("rules (-want +got):\n%s\n%+v", diff, found)
 			}
 		})
+	}
+}
+
+func each(all []forecast.Schedule) iter.Seq[*forecast.Schedule] {
+	return func(yield func(*forecast.Schedule) bool) {
+		for i := range all {
+			if !yield(&all[i]) {
+				return
+			}
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"strings"
@@ -35,34 +36,38 @@ type LintFinding struct {
 	cron.Finding
 }
 
-// LintRuntimeData gives [Lint] run durations and undeclared schedules. Both are optional.
+// LintRuntimeData gives [Lint] what a schedule's record does not tell. All of it is optional.
 type LintRuntimeData struct {
 	Durations  map[string]time.Duration // longest recent run, by schedule ID
 	Undeclared []string                 // IDs of schedules that are no longer declared
+
+	Exists func(id string) bool          // reports whether there is such a schedule
+	Inputs func(*Schedule) []LintFinding // checks a schedule's input
 }
 
-// Lint reports likely mistakes in the schedules, individually and as a set. It
-// fails only if ctx is done.
-func Lint(ctx context.Context, schedules []Schedule, now time.Time, history LintRuntimeData) (findings []LintFinding, err error) {
-	for i := range schedules {
-		sc := &schedules[i]
-		sc.lint(now, history.Durations[sc.ID], lintFindingCollector{sc, &findings})
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-	}
-	hot, err := hotMinutes(ctx, schedules, now)
-	if err != nil {
-		return nil, err
-	}
-	findings = append(findings, hot...)
-	findings = append(findings, missingUpstreams(schedules)...)
+const minutesPerWeek = 7 * 24 * 60
 
-	for i := range schedules {
-		sc := &schedules[i]
-		out := lintFindingCollector{sc, &findings}
+// Lint reports likely mistakes in the schedules, individually and as a set, in one pass.
+// It fails only if ctx is done.
+func Lint(ctx context.Context, schedules iter.Seq[*Schedule], now time.Time, history LintRuntimeData) ([]LintFinding, error) {
+	var inputs, own, upstreams, last []LintFinding
+	from := now.Truncate(time.Minute)
+	starts := newLoadCounter((*Schedule).starts, from, from.Add(minutesPerWeek*time.Minute))
+	triggers := make(triggerFindings)
+	for sc := range schedules {
+		if history.Inputs != nil {
+			inputs = append(inputs, history.Inputs(sc)...)
+		}
+		sc.lint(now, history.Durations[sc.ID], triggers, lintFindingCollector{sc, &own})
+		starts.add(ctx, sc)
+		for _, other := range sc.Trigger.After {
+			if history.Exists == nil || !history.Exists(other) { // only a warning, since it may be created later
+				lintFindingCollector{sc, &upstreams}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
+			}
+		}
 
 		// Custom triggers fail lazily, so check them after all evaluations.
+		out := lintFindingCollector{sc, &last}
 		if sc.Rule != nil && sc.Rule.Err() != nil {
 			out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintTicksUnavailable, sc.Rule.Err().Error()))
 		}
@@ -70,24 +75,27 @@ func Lint(ctx context.Context, schedules []Schedule, now time.Time, history Lint
 			out.report(cron.Warning, RuleForgotten, message.LintUndeclared)
 		}
 	}
-	return findings, nil
+
+	minutes, err := starts.result(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(inputs, own, hotMinutes(minutes), upstreams, last), nil
 }
 
-// missingUpstreams finds AfterAll triggers that refer to nonexistent schedules.
-// This is only a warning, since they may be created later.
-func missingUpstreams(schedules []Schedule) (findings []LintFinding) {
-	exists := make(map[string]bool, len(schedules))
-	for i := range schedules {
-		exists[schedules[i].ID] = true
+// triggerFindings caches the results of [LintTrigger] at one time.
+type triggerFindings map[cronKey][]cron.Finding
+
+func (c triggerFindings) of(sc *Schedule, now time.Time) []cron.Finding {
+	key, shared := sc.cronKey()
+	if found, ok := c[key]; ok && shared {
+		return found
 	}
-	for i := range schedules {
-		for _, other := range schedules[i].Trigger.After {
-			if !exists[other] {
-				lintFindingCollector{&schedules[i], &findings}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
-			}
-		}
+	found := LintTrigger(sc.Rule, now)
+	if shared && len(c) < maxSharedTriggers.Get() {
+		c[key] = found
 	}
-	return findings
+	return found
 }
 
 // Sort orders findings by descending severity.
@@ -108,7 +116,7 @@ func (c lintFindingCollector) report(severity cron.Severity, rule cron.Rule, tex
 	c.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
 }
 
-func (sc *Schedule) lint(now time.Time, longestRun time.Duration, out lintFindingCollector) {
+func (sc *Schedule) lint(now time.Time, longestRun time.Duration, triggers triggerFindings, out lintFindingCollector) {
 	if sc.Rule == nil {
 		out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.RuleErr.Error()))
 		return
@@ -118,7 +126,7 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, out lintFindin
 	}
 
 	exhausted := false // the cron linter already reported that no ticks remain
-	for _, f := range LintTrigger(sc.Rule, now) {
+	for _, f := range triggers.of(sc, now) {
 		out.add(f)
 		exhausted = exhausted || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
 	}
@@ -164,6 +172,9 @@ func DescribeSkips(sc *store.Schedule, step *store.Run) health.Problem {
 
 // lintNextDay checks the next 24 hours for overlapping runs and excessive catch-up.
 func (sc *Schedule) lintNextDay(now int64, longestRun time.Duration, out lintFindingCollector) {
+	if longestRun == 0 && sc.Trigger.Jitter == 0 && sc.CatchUp != store.CatchUpAll {
+		return
+	}
 	const limit = 2000
 	n, last, gap := 0, int64(0), int64(math.MaxInt64)
 	for at := range sc.ticks(now, now+int64(24*time.Hour)) {
@@ -211,22 +222,16 @@ func (sc *Schedule) lintOverlap(gap, longestRun time.Duration, out lintFindingCo
 }
 
 // hotMinutes finds minutes in the next week with far more starts than average.
-func hotMinutes(ctx context.Context, schedules []Schedule, now time.Time) ([]LintFinding, error) {
-	const week, minSchedules, minRatio = 7 * 24 * 60, 10, 5
-	from := now.Truncate(time.Minute)
-	minutes, err := countByMinute(ctx, schedules, (*Schedule).starts, from, from.Add(week*time.Minute))
-	if err != nil {
-		return nil, err
-	}
-
+func hotMinutes(minutes []PerMinuteLoad) []LintFinding {
+	const minSchedules, minRatio = 10, 5
 	sum, hottest := 0, PerMinuteLoad{}
 	for _, m := range minutes {
 		if sum += m.Schedules; m.Schedules > hottest.Schedules {
 			hottest = m
 		}
 	}
-	if mean := max(sum/week, 1); hottest.Schedules < minSchedules || hottest.Schedules < minRatio*mean {
-		return nil, nil
+	if mean := max(sum/minutesPerWeek, 1); hottest.Schedules < minSchedules || hottest.Schedules < minRatio*mean {
+		return nil
 	}
 
 	f := LintFinding{Finding: cron.Finding{Severity: cron.Note, Rule: RuleHotMinute}}
@@ -237,5 +242,5 @@ func hotMinutes(ctx context.Context, schedules []Schedule, now time.Time) ([]Lin
 	}
 	f.Text = fmt.Sprintf(message.LintHotMinute,
 		hottest.Schedules, hottest.Time.UTC().Format("2006-01-02 15:04 MST"), len(f.Times))
-	return []LintFinding{f}, nil
+	return []LintFinding{f}
 }

@@ -15,32 +15,29 @@ import (
 // ruleInput is the lint rule for inputs that do not fit their handler's type.
 const ruleInput = "input"
 
-// lintInputs checks the input of each schedule, or of its steps. A stored input that the
+// lintInputs checks the input of a schedule, or of its steps. A stored input that the
 // handler rejects was accepted by a node without that handler, or by another release.
-func (c *Config) lintInputs(schedules []forecast.Schedule) (found []forecast.LintFinding) {
-	for i := range schedules {
-		sc := &schedules[i]
-		steps := []WorkflowStep{{Spec: sc.Spec, Input: sc.Input}}
-		if sc.Spec.Task == StepsTask {
-			if w, err := ReadSteps(sc.Input); err == nil { // it was validated when it was stored
-				steps = w.All
-			}
+func (c *Config) lintInputs(sc *forecast.Schedule) (found []forecast.LintFinding) {
+	steps := []WorkflowStep{{Spec: sc.Spec, Input: sc.Input}}
+	if sc.Spec.Task == StepsTask {
+		if w, err := ReadSteps(sc.Input); err == nil { // it was validated when it was stored
+			steps = w.All
 		}
+	}
 
-		for _, step := range steps {
-			if step.From != "" {
-				continue
-			}
-			text, rejected := c.describeInput(step.Spec.Task, step.Input)
-			if text == "" {
-				continue
-			}
-			f := forecast.LintFinding{Schedule: sc.ID, Where: sc.Where}
-			if f.Severity, f.Rule, f.Text = cron.Warning, ruleInput, text; rejected {
-				f.Severity = cron.Fault
-			}
-			found = append(found, f)
+	for _, step := range steps {
+		if step.From != "" {
+			continue
 		}
+		text, rejected := c.describeInput(step.Spec.Task, step.Input)
+		if text == "" {
+			continue
+		}
+		f := forecast.LintFinding{Schedule: sc.ID, Where: sc.Where}
+		if f.Severity, f.Rule, f.Text = cron.Warning, ruleInput, text; rejected {
+			f.Severity = cron.Fault
+		}
+		found = append(found, f)
 	}
 	return found
 }

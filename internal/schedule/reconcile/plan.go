@@ -1,18 +1,15 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
@@ -26,10 +23,12 @@ const ruleScheduleFile = "schedule-file"
 
 // A Plan is a dry run: the schedules as they would be after applying declarations.
 type Plan struct {
-	Wall      int64                  // when the plan was computed, in Unix nanoseconds
-	Schedules []forecast.Schedule    // sorted by ID
-	Rejected  []forecast.LintFinding // declarations that would be rejected, ignored or misread, and doubtful queue settings
-	History   forecast.LintRuntimeData
+	Wall     int64                  // when the plan was computed, in Unix nanoseconds
+	Rejected []forecast.LintFinding // declarations that would be rejected, ignored or misread, and doubtful queue settings
+	History  forecast.LintRuntimeData
+
+	stored  *Reconciler                   // nil before the node has started
+	changes map[string]*forecast.Schedule // by ID; nil for a schedule that would be pruned
 }
 
 // Plan computes the schedules that would exist if proposed were applied, without
@@ -51,12 +50,9 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 			return nil, err
 		}
 	}
-	p, elapsed := &Plan{Wall: now}, now
+	p, elapsed := &Plan{Wall: now, changes: make(map[string]*forecast.Schedule)}, now
 	if started {
-		var err error
-		if p.Schedules, err = r.compileAll(ctx); err != nil {
-			return nil, err
-		}
+		p.stored = r
 		p.Wall, elapsed = r.node.Replica.Now()
 	}
 
@@ -64,38 +60,23 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	if files != nil {
 		p.addWarnings(files.Warnings)
 		defs = append(slices.Clip(defs), files.Definitions...)
-		for _, f := range findUndeclared(p.records(), r.cfg.InCode(), files) {
-			if f.owner.Prune {
-				p.Schedules = slices.DeleteFunc(p.Schedules, func(sc forecast.Schedule) bool { return sc.ID == f.sc.ID })
-			}
-		}
+		p.prune(files)
 	} else if applied := r.fileWarnings.Load(); applied != nil && len(defs) == 0 {
 		p.addWarnings(*applied)
 	}
 
-	indexByID := make(map[string]int)
-	for i := range p.Schedules {
-		indexByID[p.Schedules[i].ID] = i
-	}
 	for _, next := range r.checkDefinitions(ctx, proposed, defs, started) {
 		if !p.accept(&next) {
 			continue
 		}
-		i, exists := indexByID[next.sc.ID]
-		if !exists {
-			i = len(p.Schedules)
-			indexByID[next.sc.ID] = i
-			p.Schedules = append(p.Schedules, forecast.Schedule{})
-		}
-		p.Schedules[i] = next.toForecast(p.Wall, elapsed)
+		p.changes[next.sc.ID] = new(next.toForecast(p.Wall, elapsed))
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 	}
-	slices.SortFunc(p.Schedules, byID)
 
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
-	p.Rejected = append(p.Rejected, proposed.lintInputs(p.Schedules)...)
+	p.History.Inputs, p.History.Exists = proposed.lintInputs, p.exists
 	if undeclared := r.undeclared.Load(); undeclared != nil {
 		p.History.Undeclared = slices.DeleteFunc(slices.Clone(*undeclared), func(id string) bool {
 			sc := r.stored(id)
@@ -113,16 +94,23 @@ func (p *Plan) addWarnings(warnings []schedfile.Warning) {
 	}
 }
 
-func byID(a, b forecast.Schedule) int { return cmp.Compare(a.ID, b.ID) }
-
-func (p *Plan) records() iter.Seq[*store.Schedule] {
-	return func(yield func(*store.Schedule) bool) {
-		for i := range p.Schedules {
-			if !yield(p.Schedules[i].Schedule) {
-				return
-			}
+// prune removes the schedules that applying files would delete.
+func (p *Plan) prune(files *DeclaredSchedules) {
+	if p.stored == nil {
+		return
+	}
+	for _, f := range findUndeclared(p.stored.declaredSchedules(), p.stored.cfg.InCode(), files) {
+		if f.owner.Prune {
+			p.changes[f.sc.ID] = nil
 		}
 	}
+}
+
+func (p *Plan) exists(id string) bool {
+	if sc, changed := p.changes[id]; changed {
+		return sc != nil
+	}
+	return p.stored != nil && p.stored.stored(id) != nil
 }
 
 // accept reports whether a proposed schedule should replace the stored one in the
@@ -152,34 +140,6 @@ func (p *Plan) accept(next *proposedSchedule) bool {
 		return false
 	}
 	return true
-}
-
-// TriggerErrors reports up to ten schedules whose custom triggers are unavailable
-// on this node, or returns nil.
-func (p *Plan) TriggerErrors() error {
-	const limit = 10
-	var errs []error
-	n := 0
-	for i := range p.Schedules {
-		sc := &p.Schedules[i]
-		err := sc.RuleErr
-		if sc.Rule != nil {
-			err = sc.Rule.Err()
-		}
-
-		if sc.Paused || !errors.Is(err, triggereval.ErrUnavailable) {
-			continue
-		}
-
-		if n++; n <= limit {
-			errs = append(errs, fmt.Errorf("schedule %q: %w", sc.ID, err))
-		}
-	}
-
-	if n == 0 {
-		return nil
-	}
-	return fmt.Errorf("%d schedules were omitted because of errors: %w", n, errors.Join(errs...))
 }
 
 // A proposedSchedule is a schedule that is not stored yet, with any validation errors.
@@ -278,33 +238,6 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 		r.node.Replica.View(func(st *store.State) { read(st, list[from:to], defs[from:to]) })
 	}
 	return list
-}
-
-// compileAll returns all schedules with their compiled triggers, sorted by ID.
-func (r *Reconciler) compileAll(ctx context.Context) ([]forecast.Schedule, error) {
-	calendars := make(map[string]*store.Calendar)
-	for c := range node.Walk(r.node, (*store.State).AllCalendars) {
-		calendars[c.Name] = c
-	}
-	calendarByName := func(name string) *store.Calendar { return calendars[name] }
-
-	var all []forecast.Schedule
-	q := r.node.Triggers.Query(ctx)
-	wall, elapsed := r.node.Replica.Now()
-	for sc := range r.Schedules() {
-		next := forecast.Schedule{Schedule: sc, Shift: wall - selectClock(sc.Trigger.TickClock(), wall, elapsed)}
-		if sc.Skips >= store.ManySkips {
-			next.BlockingStep = r.node.Runs.BlockingStep(sc)
-		}
-		next.Rule, next.RuleErr = triggereval.Compile(&sc.Trigger, r.node.Triggers.Env(calendarByName, sc, q))
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		all = append(all, next)
-	}
-
-	slices.SortFunc(all, byID)
-	return all, nil
 }
 
 // maxRecentRuns limits the history that the linter scans.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
@@ -166,11 +167,5 @@ func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSched
 // declaredSchedules yields the stored schedules that were defined in code or schedule
 // files, in any order. There may be millions of others, so it does not decode those.
 func (r *Reconciler) declaredSchedules() iter.Seq[*store.Schedule] {
-	return func(yield func(*store.Schedule) bool) {
-		for p := range node.Walk(r.node, (*store.State).Schedules) {
-			if p.Declared() && !yield(p.Schedule()) {
-				return
-			}
-		}
-	}
+	return r.node.Replica.SchedulesWhere(func(_ uint64, s *attention.Summary) bool { return s.Declared })
 }

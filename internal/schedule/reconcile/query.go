@@ -15,8 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Schedules yields the existing schedules among ids, or all schedules if ids is
-// empty, in unspecified order.
+// Schedules yields the existing schedules among ids, by ID.
 func (r *Reconciler) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
@@ -25,22 +24,10 @@ func (r *Reconciler) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 				return
 			}
 		}
-		if len(ids) > 0 {
-			return
-		}
-
-		for p := range node.Walk(r.node, (*store.State).Schedules) {
-			if !yield(p.Schedule()) {
-				return
-			}
-		}
 	}
 }
 
-func (r *Reconciler) stored(id string) (sc *store.Schedule) {
-	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
-	return sc
-}
+func (r *Reconciler) stored(id string) *store.Schedule { return r.node.Replica.Schedule(id) }
 
 func findWithDeleted(st *store.State, id string) *store.Schedule {
 	if sc := st.Schedule(id); sc != nil {

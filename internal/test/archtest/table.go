@@ -84,7 +84,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
 		{Path: "internal/sortedset", Pure: true, May: []string{"internal/threshold"}},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/sortedset", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/threshold"}},
+		{Path: "internal/attention", May: []string{"internal/sortedset"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/sortedset", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
@@ -123,7 +124,7 @@ var Escapement = ImportPolicy{
 
 		{Path: "internal/schedule/ledger", Pure: true, May: []string{"internal/message", "store", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/health", "internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
+		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/threshold", "internal/health", "internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
@@ -233,7 +234,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/version", "internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/attention", "internal/version", "internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

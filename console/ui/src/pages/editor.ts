@@ -59,7 +59,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
   const kind = useSignal<string>(kinds.find(k => before[k]) ?? '');
   const refused = useSignal<{ field?: string; text: string } | null>(null);
   const preview = usePreview(form.value, kind.value);
-  const tasks = useData<Tasks>('tasks', '').value?.tasks ?? [];
+  const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
   const inSteps = useSignal(!!before.steps);
   const stepsField = useRef<HTMLTextAreaElement>(null);
   const f = meant(form.value, kind.value, inSteps.value);

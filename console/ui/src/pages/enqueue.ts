@@ -17,7 +17,7 @@ import { useInputTemplate } from './inputtemplate';
 export const openEnqueue = (task = '') => dialog(t('New run'), close => h(Enqueue, { first: task, close }));
 
 function Enqueue({ first, close }: { first: string; close: () => void }) {
-  const tasks = useData<Tasks>('tasks', '').value?.tasks ?? [];
+  const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
   const task = useSignal(first);
   const text = useSignal('');
   const delay = useSignal('');

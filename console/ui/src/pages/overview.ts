@@ -58,6 +58,7 @@ const id = (text: string | undefined) => h('span.id', text);
 // sayNeed has the console's own words for what the rules find; for a rule that it does not know it takes the server's.
 function sayNeed(x: Need): [title: Kids, say: Kids] {
   const v = x.values;
+  if (v.schedules) return [tx('Many schedules of {task} need attention', { task: id(v.task) }), t('{n} have ticks that failed or did not run since their last success.', { n: v.schedules })];
   switch (`${x.kind} ${v.outcome ?? ''}`.trim()) {
     case 'cause':
       return [
@@ -119,6 +120,7 @@ function steps(x: Need): [text: Key, href: string][] {
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);
   else if (v.run) list.push(['View run', to('runs', v.run)]);
   else if (x.kind === 'health' && v.task) list.push(['View runs', to('runs', { task: v.task })]);
+  if (v.schedules && v.task) list.push(['View schedules', to('schedules', { task: v.task, ...(v.outcome === 'failed' && { failing: 'true' }) })]);
   if (v.schedule) list.push(['View history', to('schedules', v.schedule)]);
   if (x.kind === 'queue' || (x.kind === 'health' && v.queue)) list.push(['View queue', to('queues')]);
   if (x.kind === 'proposal') list.push(['Review', to('advisor')]);

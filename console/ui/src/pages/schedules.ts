@@ -8,7 +8,7 @@ import { button, empty, pageHead, pending, waiting, when } from '../parts';
 import { sentence } from '../reasons';
 import { route, to } from '../router';
 import { can } from '../session';
-import { clock, goDuration, hm, local, ms, now, span } from '../time';
+import { clock, goDuration, hm, local, ms, now, relative, span } from '../time';
 import { latest, tickKind } from '../ticks';
 import { screenWidth, useWidth } from '../track';
 import type { Forecast, Schedule, Schedules as SchedulePage } from '../types';
@@ -101,7 +101,7 @@ const worth = (s: Schedule) => !!s.since || !s.paused && (!!s.findings?.length |
 // concern says what is worth a look: what its last ticks suffered, or what is probably not meant.
 function concern(s: Schedule): Kids {
   const { kind, n } = latest(s);
-  const say = (name: string, text: string, cls = '') => h('span.row.top', name && mark(name), h('span', { class: cls }, text));
+  const say = (name: string, text: Kids, cls = '') => h('span.row.top', name && mark(name), h('span', { class: cls }, text));
   if (s.since) return say('warn', t(s.since === 'deleted' ? 'Since deleted' : 'Since modified'));
   if (s.paused) return say('', t('This schedule is paused. Its ticks do not run.'), 'faint');
   switch (kind) {
@@ -115,7 +115,7 @@ function concern(s: Schedule): Kids {
       return say('failed', tn('Last run failed', 'Last {n} runs failed', n));
   }
   const finding = s.findings?.[0];
-  return finding && say(finding.severity === 'fault' ? 'failed' : finding.severity === 'warning' ? 'warn' : 'note', sentence(finding.text));
+  return finding && say(finding.severity === 'fault' ? 'failed' : finding.severity === 'warning' ? 'warn' : 'note', [sentence(finding.text), ' ', age(finding.computed_at)]);
 }
 
 function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }) {
@@ -155,6 +155,9 @@ function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }
   );
 }
 
+// age tells when a shared result was computed, once that is over two minutes ago.
+const age = (at?: string) => !!at && now.value - ms(at) > 12e4 && h('span.muted', t('Computed {d}', { d: relative(ms(at)) }));
+
 const step = 6e5;
 const steps = 144;
 
@@ -179,7 +182,7 @@ function Load() {
 
   return h(
     'section.coming',
-    h('div.section-head.row.gap-below', h('h2', t('Next 24 hours'))),
+    h('div.section-head.row.gap-below', h('h2', t('Next 24 hours')), age(f?.computed_at)),
     h(
       'div',
       { ref, style: { height: `${H + 20}px` } },

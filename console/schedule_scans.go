@@ -1,0 +1,130 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// manySchedules is the number above which reading them all is too slow for each request.
+const manySchedules = 2000
+
+func hasManySchedules(s *scheduler.Scheduler) (many bool) {
+	internals.Node(s).Replica.View(func(st *store.State) { many = st.NumSchedules() > manySchedules })
+	return many
+}
+
+// A sharedScan caches a result that is computed from every schedule, for a minute or for
+// as long as keeps it within cpuBudget.
+type sharedScan[T any] struct {
+	cache cachedValue[T]
+	took  atomic.Int64 // ns
+}
+
+func (s *sharedScan[T]) get(q *apiRequest, scan func(context.Context) (T, error)) (T, error) {
+	ttl := min(max(time.Duration(float64(s.took.Load())/cpuBudget), time.Minute), time.Hour)
+	return s.cache.get(q, ttl, func(ctx context.Context) (T, error) {
+		started := time.Now()
+		result, err := scan(ctx)
+		s.took.Store(int64(time.Since(started)))
+		return result, err
+	})
+}
+
+// lintResults holds the findings about all schedules.
+type lintResults struct {
+	Findings
+	bySchedule []*Finding // sorted by schedule
+}
+
+func (h *scheduleReadHTTPHandler) lintAll(ctx context.Context) (lintResults, error) {
+	started := time.Now().UTC()
+	all, err := h.sched.Lint(ctx)
+	out := lintResults{Findings{Findings: make([]Finding, len(all)), ComputedAt: started}, make([]*Finding, len(all))}
+	for i, f := range all {
+		out.Findings.Findings[i] = newFinding(f)
+		out.bySchedule[i] = &out.Findings.Findings[i]
+	}
+	slices.SortStableFunc(out.bySchedule, func(a, b *Finding) int { return cmp.Compare(a.Schedule, b.Schedule) })
+	return out, err
+}
+
+// findings returns the linter's results for a page that can do without them.
+func (h *scheduleReadHTTPHandler) findings(q *apiRequest) (lintResults, error) {
+	if hasManySchedules(h.sched) {
+		q = q.waitingAtMost(time.Millisecond)
+	}
+	return h.lintCache.get(q, h.lintAll)
+}
+
+func filterFindings(all lintResults, id string) (found []Finding) {
+	i, _ := slices.BinarySearchFunc(all.bySchedule, id, func(f *Finding, id string) int { return cmp.Compare(f.Schedule, id) })
+	for ; i < len(all.bySchedule) && all.bySchedule[i].Schedule == id; i++ {
+		f := *all.bySchedule[i]
+		f.ComputedAt = all.ComputedAt
+		found = append(found, f)
+	}
+	return found
+}
+
+func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
+	all, err := h.lintCache.get(q.waitingAtMost(requestTimeout), h.lintAll)
+	if err != nil || q.scope.unrestricted() {
+		return all.Findings, err
+	}
+	out := Findings{Findings: []Finding{}, ComputedAt: all.ComputedAt}
+	for s, err := range schedulesInScope(q, h.sched) {
+		if err != nil {
+			return out, err
+		}
+		out.Findings = append(out.Findings, filterFindings(all, s.ID)...)
+	}
+	return out, nil
+}
+
+func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, error) {
+	count := func(ctx context.Context) (Forecast, error) { return h.countTicks(ctx, in) }
+	switch {
+	case !q.scope.unrestricted(): // the counts would include out-of-scope schedules
+		return Forecast{Counts: []Load{}}, nil
+	case !hasManySchedules(h.sched):
+		return count(q.ctx())
+	case in.From.IsZero() && in.To.IsZero():
+		return h.nextDay.get(q.waitingAtMost(requestTimeout), count)
+	}
+
+	if err := h.forecasting.Lock(q.ctx()); err != nil {
+		return Forecast{}, err
+	}
+	defer h.forecasting.Unlock()
+	return count(q.ctx())
+}
+
+func (h *tickHTTPHandler) countTicks(ctx context.Context, in forecastQuery) (Forecast, error) {
+	if in.From.IsZero() {
+		in.From = h.now()
+	}
+	if in.To.IsZero() {
+		in.To = in.From.Add(24 * time.Hour)
+	}
+	out := Forecast{Counts: []Load{}, ComputedAt: time.Now().UTC()}
+	counts, err := h.sched.Forecast(ctx, in.From, in.To)
+	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
+		return Forecast{}, err
+	}
+
+	for _, c := range counts {
+		load := Load{Time: c.Time, N: c.N, Schedules: c.Schedules}
+		out.Counts = append(out.Counts, load)
+		if c.N > out.Most.N {
+			out.Most = load
+		}
+	}
+	return out, nil
+}

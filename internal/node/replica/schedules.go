@@ -1,0 +1,35 @@
+package replica
+
+import (
+	"iter"
+
+	"github.com/escapement-go/scheduler/internal/attention"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Attention returns the current state's index of schedules.
+func (r *Replica) Attention() (x *attention.Index) {
+	r.View(func(st *store.State) { x = st.Attention() })
+	return x
+}
+
+// SchedulesWhere yields, in no order, the schedules whose number and summary match. It
+// decodes no others.
+func (r *Replica) SchedulesWhere(matches func(uint64, *attention.Summary) bool) iter.Seq[*store.Schedule] {
+	return func(yield func(*store.Schedule) bool) {
+		for number, s := range r.Attention().All() {
+			if !matches(number, s) {
+				continue
+			}
+			if sc := r.Schedule(s.ID); sc != nil && !yield(sc) {
+				return
+			}
+		}
+	}
+}
+
+// Schedule returns a schedule, or nil.
+func (r *Replica) Schedule(id string) (sc *store.Schedule) {
+	r.View(func(st *store.State) { sc = st.Schedule(id) })
+	return sc
+}
