@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/escapement-go/scheduler/ai/internal/secret"
 )
 
 // redactor removes secrets and invisible characters from untrusted text, such as
@@ -16,7 +18,7 @@ type redactor struct {
 
 var secrets = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]+-----.*?(-----END [A-Z ]+-----|$)` + // keys and certificates
 	`|(?i:\b(bearer|basic)\s+[\w.~+/=-]{8,})` +
-	`|(?i:[\w-]*(password|passwd|secret|token|api[_-]?key|authorization|credential)[\w-]*["']?\s*[=:]\s*["']?((bearer|basic)\s+)?[^\s"',;&]+)` +
+	`|` + secret.MentionPattern + `(?i:["']?\s*[=:]\s*["']?((bearer|basic)\s+)?[^\s"',;&]+)` +
 	`|\b(sk|pk|ghp|gho|github_pat|xox[bp])[-_][A-Za-z0-9_-]{16,}|\b(AKIA|AIza)[A-Za-z0-9_-]{16,}` + // tokens of well-known services
 	`|://[^\s/@:]+:[^\s/@]+@` + // URL passwords
 	`|\beyJ[\w-]+\.[\w-]+\.[\w-]+` + // JSON Web Tokens
@@ -61,28 +63,29 @@ func escapeInvisible(text string) string {
 	return b.String()
 }
 
-func isSecretField(name string) bool {
-	name = strings.ToLower(name)
-	words := []string{"password", "passwd", "secret", "token", "api_key", "apikey", "authorization", "credential"}
-	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
-}
+// payloadFields are the fields of tool results that hold an application's own data.
+var payloadFields = []string{"input", "result", "published", "value", "meta"}
 
 // cleanAll redacts every string in a decoded JSON value, in place.
-func (rd *redactor) cleanAll(v any) any {
+func (rd *redactor) cleanAll(v any) any { return rd.cleanValue(v, false) }
+
+func (rd *redactor) cleanValue(v any, inPayload bool) any {
 	switch v := v.(type) {
 	case string:
 		return rd.clean(v)
 	case []any:
 		for i := range v {
-			v[i] = rd.cleanAll(v[i])
+			v[i] = rd.cleanValue(v[i], inPayload)
 		}
 	case map[string]any:
 		for name, value := range v {
-			if _, text := value.(string); text && isSecretField(name) {
+			_, isText := value.(string)
+			isConcurrencyKey := name == "key" && !inPayload
+			if isText && !isConcurrencyKey && secret.IsField(name) {
 				v[name] = redacted
 				continue
 			}
-			v[name] = rd.cleanAll(value)
+			v[name] = rd.cleanValue(value, inPayload || slices.Contains(payloadFields, name))
 		}
 	}
 	return v

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/secret"
 )
 
 var readTools = []Tool{
@@ -316,6 +317,8 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 			e.Run.LateResults[i].Result = nil
 		}
 	}
+	e.Run.Input = secret.MaskOutputs(e.Run.Input)
+	e.Run.Result = secret.MaskOutputs(e.Run.Result)
 
 	out := struct {
 		scheduler.Explanation

@@ -125,9 +125,13 @@ func TestCall_RedactsSecrets(t *testing.T) {
 	withAdvisor(t, ai.Config{Payloads: true}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		for _, says := range []string{
 			"login failed: password=hunter2hunter2", "Authorization: Bearer abcdefgh12345678", "postgres://app:hunter2hunter2@db/main is down",
+			"db_pass=hunter2", "private_key: hunter2", "Cookie: hunter2", "pwd=hunter2",
 			"key sk-proj-abcdefgh12345678abcdefgh", "-----BEGIN RSA PRIVATE KEY-----\nhunter2hunter2", "mail to mei@example.com bounced", "a\u202eb\u0000c\u200bd",
 		} {
-			f := apitest.Enqueue(t, s.Scheduler, texts, map[string]string{"says": says, "token": "hunter2hunter2"})
+			f := apitest.Enqueue(t, s.Scheduler, texts, map[string]string{
+				"says": says, "token": "hunter2hunter2", "signing_key": "hunter2", "key": "hunter2",
+				"code": "0", "output": "hunter2", "masked_output": "***",
+			})
 			_, _ = f.Wait(t.Context()) // expected to fail
 			got, err := a.Call(t.Context(), reader, "get_run", json.RawMessage(fmt.Sprintf(`{"id": %q}`, f.ID())))
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/secret"
 )
 
 // filterTerm matches one name=value pair in the run filter recorded with an audit
@@ -17,7 +18,7 @@ func redactEvent(q *apiRequest, e scheduler.Event) scheduler.Event {
 	// The "text" filter may quote the input of any task, so it requires ReadInput.
 	e.Filter = filterTerm.ReplaceAllStringFunc(e.Filter, func(term string) string {
 		name := filterTerm.FindStringSubmatch(term)[1]
-		if isSecretField(strings.TrimPrefix(strings.Trim(name, `"`), "meta.")) || name == "text" && q.authorize(ReadInput, Target{}) != nil {
+		if secret.IsField(strings.TrimPrefix(strings.Trim(name, `"`), "meta.")) || name == "text" && q.authorize(ReadInput, Target{}) != nil {
 			return name + "=" + masked
 		}
 		return maskText(term)

@@ -5,10 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
-	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/secret"
 )
 
 // redactor removes secrets and unauthorized inputs from responses.
@@ -22,24 +21,11 @@ const (
 	maskedJSON = `"` + masked + `"`
 )
 
-// secretWords mark a field as secret wherever they occur in its name.
-var secretWords = []string{"token", "password", "passwd", "secret", "authorization", "cookie", "apikey", "privatekey", "credential"}
-
-// secretNames lists secret field names that must match in full: "key", not "keyboard".
-var secretNames = map[string]bool{"key": true, "card": true, "cardnumber": true, "pin": true, "cvc": true, "cvv": true, "auth": true, "pwd": true}
-
-var stripSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
-
-func isSecretField(field string) bool {
-	normalized := stripSeparators.Replace(strings.ToLower(field))
-	return secretNames[normalized] || slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(normalized, word) })
-}
-
 // maskJSON replaces the values of secret fields and preserves all other bytes, so
 // large numbers keep their precision.
 func (rd *redactor) maskJSON(task string, data json.RawMessage) json.RawMessage {
 	isSecret := func(field string) bool {
-		return isSecretField(field) || rd.config.Mask != nil && rd.config.Mask(task, field)
+		return secret.IsField(field) || rd.config.Mask != nil && rd.config.Mask(task, field)
 	}
 
 	if !bytes.ContainsRune(data, '{') {
@@ -112,7 +98,7 @@ func findSecrets(dec *json.Decoder, isSecret func(field string) bool, found func
 // redactChange redacts a difference between two versions of a schedule.
 func (rd *redactor) redactChange(q *apiRequest, prev, next Target, c scheduler.Change) Change {
 	out := Change{Field: c.Field, From: masked, To: masked}
-	if isSecretField(c.Field) || rd.config.Mask != nil && rd.config.Mask(next.Task, c.Field) {
+	if secret.IsField(c.Field) || rd.config.Mask != nil && rd.config.Mask(next.Task, c.Field) {
 		return out
 	}
 	if c.Field != "input" {
@@ -144,7 +130,7 @@ func (rd *redactor) payloadReader(r *http.Request) func(*scheduler.Run) (input, 
 		if !canRead(run) {
 			return nil, nil
 		}
-		return rd.redactInput(authorize, runTarget(run), run.Input), rd.maskJSON(run.Task, run.Result)
+		return rd.redactInput(authorize, runTarget(run), secret.MaskOutputs(run.Input)), rd.maskJSON(run.Task, secret.MaskOutputs(run.Result))
 	}
 }
 

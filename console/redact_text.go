@@ -7,22 +7,25 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/secret"
 )
 
 const (
-	secretLabel = `[a-z_-]*(?:token|password|passwd|secret|api[_-]?key)["']?\s*`
 	secretValue = `[^\s"'&,;]+`
+	authScheme  = `(?i:(?:bearer|basic)\s+)?`
 )
 
 var (
+	secretLabel = secret.CredentialPattern + `["']?\s*`
+
 	// user:password@host in a URL.
 	urlPassword = regexp.MustCompile(`(://[^/\s:@]+:)[^/\s@]+@`)
 	// Bearer and Basic credentials.
 	authCredentials = regexp.MustCompile(`(?i)\b((?:bearer|basic)\s+)[A-Za-z0-9._~+/=-]{8,}`)
 	// Assignments such as token=… and password: ….
-	secretAssignment = regexp.MustCompile(`(?i)\b(` + secretLabel + `[=:]\s*["']?)` + secretValue)
+	secretAssignment = regexp.MustCompile(`\b(` + secretLabel + `[=:]\s*["']?` + authScheme + `)` + secretValue)
 	// The same, except for a colon between two words, as in a sentence.
-	literalAssignment = regexp.MustCompile(`(?i)\b(` + secretLabel + `(?:=\s*["']?|:\s*["']|:))` + secretValue)
+	literalAssignment = regexp.MustCompile(`\b(` + secretLabel + `(?:=\s*["']?|:\s*["']|:))` + secretValue)
 
 	// How the scheduler's errors name their subject, as in: step "get-token": timed out.
 	errorSubject = regexp.MustCompile(`\b(?:task|step|workflow|schedule|queue|enqueue|secret) "[\w./-]+": \b`)

@@ -1,6 +1,7 @@
 package commandfile_test
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -69,7 +70,7 @@ func TestOptions_RunPrograms(t *testing.T) {
 		{"program", "-n", ""},
 	} {
 		exit, err := apitest.Enqueue(t, s, exec.Command(c.task), exec.Args{Params: map[string]string{"who": c.who}}).Wait(t.Context())
-		if exit.Output != c.want || (err != nil) != (c.want == "") {
+		if cmp.Or(exit.MaskedOutput, exit.Output) != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("%s with %q: got %q, %v; want %q", c.task, c.who, exit.Output, err, c.want)
 		}
 	}

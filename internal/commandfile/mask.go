@@ -4,35 +4,25 @@ import (
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/secret"
 )
 
 const masked = "***"
 
-// secretName matches the name of a variable, option, header or field that holds a secret.
-const secretName = `(?i:[\w.-]*(?:pass(?:word|wd|phrase|code)?|[_-]pwd?|secret|token|[_-]key|api_?key|auth|authorization|cookie|credentials?)(?:[_-]?\d+)?|pwd?|pass(?:in|out))`
-
-var (
-	secretVariable = regexp.MustCompile(`^` + secretName + `$|(?i)PASSW|SECRET|TOKEN|(^|_)PASS_`)
-	plainVariable  = regexp.MustCompile(`(?i)^PWD$|BYPASS$|(FILE|PATH|DIR|COMMAND|CMD|ASKPASS)$`)
-)
-
 // IsSecret reports whether an environment variable's name or value suggests a secret.
 func IsSecret(name, value string) bool {
-	return value != "" && (isSecretName(name) || Mask(value) != value)
-}
-
-func isSecretName(name string) bool {
-	return secretVariable.MatchString(name) && !plainVariable.MatchString(name)
+	return value != "" && (secret.IsVariable(name) || Mask(value) != value)
 }
 
 // embeddedSecrets match secrets regardless of shell quoting. The two groups are kept.
 var embeddedSecrets = []*regexp.Regexp{
 	regexp.MustCompile(`(://[^\s/:@]*:)(?:[^\s/]+|[^\s/\d][^\s@]*)(@)`),                                          // password in a URL
 	regexp.MustCompile(`(https?://)[\w.~-]{20,}(@)`),                                                             // token as the user name
-	regexp.MustCompile(`([?&;](?:` + secretName + `|key|sig|(?i:[\w-]*signature))=)[^\s&;"']+()`),                // query parameter
+	regexp.MustCompile(`([?&;](?:` + secret.OptionPattern + `|key|sig|(?i:[\w-]*signature))=)[^\s&;"']+()`),      // query parameter
 	regexp.MustCompile(`(hooks\.slack\.com/\w+/|/api/webhooks/|api\.telegram\.org/bot|hc-ping\.com/)[\w/:-]+()`), // secret path
-	regexp.MustCompile(`("` + secretName + `"\s*:\s*")(?:[^"\\]|\\.)+(")`),                                       // JSON field
-	regexp.MustCompile(`(\\"` + secretName + `\\"\s*:\s*\\").+?(\\")`),                                           // the same in double quotes
+	regexp.MustCompile(`("` + secret.OptionPattern + `"\s*:\s*")(?:[^"\\]|\\.)+(")`),                             // JSON field
+	regexp.MustCompile(`(\\"` + secret.OptionPattern + `\\"\s*:\s*\\").+?(\\")`),                                 // the same in double quotes
 	regexp.MustCompile(`((?i:identified by|password) ')[^']+(')`),                                                // SQL
 }
 
@@ -56,10 +46,10 @@ var (
 	nestedPart = regexp.MustCompile(`(?s)` + nestedText)
 	shellToken = regexp.MustCompile(`(?s)\\\n|(?:` + nestedText + `|\\.|[^\s;&|<>()"'` + "`" + `])+|[;&|\n]`)
 
-	secretOption  = regexp.MustCompile(`^(?:--?` + secretName + `|Bearer)$`)
+	secretOption  = regexp.MustCompile(`^(?:--?` + secret.OptionPattern + `|Bearer)$`)
 	negatedOption = regexp.MustCompile(`^--(no|skip|ask)-`)
 	scriptOption  = regexp.MustCompile(`^-[a-z]*c$`)
-	namedValue    = regexp.MustCompile(`^(["']?)((?:--?[\w-]+=)?([\w.-]+)=|` + secretName + `: *)`)
+	namedValue    = regexp.MustCompile(`^(["']?)((?:--?[\w-]+=)?([\w.-]+)=|` + secret.OptionPattern + `: *)`)
 	userPassword  = regexp.MustCompile(`(?s)^(["']?)([^:%]*[:%]).`)
 )
 
@@ -118,7 +108,7 @@ func (m *wordMasker) mask(word string) string {
 	// In sh -c 'TOKEN=x report', the value ends before the word does.
 	if v := namedValue.FindStringSubmatch(word); v != nil && !scriptOption.MatchString(m.previous) {
 		quote, prefix, name := v[1], v[2], strings.TrimLeft(v[3], "-")
-		if rest := word[len(quote+prefix):]; rest != quote && (name == "" || isSecretName(name)) {
+		if rest := word[len(quote+prefix):]; rest != quote && (name == "" || secret.IsVariable(name)) {
 			return quote + prefix + masked + quote
 		}
 	}

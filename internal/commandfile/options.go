@@ -112,7 +112,7 @@ func (c *converter) program() exec.Program {
 		addSystemVariables(&p, systemVariableFiles...)
 		addLogin(&p)
 	}
-	redactPlainSecrets(&p)
+	p.MaskEnv = credentialNames(p.Env)
 	return p
 }
 

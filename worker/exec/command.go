@@ -47,7 +47,7 @@ func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	result := filepath.Join(dir, ".escapement-result")
 
 	// execute handles cancellation, because os/exec would not kill descendants.
-	out, errs := newOutputWriters(ctx, secrets)
+	out, errs := c.newOutputWriters(ctx, secrets)
 	cmd := osexec.CommandContext(context.WithoutCancel(ctx), c.Path, args...)
 	cmd.Dir = cmp.Or(c.Dir, dir)
 	cmd.Env = append(append(c.path(), c.environment(ctx, in, secrets)...), "ESCAPEMENT_RESULT="+result)
@@ -62,7 +62,7 @@ func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	out.close()
 	errs.close()
 
-	exit := Exit{Code: exitCode(cmd.ProcessState), Output: out.last()}
+	exit := out.exit(exitCode(cmd.ProcessState))
 	var checkErr error // ignored unless the program succeeded
 	exit.Result, checkErr = readResult(result)
 	if err := exitError(ctx, &c.Program, exit, end, errs); err != nil {

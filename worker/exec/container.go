@@ -99,14 +99,14 @@ func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 	stops := watchStops(ctx, e, name, c.container.Image)
 	defer stops.close()
 
-	out, errs := newOutputWriters(ctx, secrets)
+	out, errs := c.newOutputWriters(ctx, secrets)
 	code, end, err := c.execute(ctx, e, name, in.Stdin, out, errs)
 	out.close()
 	errs.close()
 	if err != nil {
 		return Exit{}, err
 	}
-	exit := Exit{Code: code, Output: out.last()}
+	exit := out.exit(code)
 	if err = exitError(ctx, &c.Program, exit, end, errs); err == nil && stops.stopped(ctx) {
 		err = &programError{errStoppedExternally, errs.last()}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"maps"
 	"strings"
 	"unicode/utf8"
 
@@ -22,10 +23,16 @@ type outputWriter struct {
 	onLine  func(line string) // receives lines without the newline
 	line    []byte            // incomplete line, after any lines that may start a wrapped secret
 	tail    []byte
+
+	exact *outputWriter // if set, keeps a tail with the values of [Program].MaskEnv
 }
 
 // Write logs complete lines. It never blocks or fails, so it cannot stall the program.
 func (s *outputWriter) Write(p []byte) (int, error) {
+	if s.exact != nil {
+		_, _ = s.exact.Write(p)
+	}
+
 	n, limit := len(p), maxLine+s.secrets.longest
 	for len(p) > 0 {
 		end := bytes.IndexByte(p, '\n')
@@ -92,12 +99,34 @@ func (s *outputWriter) last() string {
 	return string(tail)
 }
 
+// exit returns the result of a program that wrote its standard output to s, which is closed.
+func (s *outputWriter) exit(code int) Exit {
+	exit := Exit{Code: code, Output: s.last()}
+	if s.exact == nil {
+		return exit
+	}
+	s.exact.close()
+	if output := s.exact.last(); output != exit.Output {
+		exit.Output, exit.MaskedOutput = output, exit.Output
+	}
+	return exit
+}
+
 func logger(ctx context.Context) *slog.Logger { return scheduler.Current(ctx).Logger() }
 
-func newOutputWriters(ctx context.Context, secrets map[string]string) (out, errs *outputWriter) {
-	r := newRedactor(secrets)
+func (p *Program) newOutputWriters(ctx context.Context, secrets map[string]string) (out, errs *outputWriter) {
+	hidden := maps.Clone(secrets)
+	for _, name := range p.MaskEnv {
+		hidden[name] = p.Env[name]
+	}
+
+	r := newRedactor(hidden)
 	to := func(source string) func(line string) {
 		return func(line string) { worker.Current(ctx).Say(source, line) }
 	}
-	return &outputWriter{secrets: r, onLine: to("stdout")}, &outputWriter{secrets: r, onLine: to("stderr")}
+	out = &outputWriter{secrets: r, onLine: to("stdout")}
+	if len(p.MaskEnv) > 0 {
+		out.exact = &outputWriter{secrets: newRedactor(secrets), onLine: func(string) {}}
+	}
+	return out, &outputWriter{secrets: r, onLine: to("stderr")}
 }

@@ -78,6 +78,10 @@ type Program struct {
 	// LiteralArgs disables placeholders in Args, for scripts that contain text
 	// such as ${name} or awk's {print}. Parameters remain in the environment.
 	LiteralArgs bool
+
+	// MaskEnv names variables of Env whose values are hidden from people, but not from
+	// programs. They are masked like Secrets, except in [Exit].Output.
+	MaskEnv []string
 }
 
 // Limits caps the resources of an attempt. Zero means unlimited. For a [Container],
@@ -133,6 +137,11 @@ func (p Program) compile() (Program, error) {
 
 	for _, name := range slices.Sorted(maps.Keys(p.Env)) {
 		errs = append(errs, checkVariable(name))
+	}
+	for _, name := range p.MaskEnv {
+		if _, ok := p.Env[name]; !ok {
+			errs = append(errs, fmt.Errorf("MaskEnv names %q, which is not in Env: %w", name, scheduler.ErrInvalid))
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
 		errs = append(errs, checkVariable(name))

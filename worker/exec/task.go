@@ -22,6 +22,10 @@ type Exit struct {
 	Code   int             `json:"code"`             // 128+n if killed by signal n
 	Output string          `json:"output,omitempty"` // last 4 KiB of standard output
 	Result json.RawMessage `json:"result,omitempty"` // JSON written to the file $ESCAPEMENT_RESULT
+
+	// MaskedOutput is Output without the values of [Program].MaskEnv, if it has any. The
+	// console, its API and the advisor show it in place of Output.
+	MaskedOutput string `json:"masked_output,omitempty"`
 }
 
 // Command declares a task that runs a program; see [WithCommand] and

@@ -128,11 +128,11 @@ var Escapement = ImportPolicy{
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
+		{Path: "internal/schedule/schedfile", May: []string{"internal/schedule/yamlblank", "internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
-			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/jsonerr",
+			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/node/replica", "internal/jsonerr",
 		}},
 
 		// Shared utilities.
@@ -160,7 +160,7 @@ var Escapement = ImportPolicy{
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
 		// A test in the ai module checks these rows.
-		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow"}}, // never the root's internal packages
+		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai", "ai/internal/overflow"}},
@@ -202,7 +202,10 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
 		{Path: "internal/settle"},
-		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamllimit"}},
+		{Path: "internal/secret"},
+		{Path: "internal/queuespec", May: []string{"internal/suggest"}},
+		{Path: "internal/schedule/yamlblank"},
+		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamlblank", "internal/schedule/yamllimit"}},
 		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.
@@ -234,13 +237,13 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/attention", "internal/version", "internal/quota", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
-		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamllimit", "internal/commandfile"}, "confined to the file parsers"},
+		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamlblank", "internal/schedule/yamllimit", "internal/commandfile"}, "confined to the file parsers"},
 		{"mvdan.cc/sh/v3", []string{"internal/schedule/importer"}, "parses the commands of crontabs"},
 		{"github.com/spf13", []string{"internal/cli"}, "confined to the command-line tool"},
 		{"github.com/emersion/go-ical", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
