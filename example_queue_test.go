@@ -122,3 +122,34 @@ func blockingGate(ctx context.Context, s *scheduler.Scheduler, call scheduler.Ca
 	}
 	return ""
 }
+
+func ExampleScheduler_UpdateTenant() {
+	ctx := context.Background()
+	s, err := scheduler.New(
+		scheduler.WithTenant("pro", scheduler.Tenant{Limit: 50}),
+		scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"}),
+	)
+	if err == nil {
+		err = s.Start(ctx)
+	}
+	if err != nil {
+		panic(err)
+	}
+	defer s.Shutdown(ctx)
+
+	err = s.UpdateTenant(ctx, "acme", func(t *scheduler.Tenant) error {
+		t.MaxWaiting = 1000
+		return nil
+	})
+	if err != nil {
+		panic(err)
+	}
+
+	own, _ := s.Tenant(ctx, "acme")
+	stats, _ := s.StatsFor(ctx, "acme")
+	fmt.Println("own:", own.Like, own.Limit, own.MaxWaiting)
+	fmt.Println("effective limit:", stats.Tenants[0].Limit)
+	// Output:
+	// own: pro 0 1000
+	// effective limit: 50
+}

@@ -6,9 +6,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/queuespec"
+	"github.com/escapement-go/scheduler/internal/quota"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/textparse"
 	"github.com/escapement-go/scheduler/store"
@@ -248,7 +251,7 @@ func encodeQueue(q store.Queue) ([]byte, error) {
 // decodeQueue validates the JSON of a [Queue] and converts it to its stored form.
 func decodeQueue(name string, data []byte) (store.Queue, error) {
 	var q Queue
-	if err := decodeStrict(data, &q); err != nil {
+	if err := queuespec.Queue.Merge(&q, data); err != nil {
 		return store.Queue{}, fmt.Errorf("%v: %w", err, ErrInvalid)
 	}
 	return q.toStored(name)
@@ -411,6 +414,48 @@ func (t Tenant) toStored(name string) (store.Queue, error) {
 		MaxWaiting: uint32(t.MaxWaiting), MaxSchedules: uint32(t.MaxSchedules), Calls: calls,
 		MaxUses: total, MaxUsesPerRun: perRun,
 	}, cmp.Or(err, callsErr, totalErr, perRunErr)
+}
+
+func publicTenant(q *store.Queue) Tenant {
+	return Tenant{
+		Like: q.Like, Weight: int(q.Weight), Limit: int(q.Limit), Rate: publicRate(q.Rate),
+		MaxWaiting: int(q.MaxWaiting), MaxSchedules: int(q.MaxSchedules), Calls: publicRate(q.Calls),
+		MaxUses:       NewResources(maps.Collect(quota.All(q.MaxUses))),
+		MaxUsesPerRun: NewResources(maps.Collect(quota.All(q.MaxUsesPerRun))),
+	}
+}
+
+// Tenant returns a tenant's own configuration, as [Scheduler.SetTenant] takes it. Inherited
+// fields are zero, as are all those of an unconfigured tenant. For the effective limits,
+// see [Scheduler.StatsFor].
+func (s *Scheduler) Tenant(ctx context.Context, name string) (_ Tenant, err error) {
+	defer annotate(&err, "get tenant %q", name)
+	if err := s.awaitReadable(ctx); err != nil {
+		return Tenant{}, err
+	}
+	return publicTenant(&componentsOf(s).node.Replica.Queue(store.TenantQueue(name)).Queue), nil
+}
+
+// UpdateTenant passes a tenant's own configuration to change, and stores the result as
+// [Scheduler.SetTenant] does. If change fails, it stores nothing and returns that error.
+//
+// After a concurrent update, it calls change again, so that neither is lost. Before format
+// level 6, the later one wins.
+func (s *Scheduler) UpdateTenant(ctx context.Context, name string, change func(*Tenant) error) (err error) {
+	defer annotate(&err, "update tenant %q", name)
+	if err := s.check(); err != nil {
+		return err
+	}
+	if change == nil {
+		return fmt.Errorf("change must not be nil: %w", ErrInvalid)
+	}
+	return componentsOf(s).node.Replica.UpdateQueue(ctx, store.TenantQueue(name), func(old *store.Queue) (store.Queue, error) {
+		t := publicTenant(old)
+		if err := change(&t); err != nil {
+			return store.Queue{}, err
+		}
+		return t.toStored(name)
+	})
 }
 
 // SetTenant replaces a tenant's configuration. It does not resume a paused tenant or

@@ -405,16 +405,13 @@ type TenantStats struct {
 	Uses          Resources `json:"uses,omitzero"` // held by the leased runs
 }
 
-// tenantStats lists tenants, omitting the default tenant unless it is configured.
-func (s *Scheduler) tenantStats() (list []TenantStats) {
-	for t := range node.Walk(componentsOf(s).node, (*store.State).AllTenants) {
-		name, _ := t.OfTenant()
-		if !t.Known && (t.Waiting+t.Leased == 0 || name == "") {
-			continue
-		}
+func tenantStats(s *Scheduler, names []string) (list []TenantStats) {
+	for _, name := range names {
+		var t store.QueueStats
 		var limits store.Queue
 		var used map[string]int
 		componentsOf(s).node.Replica.View(func(st *store.State) {
+			t = st.Queue(store.TenantQueue(name))
 			limits = st.Bounds(t.Name)
 			used = st.TenantUses(name)
 		})
@@ -425,12 +422,32 @@ func (s *Scheduler) tenantStats() (list []TenantStats) {
 			MaxUses: publicQuota(limits.MaxUses), MaxUsesPerRun: publicQuota(limits.MaxUsesPerRun), Uses: NewResources(used),
 		})
 	}
-	slices.SortFunc(list, func(a, b TenantStats) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 
-// Stats returns current run, schedule, queue and tenant counts.
+// Stats returns current run, schedule, queue and tenant counts. With many tenants, prefer
+// [Scheduler.StatsFor].
 func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
+	stats, err := s.StatsFor(ctx)
+	if err != nil {
+		return Stats{}, err
+	}
+
+	var names []string
+	for t := range node.Walk(componentsOf(s).node, (*store.State).AllTenants) {
+		if name, _ := t.OfTenant(); replica.TenantExists(&t) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	stats.Tenants = tenantStats(s, names)
+	return stats, nil
+}
+
+// StatsFor is like [Scheduler.Stats], but lists exactly the given tenants, in that order,
+// even if they are unconfigured and idle. The other counts still cover all tenants. Its
+// cost does not depend on how many there are.
+func (s *Scheduler) StatsFor(ctx context.Context, tenants ...string) (Stats, error) {
 	if err := s.awaitReadable(ctx); err != nil {
 		return Stats{}, opError(err, "stats")
 	}
@@ -456,7 +473,7 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	}
 	slices.SortFunc(stats.Queues, func(a, b QueueStats) int { return cmp.Compare(a.Name, b.Name) })
 
-	stats.Tenants = s.tenantStats()
+	stats.Tenants = tenantStats(s, tenants)
 
 	return stats, nil
 }

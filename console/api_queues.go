@@ -82,7 +82,7 @@ type queueLimitsPatch struct {
 	KeyRate    *scheduler.Rate    `json:"key_rate,omitempty"`    // start rate limit per key
 	MaxWaiting *int               `json:"max_waiting,omitempty"` // enqueues beyond this backlog are rejected
 	Breaker    *scheduler.Breaker `json:"breaker,omitempty"`     // circuit breaker: {"share": 0.8, "min": 20, "within": "1m"}
-	Routing    *scheduler.Routing `json:"routing,omitempty"`     // least_loaded, round_robin, weighted, key
+	Routing    *scheduler.Routing `json:"routing,omitempty"`     // least_loaded, round_robin, weighted, by_key
 
 	Ordered      *bool              `json:"ordered,omitempty"`        // execute each key's runs one at a time, in enqueue order
 	MaxActive    *int               `json:"max_active,omitempty"`     // limit on started and unfinished runs, including waiting workflows
@@ -96,7 +96,7 @@ type tenantInput struct {
 	Body tenantLimits `body:""`
 }
 
-// tenantLimits is the request body that replaces a [scheduler.Tenant]'s settings.
+// tenantLimits holds a [scheduler.Tenant]'s own settings.
 // Omitted fields are inherited from the tenant that the "like" field names.
 type tenantLimits struct {
 	Like         string         `json:"like,omitempty"`          // tenant to inherit from, such as a pricing tier
@@ -109,6 +109,44 @@ type tenantLimits struct {
 
 	MaxUses       scheduler.Resources `json:"max_uses,omitzero"`         // resources that all runs may hold at once: {"gpu": 4}; 0 allows none, -1 is unlimited
 	MaxUsesPerRun scheduler.Resources `json:"max_uses_per_run,omitzero"` // resources that one run may use: {"gpu": 1}; 0 allows none, -1 is unlimited
+}
+
+type updateTenantInput struct {
+	tenantPathParams
+	Body tenantLimitsPatch `body:""`
+}
+
+// tenantLimitsPatch is a partial update of a [scheduler.Tenant]. Omitted fields are
+// unchanged; 0, "" or {} removes the tenant's own setting, so that it is inherited.
+type tenantLimitsPatch struct {
+	Like         *string         `json:"like,omitempty"`          // tenant to inherit from, such as a pricing tier
+	Weight       *int            `json:"weight,omitempty"`        // fair-share weight
+	Limit        *int            `json:"limit,omitempty"`         // concurrency limit; -1 is unlimited
+	Rate         *scheduler.Rate `json:"rate,omitempty"`          // start rate limit: {"n": 10, "per": "1m"}
+	MaxWaiting   *int            `json:"max_waiting,omitempty"`   // maximum waiting runs; -1 is unlimited
+	MaxSchedules *int            `json:"max_schedules,omitempty"` // maximum schedules; -1 is unlimited
+	Calls        *scheduler.Rate `json:"calls,omitempty"`         // rate limit on enqueues and schedule changes
+
+	MaxUses       map[string]*int `json:"max_uses,omitzero"`         // resources that all runs may hold at once: {"gpu": 4}; others are unchanged, -1 is unlimited, null inherits
+	MaxUsesPerRun map[string]*int `json:"max_uses_per_run,omitzero"` // resources that one run may use: {"gpu": 1}; others are unchanged, -1 is unlimited, null inherits
+}
+
+type tenantsOption struct {
+	OmitTenants *bool `query:"omit_tenants"` // leave out the tenants, which may be very many
+}
+
+type tenantsQuery struct {
+	Prefix  string `query:"prefix"`  // start of the name
+	Busiest *bool  `query:"busiest"` // order by running and then waiting runs, rather than by name
+	After   string `query:"after"`   // "next" of the previous page; not with busiest
+	Limit   int    `query:"limit"`   // default 100, at most 1000
+}
+
+// tenantPage is a page of the tenants that are configured or have had runs recently.
+type tenantPage struct {
+	Tenants []scheduler.TenantStats `json:"tenants"`
+	Total   int                     `json:"total"`          // with the prefix, on all pages
+	Next    string                  `json:"next,omitempty"` // pass it as "after" for the next page
 }
 
 // Calendars lists the names of the stored calendars.

@@ -50,6 +50,9 @@ type invalidRequestError struct{ error }
 
 func (e *invalidRequestError) Unwrap() []error { return []error{scheduler.ErrInvalid, e.error} }
 
+// isTrue returns the value of an optional parameter that defaults to false.
+func isTrue(param *bool) bool { return param != nil && *param }
+
 func clampOrDefault(n, fallback, limit int) int {
 	if n == 0 {
 		return fallback

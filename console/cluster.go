@@ -25,7 +25,7 @@ func (h *clusterHTTPHandler) health(q *apiRequest, _ noContent) (scheduler.Healt
 	return health, nil
 }
 
-func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err error) {
+func (h *clusterHTTPHandler) get(q *apiRequest, in tenantsOption) (out Cluster, err error) {
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
@@ -43,7 +43,11 @@ func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err e
 	if out.Health.OK { // a hung disk must not block this page
 		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Storage.Disk()
 	}
-	out.Stats, err = h.sched.Stats(q.ctx())
+	if isTrue(in.OmitTenants) {
+		out.Stats, err = h.sched.StatsFor(q.ctx())
+	} else {
+		out.Stats, err = h.sched.Stats(q.ctx())
+	}
 	return out, err
 }
 

@@ -5,12 +5,15 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/queuespec"
 )
 
 type queueHTTPHandler struct {
@@ -38,7 +41,7 @@ func (p *queuePathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) 
 	return target, nil
 }
 
-func (h *queueHTTPHandler) list(q *apiRequest, _ noContent) (Queues, error) {
+func (h *queueHTTPHandler) list(q *apiRequest, in tenantsOption) (Queues, error) {
 	all, _, err := h.backlog(q)
 	if err == nil {
 		err = h.addThroughput(q, all)
@@ -47,12 +50,18 @@ func (h *queueHTTPHandler) list(q *apiRequest, _ noContent) (Queues, error) {
 		return Queues{Queues: all}, err
 	}
 
-	if len(q.scope.Queues) > 0 {
-		return Queues{Queues: all}, nil // tenant statistics span all queues
+	if isTrue(in.OmitTenants) || len(q.scope.Queues) > 0 { // tenant statistics span all queues
+		return Queues{Queues: all}, nil
 	}
-	stats, err := h.sched.Stats(q.ctx())
-	tenants := slices.DeleteFunc(stats.Tenants, func(t scheduler.TenantStats) bool { return !matchesAny(q.scope.Tenants, t.Name) })
-	return Queues{Queues: all, Tenants: tenants}, err
+	var names []string
+	for name, t := range tenantsInScope(q, h.sched) {
+		if replica.TenantExists(&t) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	stats, err := h.sched.StatsFor(q.ctx(), names...)
+	return Queues{Queues: all, Tenants: stats.Tenants}, err
 }
 
 // addStateCounts sets each queue's numbers of ready, retrying and scheduled runs,
@@ -112,7 +121,7 @@ func (h *queueHTTPHandler) get(q *apiRequest, in queuePathParams) (Queue, error)
 		return Queue{}, err
 	}
 	if i := slices.IndexFunc(all, func(queue Queue) bool { return queue.Name == in.Name }); i >= 0 {
-		q.version = queueVersion(all[i].Queue())
+		q.version = settingsVersion(all[i].Queue())
 		return all[i], nil
 	}
 	return Queue{}, scheduler.ErrNotFound
@@ -157,7 +166,7 @@ func (h *queueHTTPHandler) loadOldestReady(ctx context.Context) (oldestReadyRuns
 // backlog returns the queues that the caller may see, and the oldest run of each
 // task that no worker can run.
 func (h *queueHTTPHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []Run, err error) {
-	stats, err := h.sched.Stats(q.ctx())
+	stats, err := h.sched.StatsFor(q.ctx())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -232,9 +241,9 @@ func (h *queueHTTPHandler) demand(q *apiRequest, in workerDemandQuery) (Demands,
 	return out, nil
 }
 
-// queueVersion hashes a queue's settings, but not its backlog, for If-Match.
-func queueVersion(q scheduler.Queue) string {
-	sum := sha256.Sum256(fmt.Append(nil, q))
+// settingsVersion hashes a queue's or tenant's settings, but not its backlog, for If-Match.
+func settingsVersion(settings any) string {
+	sum := sha256.Sum256(fmt.Append(nil, settings))
 	return hex.EncodeToString(sum[:6])
 }
 
@@ -249,7 +258,7 @@ func (h *queueHTTPHandler) queueForUpdate(q *apiRequest, in queuePathParams) (sc
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 		return scheduler.Queue{}, err
 	}
-	if !q.matchesVersion(queueVersion(current.Queue())) {
+	if !q.matchesVersion(settingsVersion(current.Queue())) {
 		return scheduler.Queue{}, fmt.Errorf("%w: the queue's limits have changed", errVersionMismatch)
 	}
 	return current.Queue(), nil
@@ -261,19 +270,9 @@ func (h *queueHTTPHandler) update(q *apiRequest, in updateQueueLimitsInput) (Que
 		return Queue{}, err
 	}
 
-	patch := &in.Body
-	setIfPresent(&next.Limit, patch.Limit)
-	setIfPresent(&next.KeyLimit, patch.KeyLimit)
-	setIfPresent(&next.Rate, patch.Rate)
-	setIfPresent(&next.KeyRate, patch.KeyRate)
-	setIfPresent(&next.MaxWaiting, patch.MaxWaiting)
-	setIfPresent(&next.Breaker, patch.Breaker)
-	setIfPresent(&next.Routing, patch.Routing)
-	setIfPresent(&next.Ordered, patch.Ordered)
-	setIfPresent(&next.MaxActive, patch.MaxActive)
-	setIfPresent(&next.KeyMaxActive, patch.KeyMaxActive)
-	setIfPresent(&next.KeyBreaker, patch.KeyBreaker)
-	setIfPresent(&next.StrictRate, patch.StrictRate)
+	if err := mergeSettings(queuespec.Queue, &next, in.Body); err != nil {
+		return Queue{}, err
+	}
 
 	warnings := warningCollector{q: q, sched: h.sched}
 	warnings.checkQueue(in.Name)
@@ -289,10 +288,16 @@ func (h *queueHTTPHandler) delete(q *apiRequest, in queuePathParams) (noContent,
 	return noContent{}, internals.Error(internals.Node(h.sched).DeleteQueue(q.ctx(), in.Name), "delete queue %q", in.Name)
 }
 
-func setIfPresent[T any](field, patch *T) {
-	if patch != nil {
-		*field = *patch
+// mergeSettings changes the settings in dst that a request body has.
+func mergeSettings(table queuespec.Table, dst, body any) error {
+	data, err := json.Marshal(body)
+	if err != nil {
+		return err
 	}
+	if err := table.Merge(dst, data); err != nil {
+		return invalid("%w", err)
+	}
+	return nil
 }
 
 func (h *queueHTTPHandler) pause(q *apiRequest, in queuePathParams) (Queue, error) {

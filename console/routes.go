@@ -121,8 +121,11 @@ func routeTable(h *apiHandlers) []apiRoute {
 
 		newRoute("GET demand", Read, "Get the worker concurrency needed, for autoscaling.", h.queues.demand),
 
-		newRoute("GET tenants/{name}", Read, "Get a tenant's limits and usage.", h.tenants.get),
-		newRoute("PUT tenants/{name}", ChangeQueue, "Replace a tenant's limits.", h.tenants.set),
+		newRoute("GET tenants", Read, "List a page of tenants with their effective limits and usage.", h.tenants.list),
+		newRoute("GET tenants/{name}", Read, "Get a tenant's effective limits, including inherited ones, and its usage.", h.tenants.get),
+		newRoute("GET tenants/{name}/settings", Read, "Get a tenant's own settings, in the form that PUT takes.", h.tenants.settings),
+		newRoute("PATCH tenants/{name}", ChangeQueue, "Update some of a tenant's settings. Supports If-Match.", h.tenants.update),
+		newRoute("PUT tenants/{name}", ChangeQueue, "Replace a tenant's limits. Supports If-Match.", h.tenants.set),
 		newRoute("POST tenants/{name}/pause", ChangeQueue, "Pause a tenant.", h.tenants.pause),
 		newRoute("POST tenants/{name}/resume", ChangeQueue, "Resume a paused tenant.", h.tenants.resume),
 

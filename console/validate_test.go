@@ -68,7 +68,7 @@ func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
 			}
 			call, body := exampleRequest(r, run)
 			w.wantInvalid("If-None-Match", call, body, "If-None-Match: *")
-			if !strings.HasPrefix(r.Path, "schedules/{id}") && !strings.HasPrefix(r.Path, "queues/") {
+			if !strings.HasPrefix(r.Path, "schedules/{id}") && !strings.HasPrefix(r.Path, "queues/") && !strings.HasPrefix(r.Path, "tenants/") {
 				w.wantInvalid("If-Match", call, body, `If-Match: "7"`)
 			} else {
 				w.wantProblem(http.StatusPreconditionFailed, call, body, `If-Match: "7"`) // a stale version

@@ -156,7 +156,7 @@ type QueuePart uint8
 // The groups of queue fields that a command can update.
 const (
 	QueueAll     QueuePart = iota
-	QueueConfig            // all settings, such as limits and rates
+	QueueConfig            // all settings; from level 6, CodeConflict unless Declared is 0 or their current [Queue.SettingsHash]
 	QueuePause             // only Paused; CodeNotFound for an unknown queue unless Known is set
 	QueueDeclare           // like QueueConfig, if it differs from the last declaration, which must be Declared if that is set
 	QueueShut              // only Shut, the circuit breaker state

@@ -135,8 +135,8 @@ func (q *Queue) RefundsStart(o Outcome) bool {
 	return o.ReturnsStart() && (!q.StrictRate || !o.abandoned())
 }
 
-// settingsHash returns a nonzero hash of the queue's user settings.
-func (q *Queue) settingsHash() uint64 {
+// SettingsHash returns a nonzero hash of the queue's user settings.
+func (q *Queue) SettingsHash() uint64 {
 	var settings Queue
 	settings.configure(q)
 	data := mustEncode(settings.MarshalMsg(nil))
@@ -145,7 +145,7 @@ func (q *Queue) settingsHash() uint64 {
 
 // FromDeclaration reports whether q has settings, and they are those last declared in code.
 func (q *Queue) FromDeclaration() bool {
-	return q.Declared != 0 && q.Declared == q.settingsHash() && q.Declared != new(Queue).settingsHash()
+	return q.Declared != 0 && q.Declared == q.SettingsHash() && q.Declared != new(Queue).SettingsHash()
 }
 
 // Keyed reports whether the queue has limits or routing by concurrency key.

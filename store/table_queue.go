@@ -201,6 +201,9 @@ func (t *queueTable) put(q *Queue, part QueuePart) Result {
 	rec := current.Queue
 	switch part {
 	case QueueConfig:
+		if q.Declared != 0 && format.ConditionalQueueUpdate.Open(t) && q.Declared != current.SettingsHash() {
+			return Result{Code: CodeConflict}
+		}
 		rec.configure(q)
 		rec.Known = true
 	case QueuePause:
@@ -230,10 +233,10 @@ func (t *queueTable) put(q *Queue, part QueuePart) Result {
 		if q.Declared != 0 && format.ConditionalQueueDeclaration.Open(t) && (current.App != q.App || current.Declared != q.Declared || !current.FromDeclaration()) {
 			return Result{Code: CodeConflict}
 		}
-		if current.Declared != q.settingsHash() {
+		if current.Declared != q.SettingsHash() {
 			rec.configure(q)
 		}
-		rec.App, rec.Gen, rec.Declared, rec.Known = q.App, q.Gen, q.settingsHash(), true
+		rec.App, rec.Gen, rec.Declared, rec.Known = q.App, q.Gen, q.SettingsHash(), true
 	default:
 		rec = *q
 	}

@@ -6,7 +6,7 @@ func (a *app) queuesCommand() *cobra.Command {
 	columns := []string{"name", "paused", "limit", "leased", "waiting", "ready", "retrying", "longest_wait=longest"}
 	settings := details("oldest", "ended", "warnings")
 	return parentCommand("queues", "List, configure and pause queues",
-		a.buildCommand(apiCommand{use: "list", route: "GET queues", short: "List queues with their backlog", renderer: table("queues", columns...)}),
+		a.buildCommand(apiCommand{use: "list", route: "GET queues", short: "List queues with their backlog", hidden: []string{"omit_tenants"}, renderer: table("queues", columns...)}),
 		a.buildCommand(apiCommand{use: "show QUEUE", route: "GET queues/{name}", short: "Show a queue's settings and backlog", renderer: settings}),
 		a.buildCommand(apiCommand{
 			use: "set QUEUE", route: "PATCH queues/{name}", short: "Update the given settings; 0 or {} removes a limit", renderer: settings,
@@ -15,19 +15,5 @@ func (a *app) queuesCommand() *cobra.Command {
 		a.buildCommand(apiCommand{use: "delete QUEUE", route: "DELETE queues/{name}", confirm: "Delete the settings of queue %q, which removes all its limits?"}),
 		a.buildCommand(apiCommand{use: "pause QUEUE", route: "POST queues/{name}/pause", renderer: table("", columns...)}),
 		a.buildCommand(apiCommand{use: "resume QUEUE", route: "POST queues/{name}/resume", renderer: table("", columns...)}),
-	)
-}
-
-func (a *app) tenantsCommand() *cobra.Command {
-	columns := []string{"name", "paused", "like", "weight", "limit", "leased", "waiting"}
-	return parentCommand("tenants", "List, configure and pause tenants",
-		a.buildCommand(apiCommand{use: "list", route: "GET queues", short: "List the tenants that are configured or have unfinished runs", renderer: table("tenants", columns...)}),
-		a.buildCommand(apiCommand{use: "show TENANT", route: "GET tenants/{name}"}),
-		a.buildCommand(apiCommand{
-			use: "set TENANT", route: "PUT tenants/{name}", short: "Replace a tenant's limits; omitted ones are inherited",
-			example: "  escapement tenants set free --max-uses millicpu=500,gpu=0 --max-uses-per-run millicpu=100",
-		}),
-		a.buildCommand(apiCommand{use: "pause TENANT", route: "POST tenants/{name}/pause", renderer: table("", columns...)}),
-		a.buildCommand(apiCommand{use: "resume TENANT", route: "POST tenants/{name}/resume", renderer: table("", columns...)}),
 	)
 }

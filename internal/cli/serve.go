@@ -98,10 +98,15 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	commands, err := a.loadCommands(ctx, svc, cfg, env, log)
+	commands, err := a.loadCommands(ctx, svc, cfg, env, log, requests)
 	if err != nil {
 		return err
 	}
+	commands.OnChange(func(file *commandfile.File) {
+		if cfg.Worker && len(file.Queues)+len(file.Tenants) > 0 {
+			log.Warn("a worker ignores the queues and tenants of its commands file; they apply only if a node's file has them")
+		}
+	})
 
 	catalog := new(taskinfo.Catalog)
 	commands.OnChange(func(file *commandfile.File) { catalog.Set(file.Describe(a.Getenv)) })
@@ -154,12 +159,12 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 
 // loadCommands reads the commands file. With a fallback, it waits for a usable version
 // instead of failing.
-func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger) (*reload.Commands, error) {
+func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger, requests <-chan os.Signal) (*reload.Commands, error) {
 	path := env.Get("COMMANDS")
 	read := func() ([]byte, error) { return readText(path, a.Stdin) }
 	source := reload.Config{
 		Path: path, Fallback: env.Get("COMMANDS_FALLBACK"), StateFile: cfg.StatePath("commands.incomplete"),
-		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log, Supplemental: !svc.isServe(),
+		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log, Supplemental: !svc.isServe(), Requests: requests,
 	}
 
 	var commands *reload.Commands

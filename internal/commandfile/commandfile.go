@@ -19,7 +19,9 @@ import (
 // A File is the content of a commands file.
 type File struct {
 	Variables map[Text]VariableSet `yaml:"variables,omitempty"`
-	Tenants   map[Text]Tenant      `yaml:"tenants,omitempty"`
+	Prune     bool                 `yaml:"prune,omitempty"` // remove the queues and tenants that leave the file
+	Queues    Limits               `yaml:"queues,omitempty"`
+	Tenants   Limits               `yaml:"tenants,omitempty"`
 	Commands  []Command            `yaml:"commands"`
 }
 

@@ -53,5 +53,5 @@ var commandsKey = regexp.MustCompile(`(?m)^(\{\s*)?["']?commands["']?\s*:`)
 // Detect reports whether text is meant as a commands file, even an invalid one.
 func Detect(text []byte) bool {
 	f, err := Parse(text)
-	return err == nil && len(f.Commands) > 0 || commandsKey.Match(text)
+	return err == nil && len(f.Commands)+len(f.Queues)+len(f.Tenants) > 0 || commandsKey.Match(text)
 }

@@ -21,12 +21,12 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// Options returns an option for each of f's tasks and then each tenant, or all errors
+// Options returns an option for each of f's tasks and then each queue and tenant, or all errors
 // together. getenv supplies the secrets. [scheduler.New] makes further checks;
 // see also [File.CheckHost].
 func (f *File) Options(getenv func(string) string) ([]scheduler.Option, error) {
 	var opts []scheduler.Option
-	tenants, errs := f.tenantOptions()
+	limits, errs := f.limitOptions()
 	for i := range f.Commands {
 		c := converter{Command: &f.Commands[i], getenv: getenv}
 		opts = append(opts, c.option())
@@ -34,7 +34,7 @@ func (f *File) Options(getenv func(string) string) ([]scheduler.Option, error) {
 			errs = append(errs, fmt.Errorf("line %d: task %q: %w", c.line, c.Task, err))
 		}
 	}
-	return append(opts, tenants...), errors.Join(errs...)
+	return append(opts, limits...), errors.Join(errs...)
 }
 
 // CheckSecrets returns an error for each required secret that cannot be read now. The

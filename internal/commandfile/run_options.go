@@ -75,6 +75,8 @@ func (c *Command) parseDefaults() error {
 		n := c.Defaults[name].node
 		f, known := runspec.Lookup(name)
 		switch {
+		case n == nil && known:
+			continue // its entries are commented out; parseDocument rejects other nulls
 		case n == nil:
 			return fmt.Errorf("line %d: missing value of %.64q", c.line, name)
 		case !known:

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamlblank"
 	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
@@ -45,7 +47,7 @@ func parseDocument(text []byte) (*yaml.Node, error) {
 	dec := yaml.NewDecoder(bytes.NewReader(text))
 	switch err := dec.Decode(&doc); {
 	case errors.Is(err, io.EOF):
-		return nil, errors.New("the file is empty")
+		return nil, yamlblank.EmptyFileError("commands")
 	case err != nil:
 		return nil, errors.New(textparse.AddYAMLHints(text, strings.TrimPrefix(err.Error(), "yaml: ")))
 	}
@@ -57,8 +59,42 @@ func parseDocument(text []byte) (*yaml.Node, error) {
 	if at, err := limits.Check(&doc); err != nil {
 		return nil, fmt.Errorf("line %d: %w", at.Line, err)
 	}
+	root := doc.Content[0]
+	if err := fillEmptied(root, "", yamlblank.Find(root, text)); err != nil {
+		return nil, err
+	}
 	checker := valueChecker{text: string(text), line: 1, column: 1}
 	return &doc, checker.check(&doc)
+}
+
+// The paths of the lists and mappings that may be empty. Each key follows a line break.
+var (
+	listPath    = regexp.MustCompile(`^\ncommands(\n(args|variables|container\nvolumes|http\nallow))?$`)
+	mappingPath = regexp.MustCompile(`^\n(commands\n(env|secrets|params|requires|uses|meta|http\nheader)|` +
+		`(variables|queues|tenants)(\n.*(\n(env|secrets|calls|(key_)?(rate|breaker)|max_uses(_per_run)?))?)?)$`)
+)
+
+// fillEmptied turns each list or mapping whose entries are commented out into an empty one.
+func fillEmptied(n *yaml.Node, path string, blanks map[*yaml.Node]yamlblank.Reason) error {
+	switch reason := blanks[n]; {
+	case reason == yamlblank.CutOff && slices.Contains([]string{"commands", "queues", "tenants"}, path[1:]):
+		return fmt.Errorf("line %d: %w", n.Line, yamlblank.CutOffError(path[1:]))
+	case reason == yamlblank.Emptied && listPath.MatchString(path):
+		n.Kind, n.Tag = yaml.SequenceNode, "!!seq"
+	case reason == yamlblank.Emptied && mappingPath.MatchString(path):
+		n.Kind, n.Tag = yaml.MappingNode, "!!map"
+	}
+
+	for i, child := range n.Content {
+		childPath := path
+		if n.Kind == yaml.MappingNode && i%2 == 1 {
+			childPath += "\n" + n.Content[i-1].Value
+		}
+		if err := fillEmptied(child, childPath, blanks); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // A valueChecker rejects the values that the decoder would silently drop or change: a

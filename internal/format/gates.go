@@ -64,6 +64,10 @@ const UndecodableKeepsOrder Gate = 3
 // concurrent change. Before, the field was ignored.
 const ConditionalQueueDeclaration Gate = 3
 
+// ConditionalQueueUpdate makes a change of a queue's or tenant's settings that sets Declared
+// apply only if that is their current hash. Before, concurrent edits overwrote each other.
+const ConditionalQueueUpdate Gate = 6
+
 // QueueDeletion adds the command that deletes a queue's settings, and the queue itself if
 // nothing uses it. Before, settings could only be replaced.
 const QueueDeletion Gate = 3

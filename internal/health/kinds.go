@@ -80,10 +80,13 @@ var (
 	CommandsOutdated   = define("file_outdated/commands", Warning, Self, message.CommandsOutdated)
 	SchedulesOutdated  = define("file_outdated/schedules", Warning, Self, message.SchedulesOutdated)
 	ScheduleUndeclared = define("schedule_undeclared", Warning, Schedule, message.ScheduleUndeclared)
+	QueueUndeclared    = define("limits_undeclared/queue", Warning, Cluster, message.QueueUndeclared)
+	TenantUndeclared   = define("limits_undeclared/tenant", Warning, Cluster, message.TenantUndeclared)
 	WorkerWarning      = define("worker_warning", Warning, Peer, message.WorkerWarning)
 
 	MoreUnavailableCommands = define("omitted/command_unavailable", Warning, Self, message.MoreUnavailableCommands)
 	MoreUndeclared          = define("omitted/schedule_undeclared", Warning, Self, message.MoreUndeclared)
+	MoreUndeclaredLimits    = define("omitted/limits_undeclared", Warning, Self, message.MoreUndeclaredLimits)
 	MoreWorkerWarnings      = define("omitted/worker_warning", Warning, Self, message.MoreWorkerWarnings)
 )
 

@@ -116,6 +116,9 @@ const (
 	ScheduleUndeclared      = "schedule %q is not in the schedule files but still runs: add it again, or delete it in the console or with escapement schedules delete"
 	WorkerWarning           = "worker %q reports: %s"
 	MoreUnavailableCommands = "additional commands that cannot run: %d"
+	QueueUndeclared         = "queue %q is not in the commands file but keeps its limits: add it again, set prune: true in that file, or clear them with escapement queues delete"
+	TenantUndeclared        = "tenant %q is not in the commands file but keeps its limits: add it again, set prune: true in that file, or clear them with escapement tenants set"
+	MoreUndeclaredLimits    = "additional queues and tenants that are not in the commands file: %d"
 	MoreUndeclared          = "additional schedules that are not in the files: %d"
 	MoreWorkerWarnings      = "additional workers that report a problem: %d"
 )

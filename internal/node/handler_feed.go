@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,7 +22,8 @@ import (
 
 // A HandlerSet is one version of the handlers of a feed. It is immutable.
 type HandlerSet struct {
-	Registry        // only Handlers, Defaults, HandlerQueues and Tenants are used
+	Registry        // only Handlers, Defaults, HandlerQueues, Queues and Tenants are used
+	Prune    bool   // remove the settings of queues and tenants that no file declares
 	Digest   string // of the file that declares them; empty without one
 	Slots    int    // that they need; a process with fewer grows, but none shrinks
 	Source   any    // the root package's configuration of these handlers
@@ -42,6 +44,9 @@ type HandlerFeed struct {
 	failure   atomic.Pointer[error] // why the cluster does not have the installed set
 	slots     atomic.Int64          // to which the pool has grown; 0 if it has not
 	changed   chan struct{}
+
+	mu        sync.Mutex
+	onConfirm []func()
 }
 
 // NewHandlerFeed returns the feed of a process that starts with the given handlers.
@@ -65,6 +70,25 @@ func (f *HandlerFeed) Publish(set *HandlerSet) {
 func (f *HandlerFeed) Report(problems []health.Problem) {
 	f.problems.Store(&problems)
 	chansync.Notify(f.changed)
+}
+
+// ConfirmFiles tells the readers of the node's other files that an operator has requested
+// a reload, so that the files are complete as they are now.
+func (f *HandlerFeed) ConfirmFiles() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, confirm := range f.onConfirm {
+		confirm()
+	}
+}
+
+// OnFilesConfirmed makes [HandlerFeed.ConfirmFiles] call confirm, if the node has a feed.
+func (n *Node) OnFilesConfirmed(confirm func()) {
+	if f := n.cfg.Feed; f != nil {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.onConfirm = append(f.onConfirm, confirm)
+	}
 }
 
 // Installed returns the set that the process executes.
@@ -148,8 +172,10 @@ type FeedTarget struct {
 	Session func() uint64
 	// Register commits a change to that session.
 	Register func(context.Context, *store.SetDefaults) error
-	// Declare, if set, stores the tenants of a later set. It is called again if it fails.
+	// Declare, if set, stores the queues and tenants of a later set. It is called again if it fails.
 	Declare func(context.Context, *HandlerSet) error
+	// Review, if set, is called periodically with the set that was declared last.
+	Review func(context.Context, *HandlerSet) error
 	// Applied, if set, is called once for each set, after the first attempt to register it.
 	// It is called again if it fails.
 	Applied func(ctx context.Context, set *HandlerSet) error
@@ -196,6 +222,9 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 			if err = t.Declare(ctx, set); err == nil {
 				declared = set
 			}
+		}
+		if err == nil && t.Review != nil {
+			err = t.Review(ctx, set)
 		}
 		if err == nil {
 			err = c.checkDistinct(set)
@@ -276,7 +305,8 @@ func (n *Node) followFeed(ctx context.Context) {
 				workerbridge.SetHandlers(w.pool, w.poolConfig(c).Handlers)
 			}
 		},
-		Declare: n.declareFeedTenants,
+		Declare: n.fileLimits.declare,
+		Review:  n.fileLimits.review,
 		Applied: func(ctx context.Context, set *HandlerSet) error {
 			if set != n.cfg.Feed.initial {
 				n.cfg.Redeclare()
@@ -288,12 +318,6 @@ func (n *Node) followFeed(ctx context.Context) {
 			return err
 		},
 	})
-}
-
-// declareFeedTenants stores the tenants of set under an owner of their own, so that the
-// application does not prune them.
-func (n *Node) declareFeedTenants(ctx context.Context, set *HandlerSet) error {
-	return n.Replica.DeclareQueues(ctx, slices.Collect(maps.Values(set.Tenants)), "commands file", n.cfg.Generation)
 }
 
 // commandsFile is not shared: each node may have commands of its own.
@@ -316,5 +340,5 @@ func (n *Node) describeFeed() (problems []health.Problem) {
 	if newer := n.Files.NewerOn(commandsFile, f.Installed().Digest); newer != "" {
 		problems = append(problems, health.CommandsOutdated.New("commands", newer))
 	}
-	return append(problems, f.describeProblems()...)
+	return slices.Concat(problems, f.describeProblems(), n.fileLimits.problems())
 }

@@ -57,6 +57,7 @@ type Node struct {
 	events       *eventTelemetryReporter
 	diagnostics  *diagnosticsCollector
 	trouble      *troubleMonitor
+	fileLimits   *fileLimits
 	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
@@ -86,6 +87,7 @@ func New(cfg Config) (*Node, error) {
 		Defaults: func(task string) *store.TaskDefaults { return n.cfg.currentDefaults(task) },
 	})
 	n.Replica, n.Files = r, &FileVersions{r}
+	n.fileLimits = &fileLimits{replica: r, log: n.log, generation: n.cfg.Generation}
 	n.backpressure = &backpressureController{replica: r, disk: storageops.DiskMonitor{FixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)

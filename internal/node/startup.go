@@ -241,7 +241,7 @@ func (n *Node) declare(ctx context.Context) error {
 
 func (n *Node) declareOnce(ctx context.Context) error {
 	if n.cfg.Feed != nil {
-		if err := n.declareFeedTenants(ctx, n.cfg.Feed.initial); err != nil {
+		if err := n.fileLimits.declare(ctx, n.cfg.Feed.initial); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@
 package reload
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -29,7 +27,6 @@ import (
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 const (
-	pollInterval      = time.Second // as for schedule files
 	hostCheckInterval = 10 * time.Second
 
 	keyError    = "error"
@@ -54,7 +51,10 @@ type Config struct {
 	// copy if the file is missing, invalid or truncated.
 	Fallback string
 
-	StateFile string // see [settle.Tracker]
+	StateFile string // see [settle.Reader]
+
+	// Requests, if set, confirms a file for which [Load] waits; see [Commands.Watch].
+	Requests <-chan os.Signal
 }
 
 // watchable reports whether the file can be read repeatedly. It need not exist yet.
@@ -74,8 +74,8 @@ type Commands struct {
 	watched bool // unlike a pipe, it can be read again
 
 	// Owned by Watch.
-	initial     snapshot // the file at startup
-	writes      settle.Tracker
+	reader      *settle.Reader
+	handled     int // the revision that was last applied or rejected
 	observers   []func(*commandfile.File)
 	text        []byte           // of file
 	set         *node.HandlerSet // of file
@@ -90,15 +90,13 @@ func Load(ctx context.Context, cfg Config) (*Commands, error) {
 		return nil, &InvalidError{cfg.Fallback, err}
 	}
 
-	c := &Commands{cfg: cfg, watched: cfg.watchable(), writes: settle.Tracker{StateFile: cfg.StateFile}}
-	if cfg.Path != "" {
-		c.initial.text, c.initial.err = c.readInitial(ctx)
-	}
+	read := func(string) ([]byte, error) { return cfg.Read() }
+	c := &Commands{cfg: cfg, watched: cfg.watchable(), reader: &settle.Reader{ReadFile: read, StateFile: cfg.StateFile}}
 
 	var set *node.HandlerSet
-	err := c.initial.err
+	text, err := c.readInitial(ctx)
 	if err == nil {
-		set, err = c.accept(c.initial.text)
+		set, err = c.accept(text)
 	}
 	if err != nil && cfg.HasFallback() && ctx.Err() == nil {
 		set, err = c.acceptFallback(err)
@@ -114,34 +112,39 @@ func Load(ctx context.Context, cfg Config) (*Commands, error) {
 
 // readInitial returns the text of the file once it is completely written.
 func (c *Commands) readInitial(ctx context.Context) ([]byte, error) {
-	if !c.watched {
+	switch {
+	case c.cfg.Path == "":
+		return nil, nil
+	case !c.watched:
 		return c.cfg.Read()
 	}
 
-	var previous snapshot
-	var warned bool
-	for {
-		current := c.read()
-		if current.err != nil {
-			return nil, current.err
-		}
-		if err := c.compareWithFallback(current.text); err != nil {
+	poll := time.NewTicker(settle.PollInterval)
+	defer poll.Stop()
+	reading := c.reader.Read(c.cfg.Path)
+	for warned := false; ; {
+		c.handled = reading.Revision
+		text, err := reading.File(c.cfg.Path)
+		if err := cmp.Or(err, c.compareWithFallback(text)); err != nil {
 			return nil, err
 		}
-		err := c.checkComplete(current)
-		stable := current.equal(previous) || !settle.EndsMidLine(current.text)
-		if err == nil && stable {
-			return current.text, nil
+		if reading.Incomplete == nil && (reading.Settled || !settle.EndsMidLine(text)) {
+			c.reader.Accept(reading)
+			return text, nil
 		}
 
-		if err != nil && !warned {
-			c.cfg.Logger.Warn("waiting for the commands file", keyError, err)
+		if reading.Incomplete != nil && !warned {
+			c.cfg.Logger.Warn("waiting for the commands file", keyError, reading.Incomplete)
 			warned = true
 		}
-		if !clock.Sleep(ctx, pollInterval) {
+		select {
+		case <-ctx.Done():
 			return nil, context.Cause(ctx)
+		case <-c.cfg.Requests:
+			reading = c.reader.Confirm(c.cfg.Path)
+		case <-poll.C:
+			reading = c.reader.Read(c.cfg.Path)
 		}
-		previous = current
 	}
 }
 
@@ -162,92 +165,81 @@ func (c *Commands) OnChange(f func(*commandfile.File)) {
 	f(c.File())
 }
 
-// A snapshot is the result of reading the file.
-type snapshot struct {
-	text []byte
-	err  error
-}
-
-func (s snapshot) equal(other snapshot) bool {
-	return bytes.Equal(s.text, other.text) && fmt.Sprint(s.err) == fmt.Sprint(other.err)
-}
-
-// Watch applies each edit once the file is unchanged for one poll, until ctx is done. A
-// value from requests skips that poll, and makes a node read its schedule files. Either
-// way, a file that may be incomplete has to wait.
+// Watch applies each complete edit until ctx is done. A value from requests confirms the
+// commands file and the node's other files, which then wait only while they are open.
 func (c *Commands) Watch(ctx context.Context, requests <-chan os.Signal) {
-	poll, hostCheck := time.NewTicker(pollInterval), time.NewTicker(hostCheckInterval)
+	poll, hostCheck := time.NewTicker(settle.PollInterval), time.NewTicker(hostCheckInterval)
 	defer poll.Stop()
 	defer hostCheck.Stop()
 
-	handled := c.initial
-	for previous := handled; ; {
+	for {
 		select {
 		case <-ctx.Done():
-			_ = c.checkComplete(c.read()) // records a copy that failed just before a restart
+			if c.watched {
+				c.reader.Read(c.cfg.Path) // records a copy that failed just before a restart
+			}
 			return
 		case <-hostCheck.C:
 			c.report()
 		case <-requests:
-			c.cfg.Logger.Info("reloading the files")
-			handled = c.read()
-			previous = handled
-			c.apply(handled, c.checkComplete(handled))
+			c.reload()
 		case <-poll.C:
-			current := c.read()
-			switch {
-			case !current.equal(previous):
-			case !current.equal(handled):
-				handled = current
-				c.apply(handled, c.checkComplete(handled))
-			case errors.Is(c.rejected, settle.ErrIncomplete):
-				if err := c.checkComplete(handled); err == nil {
-					c.apply(handled, nil)
-				} else {
-					c.rejected = err // the reason may have changed
-				}
-			}
-			previous = current
+			c.poll()
 		}
 	}
 }
 
-func (c *Commands) read() snapshot {
+func (c *Commands) reload() {
+	c.cfg.Logger.Info("reloading the files")
+	c.feed.ConfirmFiles()
+	if c.watched {
+		c.apply(c.reader.Confirm(c.cfg.Path))
+	} else {
+		c.publish(c.accept(c.text))
+	}
+}
+
+func (c *Commands) poll() {
 	if !c.watched {
-		return snapshot{text: c.text}
+		return
 	}
-	text, err := c.cfg.Read()
-	return snapshot{text, err}
+
+	reading := c.reader.Read(c.cfg.Path)
+	waiting := errors.Is(c.rejected, settle.ErrIncomplete)
+	switch {
+	case !reading.Settled:
+	case reading.Revision != c.handled, waiting && reading.Incomplete == nil:
+		c.apply(reading)
+	case waiting:
+		c.rejected = reading.Incomplete // the reason may have changed
+	}
 }
 
-// checkComplete returns a [settle.ErrIncomplete] if s may be only a part of the file.
-func (c *Commands) checkComplete(s snapshot) error {
-	if !c.watched || s.err != nil {
-		return nil //nolint:nilerr // the caller reports an unreadable file
+// apply makes the file of a reading the current version, unless it is invalid or incomplete.
+func (c *Commands) apply(reading *settle.Reading) {
+	c.handled = reading.Revision
+	text, err := reading.File(c.cfg.Path)
+	if err := cmp.Or(err, reading.Incomplete); err != nil {
+		c.publish(nil, err)
+		return
 	}
-	if err := c.writes.Check(map[string][]byte{c.cfg.Path: s.text}); err != nil {
-		return err
-	}
-	if !s.equal(c.read()) {
-		return fmt.Errorf("%s %w: it is still changing", c.cfg.Path, settle.ErrIncomplete)
-	}
-	return nil
-}
 
-// apply makes s the current version, unless it is invalid or incomplete is not nil.
-func (c *Commands) apply(s snapshot, incomplete error) {
-	var set *node.HandlerSet
-	err := cmp.Or(s.err, incomplete)
+	set, err := c.accept(text)
 	if err == nil {
-		set, err = c.accept(s.text)
+		c.reader.Accept(reading)
 	}
+	c.publish(set, err)
+}
+
+// publish feeds set to the process, or reports why the previous one stays.
+func (c *Commands) publish(set *node.HandlerSet, err error) {
 	c.rejected = err
 	if err != nil {
 		set = new(*c.set) // the schedule files are still reloaded
 	}
 
 	switch {
-	case incomplete != nil:
+	case errors.Is(err, settle.ErrIncomplete):
 		c.cfg.Logger.Warn("waiting for the commands file; keeping the previous commands", keyError, err)
 	case err != nil:
 		c.cfg.Logger.Error("commands file rejected; keeping the previous commands", keyPath, c.cfg.Path, keyError, err)
@@ -285,7 +277,6 @@ func (c *Commands) accept(text []byte) (set *node.HandlerSet, err error) {
 	if c.cfg.Slots != nil {
 		set.Slots = c.cfg.Slots(file.Slots())
 	}
-	c.writes.Accept()
 	c.text, c.set = text, set
 	c.saveFallback()
 	c.file.Store(file)
@@ -306,6 +297,7 @@ func Handlers(file *commandfile.File, getenv func(string) string) ([]scheduler.O
 	if err != nil {
 		return nil, nil, errors.New(Reword(err))
 	}
+	set.Prune = file.Prune
 	return opts, set, nil
 }
 

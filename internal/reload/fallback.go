@@ -34,7 +34,7 @@ func (cfg Config) checkFallback() error {
 func (c *Commands) compareWithFallback(text []byte) error {
 	saved, err := os.ReadFile(c.cfg.Fallback)
 	if err == nil && settle.Truncated(saved, text) {
-		return fmt.Errorf("%s %w: add a final newline if it is complete", c.cfg.Path, settle.ErrIncomplete)
+		return fmt.Errorf("%s %w: if it is complete, add a final newline or send SIGHUP", c.cfg.Path, settle.ErrIncomplete)
 	}
 	return nil
 }
@@ -53,7 +53,7 @@ func (c *Commands) acceptFallback(rejected error) (*node.HandlerSet, error) {
 
 	c.cfg.Logger.Error("commands file rejected; starting with its last valid version", keyPath, c.cfg.Path, keyError, rejected)
 	c.rejected = rejected
-	c.writes.SetBaseline(c.cfg.Path, text)
+	c.reader.SetBaseline(c.cfg.Path, text)
 	return set, nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"os"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // A cutOffRecord holds, by digest, when each truncated text was first read. It is saved
@@ -16,26 +18,26 @@ type cutOffRecord map[string]time.Time
 
 func digest(text []byte) string { return fmt.Sprintf("%x", sha256.Sum256(text)) }
 
-// loadCutOff reads the record of the previous process. A corrupt one delays nothing.
-func (t *Tracker) loadCutOff() {
-	if data, err := os.ReadFile(t.StateFile); err == nil {
-		_ = json.Unmarshal(data, &t.cutOff)
+// loadCutOffLocked reads the record of the previous process. A corrupt one delays nothing.
+func (r *Reader) loadCutOffLocked() {
+	if data, err := os.ReadFile(r.StateFile); err == nil {
+		_ = json.Unmarshal(data, &r.cutOff)
 	}
 }
 
-// saveCutOff replaces the record, unless it is unchanged.
-func (t *Tracker) saveCutOff(record cutOffRecord) error {
-	if t.StateFile == "" || maps.Equal(record, t.cutOff) {
+// saveCutOffLocked replaces the record, unless it is unchanged.
+func (r *Reader) saveCutOffLocked(record cutOffRecord) error {
+	if r.StateFile == "" || maps.Equal(record, r.cutOff) {
 		return nil
 	}
-	t.cutOff = record
+	r.cutOff = record
 	if len(record) == 0 {
-		_ = os.Remove(t.StateFile) // its entries expire anyway
+		_ = os.Remove(r.StateFile) // its entries expire anyway
 		return nil
 	}
 
 	data, _ := json.Marshal(record) // encoding cannot fail
-	if err := os.WriteFile(t.StateFile, data, 0o600); err != nil {
+	if err := disk.Replace(r.StateFile, data); err != nil {
 		return fmt.Errorf("a restart will not wait: %w", err)
 	}
 	return nil

@@ -1,7 +1,6 @@
 package site
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -16,15 +15,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/settle"
-	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 const (
 	defaultFile = "default.yaml"
 	maxFileName = 255 // bytes
-
-	// A file must be unchanged for settleTime before it is sent.
-	settleTime = time.Second
 )
 
 // A File is a hub's response to a request for a schedule file. Zero means no file.
@@ -37,43 +32,39 @@ type File struct {
 
 // A fileServer reads the schedule files of sites. It is safe for concurrent use.
 type fileServer struct {
-	dir      string
-	versions sync.Map // cachedVersion by file name, since all sites may poll one file
+	dir   string
+	files sync.Map // *servedFile by name, since all sites may poll one file
 }
 
-type cachedVersion struct {
-	version string
-	read    time.Time
-}
-
-// fetch returns the file of a site that has the given version. A new version takes settleTime.
+// fetch returns the file of a site that has the given version. A new version may take a second.
 func (s *fileServer) fetch(ctx context.Context, site, version string) (File, error) {
 	if s.dir == "" {
 		return File{}, nil
 	}
-	f := File{Name: s.selectFile(site), Version: version}
-	if f.Name == "" {
+	name := s.selectFile(site)
+	if name == "" {
 		_, err := os.Stat(s.dir)
 		return File{}, err
 	}
-	cached, _ := s.versions.Load(f.Name)
-	if c, ok := cached.(cachedVersion); ok && c.version == version && time.Since(c.read) < settleTime {
-		return f, nil
-	}
+	entry, _ := s.files.LoadOrStore(name, newServedFile(filepath.Join(s.dir, name)))
+	served := entry.(*servedFile)
 
-	path := filepath.Join(s.dir, f.Name)
-	data, err := schedfile.Read(path, schedfile.MaxBytes)
-	if err != nil {
-		return File{}, err
+	f, settled, err := served.read(version)
+	if !settled && clock.Sleep(ctx, settle.PollInterval) {
+		f, settled, err = served.read(version)
 	}
-	f.Version = fmt.Sprintf("%.8x", sha256.Sum256(data))
-	s.versions.Store(f.Name, cachedVersion{f.Version, time.Now()})
-	if f.Version == version {
-		return f, nil
+	if !settled {
+		return File{}, fmt.Errorf("%s %w: it is still changing", served.path, settle.ErrIncomplete)
 	}
+	return f, err
+}
 
-	f.Data = data
-	return f, checkComplete(ctx, path, data)
+// confirm declares that the files are complete; see [settle.Reader.Confirm].
+func (s *fileServer) confirm() {
+	for _, entry := range s.files.Range {
+		served := entry.(*servedFile)
+		served.reader.Confirm(served.path)
+	}
 }
 
 // selectFile returns the name of a site's file, or "". An unreadable file or a dangling
@@ -90,23 +81,49 @@ func (s *fileServer) selectFile(site string) string {
 	return ""
 }
 
-// checkComplete returns an error if data may be only a part of the file at path. It uses
-// no earlier version, which a restarted hub would lack.
-func checkComplete(ctx context.Context, path string, data []byte) error {
-	text, _ := textparse.UTF8(data) // the site reports an invalid encoding
-	if settle.EndsMidLine(text) {
-		return fmt.Errorf("%s %w: it must end with a newline", path, settle.ErrIncomplete)
-	}
-	if !clock.Sleep(ctx, settleTime) {
-		return ctx.Err()
-	}
-	if err := new(settle.Tracker).Check(map[string][]byte{path: data}); err != nil {
-		return err
+// A servedFile is a file that sites have requested.
+type servedFile struct {
+	path   string
+	reader settle.Reader
+
+	mu      sync.Mutex
+	version string // last served
+	readAt  time.Time
+}
+
+func newServedFile(path string) *servedFile {
+	s := &servedFile{path: path, reader: settle.Reader{ReadFile: schedfile.ReadFile}}
+	s.reader.Accept(s.reader.Read()) // sites may be running, so the file counts as added rather than read at startup
+	return s
+}
+
+// read returns the response to a site that has the given version, if the file has settled.
+func (s *servedFile) read(version string) (f File, settled bool, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f = File{Name: filepath.Base(s.path), Version: version}
+	if version == s.version && time.Since(s.readAt) < settle.PollInterval {
+		return f, true, nil
 	}
 
-	again, err := schedfile.Read(path, schedfile.MaxBytes)
-	if err == nil && !bytes.Equal(again, data) {
-		return fmt.Errorf("%s %w: it is still changing", path, settle.ErrIncomplete)
+	reading := s.reader.Read(s.path)
+	data, err := reading.File(s.path)
+	if err != nil {
+		return File{}, reading.Settled, err
 	}
-	return err
+	f.Version = fmt.Sprintf("%.8x", sha256.Sum256(data))
+	if f.Version != version {
+		if !reading.Settled || reading.Incomplete != nil {
+			return File{}, reading.Settled, reading.Incomplete
+		}
+		f.Data = data
+	}
+
+	if f.Version != s.version {
+		if _, err := schedfile.Parse(f.Name, data); err == nil { // the site reports an invalid file
+			s.reader.Accept(reading)
+		}
+	}
+	s.version, s.readAt = f.Version, time.Now()
+	return f, true, nil
 }

@@ -62,7 +62,9 @@ func NewHub(n *node.Node, schedules string) *Hub {
 	if n.Site() != "" {
 		n.Logger().Error("cannot accept sites", keyError, errBothRoles)
 	}
-	return &Hub{node: n, files: &fileServer{dir: schedules}}
+	files := &fileServer{dir: schedules}
+	n.OnFilesConfirmed(files.confirm)
+	return &Hub{node: n, files: files}
 }
 
 // Open opens or updates a site's session and returns its ID. Errors include a [Refusal].

@@ -297,6 +297,11 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 	if s.AtLevel(store.Level3) && g.oneIn(8) {
 		return store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: q.Name}, QueuePart: store.QueueDelete}
 	}
+	if format.ConditionalQueueUpdate.Open(s) && g.oneIn(8) {
+		current := s.Queue(q.Name)
+		q.Declared = pickOf(g.rng, current.SettingsHash(), 1)
+		return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueConfig}
+	}
 	return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueuePart(g.rng.IntN(5))}
 }
 

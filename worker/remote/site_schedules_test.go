@@ -196,6 +196,20 @@ func TestLongSiteSchedules_BadFileDeletesNothing(t *testing.T) {
 	})
 }
 
+func TestLongSiteSchedules_RenamedFileNeedsNoNewline(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		site := f.startSite("berlin", f.TempDir())
+		for _, id := range []string{"abc", "ab"} {
+			f.write("new", "schedules:\n  - task: job\n    every: 24h\n    id: "+id)
+			apitest.NoError(f.T, os.Rename(filepath.Join(f.dir, "new"), filepath.Join(f.dir, "berlin.yaml")))
+			f.wantSchedules(site, id)
+		}
+		f.write("berlin.yaml", "schedules:\n#  - task: job\n")
+		f.wantSchedules(site)
+	})
+}
+
 func TestSiteSchedules_WaitsForWriter(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux can detect a writer")

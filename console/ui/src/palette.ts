@@ -40,7 +40,7 @@ function Palette({ close }: { close: () => void }) {
   const keyed = useRunsByKey(query.value.trim());
   const list = useRef<HTMLUListElement>(null);
   const schedules = useSchedules(query.value);
-  const queues = useData<{ queues: Queue[] }>('queues', '').value?.queues ?? [];
+  const queues = useData<{ queues: Queue[] }>('queues?omit_tenants=true', '').value?.queues ?? [];
   const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
 
   const q = query.value.trim().toLowerCase();

@@ -1141,6 +1141,24 @@ export type TenantBounds = {
   weight?: number;
 };
 
+export type TenantLimitsPatch = {
+  calls?: Record<string, unknown>;
+  like?: string;
+  limit?: number;
+  max_schedules?: number;
+  max_uses?: Record<string, number>;
+  max_uses_per_run?: Record<string, number>;
+  max_waiting?: number;
+  rate?: Record<string, unknown>;
+  weight?: number;
+};
+
+export type TenantPage = {
+  next?: string;
+  tenants: Array<TenantStats>;
+  total: number;
+};
+
 export type TenantStats = {
   calls?: Rate;
   leased: number;

@@ -3,8 +3,10 @@ package replica
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
+	"log/slog"
 	"slices"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -17,12 +19,29 @@ func QueueExists(q *store.QueueStats) bool {
 	return q.Queue != store.NewQueue(q.Name) || q.Waiting+q.Leased > 0 || q.Left > 0 || q.Name == store.Locks
 }
 
-// HasQueue reports whether the named queue exists; see [QueueExists].
-func (r *Replica) HasQueue(name string) bool {
+// TenantExists reports whether a tenant is configured or has unfinished runs. The default
+// tenant must be configured.
+func TenantExists(t *store.QueueStats) bool {
+	return t.Known || t.Waiting+t.Leased > 0 && t.Name != store.TenantQueue("")
+}
+
+// DescribeQueue returns "queue" or "tenant", and the name.
+func DescribeQueue(q *store.Queue) (kind, name string) {
+	if tenant, ok := q.OfTenant(); ok {
+		return "tenant", tenant
+	}
+	return "queue", q.Name
+}
+
+// Queue returns the own settings and the run counts of a queue or a [store.TenantQueue].
+func (r *Replica) Queue(name string) *store.QueueStats {
 	var q store.QueueStats
 	r.View(func(st *store.State) { q = st.Queue(name) })
-	return QueueExists(&q)
+	return &q
 }
+
+// HasQueue reports whether the named queue exists; see [QueueExists].
+func (r *Replica) HasQueue(name string) bool { return QueueExists(r.Queue(name)) }
 
 // QueueNames yields the queues that exist, in no order.
 func (r *Replica) QueueNames() iter.Seq[string] {
@@ -48,6 +67,77 @@ func (r *Replica) DeclareQueues(ctx context.Context, all []store.Queue, app stri
 			return fmt.Errorf("tenant %q: %w", tenant, err)
 		} else if err != nil {
 			return fmt.Errorf("queue %q: %w", q.Name, err)
+		}
+	}
+	return nil
+}
+
+// UpdateQueue replaces the settings of a queue or tenant with the result of change by
+// compare-and-swap, so it may call change repeatedly.
+func (r *Replica) UpdateQueue(ctx context.Context, name string, change func(old *store.Queue) (store.Queue, error)) error {
+	for {
+		if err := r.AwaitAllWrites(ctx); err != nil {
+			return err
+		}
+		old := &r.Queue(name).Queue
+		next, err := change(old)
+		if err != nil {
+			return err
+		}
+
+		next.Declared = old.SettingsHash()
+		if err := r.PutQueue(ctx, next, store.QueueConfig); !errors.Is(err, store.ErrConflict) {
+			return err
+		}
+	}
+}
+
+// StoredQueues returns the settings of all queues, and of the tenants that were declared
+// or inherit from another, sorted by name.
+func (r *Replica) StoredQueues() (all []store.Queue) {
+	for q := range cluster.Walk(r.raft, (*store.State).AllQueues) {
+		all = append(all, q.Queue)
+	}
+	for q := range cluster.Walk(r.raft, (*store.State).AllTenants) {
+		if q.Declared != 0 || q.Like != "" { // there may be very many others
+			all = append(all, q.Queue)
+		}
+	}
+	slices.SortFunc(all, func(a, b store.Queue) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// PrunableQueues returns those of [Replica.StoredQueues] that are unwanted and may be
+// removed. A tenant stays while a remaining tenant inherits from it.
+func PrunableQueues(stored []store.Queue, unwanted func(*store.Queue) bool) (list []store.Queue) {
+	inherited := make(map[string]bool)
+	for i, q := range stored {
+		if unwanted(&stored[i]) {
+			list = append(list, q)
+		} else if q.Like != "" {
+			inherited[store.TenantQueue(q.Like)] = true
+		}
+	}
+	return slices.DeleteFunc(list, func(q store.Queue) bool { return inherited[q.Name] })
+}
+
+const (
+	keyKind = "kind" // "queue" or "tenant"
+	keyName = "name"
+)
+
+// PruneQueues removes declared settings for a release of their application, unless they
+// have changed since they were read.
+func (r *Replica) PruneQueues(ctx context.Context, list []store.Queue, generation uint64, log *slog.Logger) error {
+	for _, q := range list {
+		// Declaring empty settings keeps an older release from restoring the old ones.
+		empty := store.Queue{Name: q.Name, App: q.App, Gen: generation, Declared: q.Declared}
+		kind, name := DescribeQueue(&q)
+		switch err := r.PutQueue(ctx, empty, store.QueueDeclare); {
+		case err == nil:
+			log.Info("settings removed because they are no longer declared", keyKind, kind, keyName, name)
+		case !errors.Is(err, store.ErrConflict):
+			return fmt.Errorf("remove the settings of %s %q: %w", kind, name, err)
 		}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/settle"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -26,9 +27,8 @@ type DeclaredSchedules struct {
 	Definitions []*ScheduleDefinition
 	Warnings    []schedfile.Warning
 
-	contents     map[string][]byte // of the files, by path
-	digest       string            // of the files' contents and generation
-	keepsRemoved bool              // a file has "prune: false"
+	digest       string // of the files' contents and generation
+	keepsRemoved bool   // a file has "prune: false"
 
 	// Set only for authoritative files; see [Reconciler.deletes].
 	status   *node.FileStatus
@@ -47,28 +47,31 @@ func (c *Config) InCode() *DeclaredSchedules {
 // [ScheduleFileSource]. It does not consult the stored schedules. The error lists
 // every problem found, with its position in the file.
 func (c *Config) ReadFiles(path string, sources ...*cachedScheduleFile) (*DeclaredSchedules, error) {
+	return c.parseFiles(listFiles(path), schedfile.ReadFile, sources)
+}
+
+// parseFiles is like [Config.ReadFiles], but takes the contents of files from read.
+func (c *Config) parseFiles(files fileList, read func(name string) ([]byte, error), sources []*cachedScheduleFile) (*DeclaredSchedules, error) {
 	r := &declaredSchedulesBuilder{
-		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation, contents: make(map[string][]byte)},
+		cfg: c, set: &DeclaredSchedules{Owner: c.App, Generation: c.Generation},
 		positions: make(map[string]schedfile.Pos), ics: make(map[string]icsImportResult),
 	}
-	names, misnamed := scheduleFiles(path)
-	for _, name := range misnamed {
+	for _, name := range files.misnamed {
 		r.set.Warnings = append(r.set.Warnings, schedfile.Warning{
 			Pos: schedfile.Pos{File: name, Line: 1, Column: 1}, Text: "the file is ignored: change its extension to lowercase",
 		})
 	}
-	if path != "" && len(names) == 0 { // the volume may not be mounted or populated yet
-		r.errs = append(r.errs, fmt.Errorf("directory %s has no schedule files (*.yaml, *.yml, *.json): %w", path, store.ErrInvalid))
+	if files.path != "" && len(files.names) == 0 { // the volume may not be mounted or populated yet
+		r.errs = append(r.errs, fmt.Errorf("directory %s has no schedule files (*.yaml, *.yml, *.json): %w", files.path, store.ErrInvalid))
 	}
 	digest := sha256.New()
-	for _, name := range names {
-		data, err := schedfile.Read(name, schedfile.MaxBytes)
+	for _, name := range files.names {
+		data, err := read(name)
 		if err != nil {
 			r.errs = append(r.errs, err)
 			continue
 		}
 		digest.Write(data)
-		r.set.contents[name] = data
 		f, err := schedfile.Parse(name, data)
 		r.add(f, err, r.resolveICS)
 	}
@@ -177,25 +180,32 @@ func (b *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, 
 		dir := filepath.Dir(x.Pos.File)
 		path := filepath.Join(dir, x.ICS)
 		b.set.icsPaths = append(b.set.icsPaths, path)
-		b.icsFingerprint.WriteString(fileFingerprint(path))
+		b.icsFingerprint.WriteString(settle.Stamp(path))
 		result.file, result.err = readICS(dir, x)
 		b.ics[key] = result
 	}
 	return result.file, result.err
 }
 
-// scheduleFiles lists the schedule files in a directory in sorted order, or returns
-// path itself if it is not a readable directory. misnamed lists the files that are
-// skipped only because their extension is not lowercase.
-func scheduleFiles(path string) (names, misnamed []string) {
+// A fileList names the schedule files at a path.
+type fileList struct {
+	path     string
+	names    []string // sorted
+	misnamed []string // skipped only because their extension is not lowercase
+}
+
+// listFiles lists the schedule files in a directory, or path itself if it is not a
+// readable directory.
+func listFiles(path string) fileList {
 	if path == "" {
-		return nil, nil
+		return fileList{}
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return []string{path}, nil
+		return fileList{path: path, names: []string{path}}
 	}
 
+	var names, misnamed []string
 	extensions := []string{".yaml", ".yml", ".json"}
 	for _, e := range entries {
 		switch name, ext := e.Name(), filepath.Ext(e.Name()); {
@@ -207,32 +217,20 @@ func scheduleFiles(path string) (names, misnamed []string) {
 			misnamed = append(misnamed, filepath.Join(path, name))
 		}
 	}
-	return names, misnamed
+	return fileList{path, names, misnamed}
 }
 
-// fingerprint returns a string for detecting edits. It covers the schedule files at
-// path, those fetched from sources, and the iCalendar files in icsPaths.
-func fingerprint(path string, sources []*cachedScheduleFile, icsPaths []string) string {
+// fingerprint returns a string for detecting edits of the files without reading them.
+func (l fileList) fingerprint() string { return fingerprint(nil, slices.Concat(l.names, l.misnamed)) }
+
+// fingerprint returns a string that changes with what sources return and with the files at paths.
+func fingerprint(sources []*cachedScheduleFile, paths []string) string {
 	var b strings.Builder
 	for _, source := range sources {
 		fmt.Fprintln(&b, source.changes)
 	}
-	names, misnamed := scheduleFiles(path)
-	for _, name := range slices.Concat(names, misnamed, icsPaths) {
-		b.WriteString(fileFingerprint(name))
+	for _, path := range paths {
+		b.WriteString(settle.Stamp(path))
 	}
 	return b.String()
-}
-
-// fileFingerprint identifies a file's version without reading it. It includes the
-// symlink target, which can change while the size and modification time do not.
-func fileFingerprint(name string) string {
-	target, err := filepath.EvalSymlinks(name)
-	if err == nil {
-		var info os.FileInfo
-		if info, err = os.Stat(target); err == nil {
-			return fmt.Sprintln(name, target, info.Size(), info.ModTime().UnixNano())
-		}
-	}
-	return fmt.Sprintln(name, err)
 }

@@ -18,7 +18,7 @@ const ruleLimits = "limits"
 func (r *Reconciler) lintQueues(proposed *Config, started bool) (found []forecast.LintFinding) {
 	queues := make(map[string]store.Queue)
 	if started {
-		for _, q := range r.storedQueues() {
+		for _, q := range r.node.Replica.StoredQueues() {
 			queues[q.Name] = q
 		}
 	}

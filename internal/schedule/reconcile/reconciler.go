@@ -34,6 +34,8 @@ type Reconciler struct {
 	node *node.Node
 	log  *slog.Logger
 
+	reader *settle.Reader // of the schedule files
+
 	filesErr      atomic.Pointer[error]               // why the files were rejected
 	fileWarnings  atomic.Pointer[[]schedfile.Warning] // of the files that were last applied
 	filesDeferred atomic.Pointer[error]               // why declarations in files are deferred
@@ -52,7 +54,6 @@ type Reconciler struct {
 
 	// Owned by Start, and then by watchFiles.
 	sources      []*cachedScheduleFile
-	writes       settle.Tracker
 	polledAt     time.Time                                // when the sources were last polled
 	icsPaths     []string                                 // referenced iCalendar files
 	fingerprints map[string]scheduleDefinitionFingerprint // last declared from files, by schedule ID
@@ -65,7 +66,7 @@ type Reconciler struct {
 // New returns a Reconciler for the schedules and calendars declared in cfg.
 func New(cfg *Config, n *node.Node) *Reconciler {
 	cfg.registered = n.Replica.TaskDefaults
-	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources)}
+	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources), reader: &settle.Reader{ReadFile: schedfile.ReadFile}}
 }
 
 const (
@@ -97,7 +98,7 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	} else {
 		r.node.Telemetry().ObserveScheduleFiles(func() bool { return r.filesErr.Load() != nil })
 		r.pollSources(ctx)
-		applied := r.applyFiles(ctx, "")
+		applied := r.applyInitialFiles(ctx)
 		if cause := r.filesErr.Load(); cause != nil && r.cfg.StrictFiles {
 			return fmt.Errorf("schedule files rejected: %w", *cause)
 		}

@@ -16,11 +16,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// filePollInterval is how often schedule files are checked. Polling is cheap and,
-// unlike file notifications, works on network and overlay mounts. Notifications
-// would be no faster, since a file must be stable for this long before it is read.
-const filePollInterval = time.Second
-
 // Under testing/synctest, schedule files are polled less often after idlePolls checks
 // without a change. Otherwise each simulated day would cost 86,400 polls.
 const (
@@ -28,12 +23,25 @@ const (
 	idlePollInterval = time.Minute
 )
 
+// applyInitialFiles is like [Reconciler.applyFiles] at startup.
+func (r *Reconciler) applyInitialFiles(ctx context.Context) (handled string) {
+	files := listFiles(r.cfg.File)
+	version := files.fingerprint()
+	reading := r.reader.Read(files.names...)
+	if !r.cfg.Authoritative {
+		reading.Incomplete = nil // an application expects its schedules after Start, and may be the writer itself
+	}
+	return r.applyFiles(ctx, files, version, reading)
+}
+
 // watchFiles polls the schedule files and applies any changes until ctx is done.
 // applied is the [fingerprint] that the files had when they were last loaded.
 func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
-	previous, idle := applied, 0
+	r.node.OnFilesConfirmed(func() { r.reader.Confirm(listFiles(r.cfg.File).names...) })
+
+	previousInputs, idle := fingerprint(r.sources, r.icsPaths), 0
 	lastRetry, retryDelay := time.Now(), minRetryDelay // for deferred definitions
-	ticker := time.NewTicker(filePollInterval)
+	ticker := time.NewTicker(settle.PollInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -48,19 +56,26 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 		if r.reload.Swap(false) || r.taskArrived() {
 			applied = ""
 		}
-		current := fingerprint(r.cfg.File, r.sources, r.icsPaths)
-		if idle++; current != previous || current != applied || len(r.deferred) > 0 {
+		files := listFiles(r.cfg.File)
+		version, inputs := files.fingerprint(), fingerprint(r.sources, r.icsPaths)
+		changed := version+inputs != applied
+		idle++
+		if changed || len(r.deferred) > 0 {
 			idle = 0
-			ticker.Reset(filePollInterval)
+			ticker.Reset(settle.PollInterval)
 		} else if idle == idlePolls && clock.Virtual() {
 			ticker.Reset(idlePollInterval)
 		}
-		if current == previous && current != applied { // changed, and stable since the last poll
-			applied = r.applyFiles(ctx, current)
-			lastRetry, retryDelay = time.Now(), minRetryDelay
-			current = fingerprint(r.cfg.File, r.sources, r.icsPaths) // the referenced files may have changed
+
+		if changed {
+			reading := r.reader.Read(files.names...)
+			if reading.Settled && inputs == previousInputs {
+				applied = r.applyFiles(ctx, files, version, reading)
+				lastRetry, retryDelay = time.Now(), minRetryDelay
+				inputs = fingerprint(r.sources, r.icsPaths) // the files may refer to other calendars now
+			}
 		}
-		previous = current
+		previousInputs = inputs
 		r.cancelStranded(ctx)
 
 		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay {
@@ -82,13 +97,13 @@ func (r *Reconciler) pollSources(ctx context.Context) {
 	}
 }
 
-// applyFiles applies the schedule files and returns their fingerprint. It returns
-// "" after a failure that should be retried even if the files do not change. stable
-// is the fingerprint of the last two polls, or "" at startup.
-func (r *Reconciler) applyFiles(ctx context.Context, stable string) (handled string) {
+// applyFiles applies a reading of files, whose fingerprint was version before it. It returns
+// the fingerprint of all that it used, or "" after a failure that should be retried even if
+// nothing changes.
+func (r *Reconciler) applyFiles(ctx context.Context, files fileList, version string, reading *settle.Reading) (handled string) {
 	r.deferred, r.awaiting = nil, make(map[string]*ScheduleDefinition)
-	handled = fingerprint(r.cfg.File, r.sources, nil)
-	set, err := r.readFiles(ctx, stable)
+	handled = version + fingerprint(r.sources, nil)
+	set, err := r.checkFiles(ctx, files, reading)
 	r.icsPaths, handled = set.icsPaths, handled+set.icsFingerprint
 	if err != nil {
 		r.rejectFiles(err)
@@ -172,31 +187,19 @@ func (r *Reconciler) rejectFiles(err error) {
 	}
 }
 
-// readFiles parses the schedule files and validates them against the stored state
+// checkFiles parses the schedule files and validates them against the stored state
 // up front, so that invalid files change nothing. It joins all errors.
-func (r *Reconciler) readFiles(ctx context.Context, stable string) (*DeclaredSchedules, error) {
-	set, err := r.cfg.ReadFiles(r.cfg.File, r.sources...)
-	if err != nil {
-		r.writes.EndStartup()
-	} else if err := r.checkComplete(set, stable); err != nil {
-		return set, err
+func (r *Reconciler) checkFiles(ctx context.Context, files fileList, reading *settle.Reading) (*DeclaredSchedules, error) {
+	set, err := r.cfg.parseFiles(files, reading.File, r.sources)
+	switch {
+	case err != nil:
+		r.reader.EndStartup()
+	case reading.Incomplete != nil:
+		return set, reading.Incomplete
+	default:
+		r.reader.Accept(reading)
 	}
 	return set, schedfile.Join(append([]error{err}, r.validate(ctx, set.Definitions)...)...)
-}
-
-// checkComplete returns a [settle.ErrIncomplete] if set may come from only a part of a file.
-func (r *Reconciler) checkComplete(set *DeclaredSchedules, stable string) error {
-	err := r.writes.Check(set.contents)
-	switch starting := stable == ""; {
-	case starting && !r.cfg.Authoritative:
-		// An application expects its schedules after Start, and may be the writer itself.
-	case err != nil:
-		return err
-	case !starting && stable != fingerprint(r.cfg.File, r.sources, r.icsPaths):
-		return fmt.Errorf("%s %w: it is still changing", r.cfg.File, settle.ErrIncomplete)
-	}
-	r.writes.Accept()
-	return nil
 }
 
 // validate returns the reasons for which storing defs would fail.

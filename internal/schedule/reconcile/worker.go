@@ -55,9 +55,8 @@ func (c *Config) ForWorker() (*WorkerDeclarations, error) {
 	if _, err := c.ReadFiles(c.File); err != nil {
 		return nil, err
 	}
-	names, _ := scheduleFiles(c.File)
-	for _, name := range names {
-		data, err := schedfile.Read(name, schedfile.MaxBytes)
+	for _, name := range listFiles(c.File).names {
+		data, err := schedfile.ReadFile(name)
 		if err != nil {
 			return nil, err
 		}

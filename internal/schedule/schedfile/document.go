@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamlblank"
 	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
@@ -83,7 +84,7 @@ func (p *parser) parseYAML(text []byte) (*yaml.Node, error) {
 	var doc, extra yaml.Node
 	switch err := dec.Decode(&doc); {
 	case errors.Is(err, io.EOF):
-		return nil, p.errorAfter(nil, errors.New("the file is empty"))
+		return nil, p.errorAfter(nil, yamlblank.EmptyFileError("schedules"))
 	case err != nil:
 		return nil, p.yamlSyntaxError(text, err)
 	}
@@ -103,6 +104,7 @@ func (p *parser) parseYAML(text []byte) (*yaml.Node, error) {
 		return nil, p.errs[0]
 	}
 	p.warnAboutTags(&doc)
+	p.blanks = yamlblank.Find(doc.Content[0], text)
 	return doc.Content[0], nil
 }
 

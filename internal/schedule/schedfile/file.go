@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamlblank"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
@@ -22,6 +23,9 @@ const MaxBytes = 4 << 20
 // Read reads up to limit+1 bytes of a regular file, so that the caller can detect
 // an oversized one.
 func Read(name string, limit int64) ([]byte, error) { return readRegularFile(os.OpenFile, name, limit) }
+
+// ReadFile reads a schedule file for [Parse].
+func ReadFile(name string) ([]byte, error) { return Read(name, MaxBytes) }
 
 // ReadWithin is like Read, but rejects paths and symlinks that escape dir.
 func ReadWithin(dir, name string, limit int64) ([]byte, error) {
@@ -131,6 +135,10 @@ func Parse(name string, data []byte) (*File, error) {
 	// A null list is an error, because with prune it would delete every schedule.
 	parsers["schedules"] = func(n *yaml.Node) {
 		f.HasList = true
+		if p.blanks[n] == yamlblank.CutOff {
+			p.fail(n, yamlblank.CutOffError("schedules"))
+			return
+		}
 		for item := range p.items(n) {
 			first := len(p.warnings)
 			s := p.parseSchedule(item, "id", "task")
@@ -154,6 +162,7 @@ type parser struct {
 	field    string // current top-level field of a schedule
 	errs     []error
 	warnings []Warning
+	blanks   map[*yaml.Node]yamlblank.Reason
 
 	isJSON          bool
 	verbatimNumbers bool // do not normalize the numbers in payloads
@@ -246,7 +255,7 @@ func (p *parser) parseExclusion(n *yaml.Node) Exclusion {
 
 func (p *parser) items(n *yaml.Node) iter.Seq[*yaml.Node] {
 	return func(yield func(*yaml.Node) bool) {
-		if n = resolveAlias(n); n.Kind != yaml.SequenceNode {
+		if n = resolveAlias(n); n.Kind != yaml.SequenceNode && p.blanks[n] != yamlblank.Emptied {
 			p.fail(n, errors.New("value must be a list"))
 			return
 		}

@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamlblank"
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
@@ -18,7 +19,7 @@ type yamlMappingEntry struct{ key, value *yaml.Node }
 // mapping's own keys override merged ones, and earlier merges override later ones.
 // duplicate is called for each repeated key.
 func (p *parser) mappingEntries(n *yaml.Node, duplicate func(key *yaml.Node)) []yamlMappingEntry {
-	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
+	if n = resolveAlias(n); n.Kind != yaml.MappingNode && p.blanks[n] != yamlblank.Emptied {
 		p.fail(n, errors.New("value must be a mapping"))
 		return nil
 	}

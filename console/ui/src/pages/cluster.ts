@@ -16,7 +16,7 @@ import { siteSummary } from './site';
 
 // Cluster answers whether a node may be lost: who leads, who hears whom, and whose clock is off.
 export function Cluster() {
-  const data = useData<Answer>('nodes', 'health', 3000);
+  const data = useData<Answer>('nodes?omit_tenants=true', 'health', 3000);
   const c = data.value;
   if (!c) return waiting(data);
   const { health, stats } = c;

@@ -1,60 +1,33 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import { pauseQueue, pauseTenant } from '../actions';
+import { pauseQueue } from '../actions';
 import { call } from '../api';
 import { dialog, dialogBody, dialogFoot, toast } from '../floats';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
-import { type Data, useData } from '../live';
+import { useData } from '../live';
 import { spark } from '../marks';
-import { button, empty, failed, input, note, pageHead, pending, snippet, waiting } from '../parts';
+import { button, empty, failed, input, note, pageHead, snippet, waiting } from '../parts';
 import { mount, to } from '../router';
 import { gateWord } from '../reasons';
 import { can } from '../session';
 import { goDuration, span } from '../time';
-import type { Count, Queue, Rate, Tally, TenantStats as Tenant } from '../types';
-import { type Key, num, percent, t, tn, tx } from '../words';
+import type { Queue } from '../types';
+import { type Key, num, t, tn, tx } from '../words';
 import { goRate, useQueueControls } from './queuecontrols';
+import { bounds, pauser } from './queueparts';
+import { Tenants } from './tenants';
 
 const ready = (q: Queue) => q.ready ?? 0;
 const waits = (q: Queue) => ready(q) + (q.retrying ?? 0) + (q.later ?? 0);
 const stands = (q: Queue) => !!(q.paused || q.closed);
 const full = (q: Queue) => !!q.limit && q.leased >= q.limit;
 
-// bounds says what else than the limit bounds a queue or a tenant.
-function bounds(q: Partial<Queue>): string {
-  const rate = (r: Rate) => ({ n: num(r.n ?? 0), d: span(goDuration(r.per)) });
-  return [
-    q.rate && t('rate limit {n} per {d}', rate(q.rate)),
-    q.key_limit && t('concurrency {n} per key', { n: num(q.key_limit) }),
-    q.key_rate && t('key rate limit {n} per {d}', rate(q.key_rate)),
-    q.strict_rate && t('strict rate'),
-    q.ordered && t('ordered by key'),
-    q.max_active && t('{n} of {m} active', { n: num(q.active ?? 0), m: num(q.max_active) }),
-    q.key_max_active && t('max {n} active per key', { n: num(q.key_max_active) }),
-    q.key_breaker && t('circuit breaker per key'),
-    q.max_waiting && t('max {n} waiting', { n: num(q.max_waiting) }),
-  ]
-    .filter(Boolean)
-    .join(' · ');
-}
-
-// resourceUsage describes the resources that a tenant holds, and its quotas on them.
-function resourceUsage(tenant: Tenant): string {
-  const used = new Map(Object.entries(tenant.uses ?? {}));
-  const totals = new Map(Object.entries(tenant.max_uses ?? {}));
-  return [
-    ...[...totals].map(([resource, max]) => t('{n} of {m} {resource} in use', { n: num(used.get(resource) ?? 0), m: num(max), resource })),
-    ...[...used].filter(([resource]) => !totals.has(resource)).map(([resource, n]) => t('{n} {resource} in use', { n: num(n), resource })),
-    ...Object.entries(tenant.max_uses_per_run ?? {}).map(([resource, max]) => t('max {n} {resource} per run', { n: num(max), resource })),
-  ].join(' · ');
-}
-
-const many = 20; // queues and tenants that are shown at once
+const many = 20; // queues that are shown at once
 
 // Queues answers why runs wait: of each queue by what holds them.
 export function Queues() {
-  const data = useData<{ queues: Queue[]; tenants?: Tenant[] }>('queues', 'queues', 3000);
+  const data = useData<{ queues: Queue[] }>('queues?omit_tenants=true', 'queues', 3000);
   const all = useSignal(false);
   if (!data.value) return waiting(data);
   const list = data.value.queues;
@@ -67,6 +40,7 @@ export function Queues() {
         'scheduler.WithQueue("payments", scheduler.Queue{Limit: 20})',
         'PATCH api/v1/queues/payments\n\n{"limit": 20}',
       ),
+      h(Tenants, { running: 0 }),
     ];
 
   // Those in which something is wrong come first; else the order stays, so that rows do not jump.
@@ -98,7 +72,7 @@ export function Queues() {
       h('span.grow'),
       !all.value && sorted.length > many && button(t('Show {n} more', { n: sorted.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
     ),
-    h(Tenants, { set: data.value.tenants, reload: data.reload }),
+    h(Tenants, { running: list.reduce((n, q) => n + q.leased, 0) }),
   );
 }
 
@@ -167,12 +141,6 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
     ended && h('td.hide-s', q.ended && h('div.row', spark(q.ended.slice(-30), { H: 22 }), h('span.num', num(q.ended.reduce((a, b) => a + b, 0))))),
     h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload)), can('change_queue') && !!(q.tripped_keys || q.gates?.crash_hold || q.gates?.isolation) && !stands(q) && h('span.row.over.acts', button(t(q.tripped_keys ? 'Reset breakers' : 'Release held tasks'), () => pauseQueue(q.name, false).then(reload), { kind: 'tiny release' }))),
   );
-}
-
-// pauser pauses and resumes. On a phone there is room for its mark alone.
-function pauser(stands: boolean, act: (paused: boolean) => unknown) {
-  const name = t(stands ? 'Resume' : 'Pause');
-  return h('span.row.over.acts', button(h('span.hide-s', name), () => act(!stands), { kind: stands ? 'tiny primary' : 'tiny', icon: stands ? 'play' : 'pause', 'aria-label': name }));
 }
 
 function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; reload: () => Promise<void> }) {
@@ -252,70 +220,4 @@ function faster(q: Queue, n: number): Kids {
   if (!full(q) || !ready(q) || !pace || !n || n === q.limit) return null;
   const takes = ready(q) / pace;
   return h('p.muted', t('The backlog of {r} will clear in about {a} at the current rate, or about {b} with a limit of {m}.', { r: num(ready(q)), a: span(takes), m: num(n), b: span((takes * q.limit!) / n) }));
-}
-
-function byTenant(counts: Count[]): Map<string, number> {
-  const sums = new Map<string, number>();
-  for (const { tenant = '', n } of counts) sums.set(tenant, (sums.get(tenant) ?? 0) + n);
-  return sums;
-}
-
-// Tenants are there where runs have any: what each has of the busy slots, beside what it is due by its weight.
-function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<void> }) {
-  const all = useSignal(false);
-  const retained = useData<Tally>('runs/tally?by=tenant', '', 10000);
-  const backlog = useData<Tally>('runs/tally?by=tenant,state&state=ready,scheduled,retrying', 'queues', 3000); // the states that queues count as waiting
-  const kept = retained.value?.counts ?? [];
-  const runs = byTenant(kept);
-  const waiting = byTenant(backlog.value?.counts ?? []);
-  const ready = byTenant(backlog.value?.counts?.filter(c => c.state === 'ready') ?? []);
-  const count = (data: Data<Tally>, n = 0) => (data.value ? h('span', { class: n ? '' : 'faint' }, num(n)) : pending(data));
-  const known = new Map(set.map(one => [one.name, one]));
-  const names = [...new Set([...set.map(one => one.name), ...kept.map(c => c.tenant)])].filter(name => !!name) as string[];
-  if (!names.length) return null;
-
-  // Who has nothing to do leaves its share to the others.
-  const wants = (name: string) => (ready.get(name) || known.get(name)?.leased ? (known.get(name)?.weight ?? 1) : 0);
-  const busy = set.reduce((n, one) => n + one.leased, 0);
-  const weights = names.reduce((n, name) => n + wants(name), 0);
-  const order = (name: string) => 1e9 * (known.get(name)?.leased ?? 0) + 1e3 * (ready.get(name) ?? 0) + (runs.get(name) ?? 0) / 1e6;
-
-  return h(
-    'section.section',
-    h('div.section-head', h('h2', t('Tenants')), h('span.faint.small', t('Share of busy slots. The marker shows each tenant’s weighted fair share.'))),
-    h(
-      'table.table.tenants',
-      h(
-        'thead',
-        h('tr', h('th', t('Tenant')), h('th', t('Share')), h('th.end', t('Running')), h('th.end', t('Waiting')), h('th.end.hide-s', t('Runs')), h('th', h('span.sr', t('Actions')))),
-      ),
-      h(
-        'tbody',
-        names
-          .sort((a, b) => order(b) - order(a))
-          .slice(0, all.value ? undefined : many)
-          .map(name => {
-            const is = known.get(name);
-            const share = busy ? (is?.leased ?? 0) / busy : 0;
-            const due = weights ? wants(name) / weights : 0;
-            return h(
-              'tr',
-              { key: name },
-              h('td', h('a.go.row', { href: to('runs', { tenant: name }) }, h('span.id.clip', name), is?.paused && h('span.chip', t('Paused'))), h('div.faint.small', bounds(is ?? {})), is && h('div.faint.small', resourceUsage(is))),
-              h(
-                'td',
-                { 'data-tip': due ? t('{a} of busy slots (fair share: {b})', { a: percent(share), b: percent(due) }) : undefined },
-                h('span.meter.share', h('i', { class: 'bg-slate', style: { width: `${100 * share}%` } }), due > 0 && h('b', { style: { insetInlineStart: `${100 * due}%` } })),
-              ),
-              h('td.num.end', { class: is?.leased ? '' : 'faint' }, num(is?.leased ?? 0), !!is?.limit && h('span.faint', ` / ${num(is.limit)}`)),
-              h('td.num.end', count(backlog, waiting.get(name))),
-              h('td.num.end.hide-s', count(retained, runs.get(name))),
-              h('td.end', is && can('change_queue') && pauser(!!is.paused, paused => pauseTenant(name, paused).then(reload))),
-            );
-          }),
-      ),
-    ),
-    waiting.has('') && h('p.small.faint.gap-above', tn('{n} waiting run has no tenant.', '{n} waiting runs have no tenant.', waiting.get('')!)),
-    !all.value && names.length > many && button(t('Show {n} more', { n: names.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
-  );
 }
