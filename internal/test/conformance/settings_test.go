@@ -92,7 +92,8 @@ func (f *fixture) optionsOfRun(task string) string {
 	return f.encode([]any{r.Options, r.Queue, r.Tenant, r.Key, r.Priority, r.Meta, r.UniqueKey, r.DebounceKey, r.Broadcast, delay})
 }
 
-const calendarFile = "BEGIN:VCALENDAR\nVERSION:2.0\nBEGIN:VEVENT\nUID:1\nDTSTART;VALUE=DATE:20990501\nEND:VEVENT\nEND:VCALENDAR\n"
+// calendarFile is in the normalized form that a declaration stores.
+const calendarFile = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\nBEGIN:VEVENT\nDTSTART;VALUE=DATE:20990501\nDURATION:P1D\nEND:VEVENT\nEND:VCALENDAR\n"
 
 // scheduleExamples returns a schedule for each field in the schema of schedule files.
 func (f *fixture) scheduleExamples() map[string]object {
