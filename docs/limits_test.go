@@ -116,3 +116,23 @@ func _() (scheduler.Option, scheduler.RunOption) {
 	queue := scheduler.WithQueue("partner", scheduler.Queue{Breaker: scheduler.Breaker{Share: 0.8, Min: 20, Within: time.Minute}})
 	return queue, scheduler.InQueue("partner")
 }
+
+func Example_updateTenant() {
+	ctx := context.Background()
+	s, err := scheduler.New(scheduler.WithTenant("acme", scheduler.Tenant{Limit: 200}))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Start(ctx); err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown(ctx)
+
+	err = s.UpdateTenant(ctx, "acme", func(t *scheduler.Tenant) error {
+		t.MaxWaiting = 1000
+		return nil
+	})
+	own, _ := s.Tenant(ctx, "acme")
+	fmt.Println(own.Limit, own.MaxWaiting, err)
+	// Output: 200 1000 <nil>
+}
