@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // manySchedules is the number above which reading them all is too slow for each request.
 const manySchedules = 2000
 
-func hasManySchedules(s *scheduler.Scheduler) (many bool) {
-	internals.Node(s).Replica.View(func(st *store.State) { many = st.NumSchedules() > manySchedules })
-	return many
+// hasManySchedules is false if s is not readable, which the caller's next read reports.
+func hasManySchedules(ctx context.Context, s *scheduler.Scheduler) bool {
+	stats, _ := s.StatsFor(ctx)
+	return stats.Schedules > manySchedules
 }
 
 // A sharedScan caches a result that is computed from every schedule, for a minute or for
@@ -57,7 +57,7 @@ func (h *scheduleReadHTTPHandler) lintAll(ctx context.Context) (lintResults, err
 
 // findings returns the linter's results for a page that can do without them.
 func (h *scheduleReadHTTPHandler) findings(q *apiRequest) (lintResults, error) {
-	if hasManySchedules(h.sched) {
+	if hasManySchedules(q.ctx(), h.sched) {
 		q = q.waitingAtMost(time.Millisecond)
 	}
 	return h.lintCache.get(q, h.lintAll)
@@ -93,7 +93,7 @@ func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, e
 	switch {
 	case !q.scope.unrestricted(): // the counts would include out-of-scope schedules
 		return Forecast{Counts: []Load{}}, nil
-	case !hasManySchedules(h.sched):
+	case !hasManySchedules(q.ctx(), h.sched):
 		return count(q.ctx())
 	case in.From.IsZero() && in.To.IsZero():
 		return h.nextDay.get(q.waitingAtMost(requestTimeout), count)
