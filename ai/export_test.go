@@ -67,6 +67,15 @@ func CheckGrowth(ctx context.Context, failed []int) ([]Finding, error) {
 	return new(ruleBasedAnalyzer).checkGrowth(ctx, s)
 }
 
+// NextSchedules returns how many schedules the next analysis pass loads, and the first ID.
+func NextSchedules(ctx context.Context, a *Advisor) (string, error) {
+	s := new(scheduleAnalysisInput)
+	if err := a.analyzer.loadSchedules(ctx, s); err != nil {
+		return "", err
+	}
+	return fmt.Sprint(len(s.schedules), " from ", s.schedules[0].ID), nil
+}
+
 func Throttle(ctx context.Context, a *Advisor) context.Context { return throttle(ctx, a.budget) }
 
 // SetPauseHook calls hook wherever the CPU budget could pause.
