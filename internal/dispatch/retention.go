@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -170,9 +172,23 @@ func (p *RetentionPolicy) maxAgeOf(s *store.Segment) int64 {
 	return int64(p.FailedMaxAge)
 }
 
+// expiredDeletions returns the tombstones to drop. After a mass deletion, it examines only
+// a sample and brings the next check forward, so that no log entry stalls dispatch. The
+// newest maxDeleted are safe, since they are also among the newest of any sample.
 func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
+	const maxSample = 2 * maxDeleted
+	var gone []*store.Schedule
+	for sc := range e.st.ScheduleTombstones() {
+		if len(gone) == maxSample {
+			break
+		}
+		gone = append(gone, sc)
+	}
+	slices.SortFunc(gone, func(a, b *store.Schedule) int {
+		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
+	})
+
 	age := int64(h.keep.MaxAge)
-	gone := e.st.DeletedSchedules()
 	for i, sc := range gone {
 		since := e.elapsed - sc.Deleted
 		if since <= keepDeleted {
@@ -184,6 +200,13 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 		if age > 0 && since > age || len(gone)-i > maxDeleted {
 			ids = append(ids, sc.ID)
 		}
+	}
+
+	if len(gone) == maxSample {
+		if len(ids) > 0 {
+			h.next = e.elapsed + int64(time.Second)
+		}
+		h.by = h.next
 	}
 	return ids
 }

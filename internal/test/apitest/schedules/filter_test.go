@@ -217,3 +217,25 @@ func TestSchedules_ChangeByFilter(t *testing.T) {
 			"pause schedule [limit=2 tenant=ash] 2", "pause schedule [] 2", "resume schedule [tenant=ash] 3", "delete schedule [tenant=ash] 3")
 	})
 }
+
+func TestLongDeleteSchedules_TombstonesArePrunedGradually(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		for i := range 21_000 {
+			scheduleFor(t, s, "ash", fmt.Sprintf("%05d", i))
+		}
+		apitest.NoError(t, apitest.ErrOf(s.DeleteSchedules(t.Context(), scheduler.ScheduleFilter{Tenants: []string{"ash"}})))
+
+		var counts []int
+		var kept []*store.Schedule
+		for range 200 {
+			apitest.Root.Node(s).Replica.View(func(st *store.State) { kept = slices.AppendSeq(kept[:0], st.ScheduleTombstones()) })
+			counts = append(counts, len(kept))
+			time.Sleep(450 * time.Millisecond)
+		}
+		apitest.WantEqual(t, "tombstones", slices.Compact(counts), []int{21_000, 11_000, 10_000})
+		if slices.ContainsFunc(kept, func(sc *store.Schedule) bool { return sc.ID < "10700" }) { // a batch is deleted in any order
+			t.Error("an old tombstone was kept instead of a newer one")
+		}
+	})
+}
