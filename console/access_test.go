@@ -72,6 +72,10 @@ var exampleBodies = map[string]string{
 	"POST runs/retry":                "task=greet",
 	"POST runs/delete":               "task=other",
 	"POST runs/cancel":               "task=greet",
+	"GET schedules/bulk/preview":     "action=pause",
+	"POST schedules/pause":           "task=other",
+	"POST schedules/resume":          "task=other",
+	"POST schedules/delete":          "task=other",
 	"GET schedules/{id}/explain":     "at=2000-01-01T09:00:00Z",
 	"POST schedules/{id}/bring-back": "",
 }

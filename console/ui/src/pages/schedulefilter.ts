@@ -2,9 +2,11 @@ import { without, withValue } from '../filter';
 import { h } from '../h';
 import { icon } from '../icons';
 import { go, to } from '../router';
-import { type Key, t } from '../words';
+import { type Key, t, word } from '../words';
 
 const names: Record<string, Key> = { text: 'ID or task', tenant: 'Tenant', task: 'Task', queue: 'Queue', prefix: 'ID prefix', paused: 'Paused', failing: 'Failing' };
+
+const nameOf = (key: string) => word(names[key] ?? key);
 
 const states: [query: string, name: Key][] = [
   ['', 'Any state'],
@@ -19,7 +21,7 @@ export const scheduleFilterOf = (query: URLSearchParams) => new URLSearchParams(
 export const scheduleChips = (filter: URLSearchParams) =>
   [...filter].map(([key, value]) => {
     const state = states.find(([query]) => query === `${key}=${value}`);
-    return state ? { name: t('State'), text: t(state[1]) } : { name: t(names[key]!), text: value };
+    return state ? { name: t('State'), text: t(state[1]) } : { name: nameOf(key), text: value };
   });
 
 // scheduleFilterLine edits the filter in the address. A change returns to the first page.
@@ -30,8 +32,8 @@ export function scheduleFilterLine(filter: URLSearchParams) {
       type: 'search',
       autocomplete: 'off',
       value: filter.getAll(key).join(),
-      placeholder: t(names[key]!),
-      'aria-label': t(names[key]!),
+      placeholder: nameOf(key),
+      'aria-label': nameOf(key),
       oninput: (ev: Event) => show(withValue(filter, key, (ev.target as HTMLInputElement).value)),
       ...attributes,
     });
