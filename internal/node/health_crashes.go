@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// describeCrashingTasks reports the tasks that have recently crashed a process or are suspected
-// of it, and frequent losses that no task explains.
+// describeCrashingTasks reports the tasks that have recently crashed a process, and frequent
+// losses that no task explains.
 func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Problem) {
 	_, now := d.replica.Now()
 	meta, awaitVoter := d.replica.Meta(), d.dispatch.TasksAwaitingVoter()
@@ -38,7 +38,7 @@ func (d *diagnosticsCollector) describeCrashingTasks() (problems []health.Proble
 	if lost, frequent := dispatch.RecentLosses(meta.Losses, now); frequent && !hasCulprit {
 		problems = append(problems, health.WorkersLost.New("", lost, int(dispatch.RecentLossPeriod.Minutes())))
 	}
-	return append(problems, d.describeQuarantines()...)
+	return problems
 }
 
 func (d *diagnosticsCollector) describeQuarantines() (problems []health.Problem) {

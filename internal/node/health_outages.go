@@ -8,8 +8,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// describeSilentWorkers reports the workers for whose return runs are waiting. It returns nil
-// on a follower, which copies these problems from the leader; see [troubleMonitor].
+// lossProblems returns the leader's [diagnosticsCollector.describeLosses], on any node.
+func (n *Node) lossProblems() []health.Problem {
+	if copied := n.trouble.losses.Load(); copied != nil && !n.Replica.Raft().Leading() {
+		return *copied
+	}
+	return n.diagnostics.describeLosses()
+}
+
+// describeLosses reports the runs that wait because a worker was lost. It returns nil on a follower.
+func (d *diagnosticsCollector) describeLosses() []health.Problem {
+	return append(d.describeQuarantines(), d.describeSilentWorkers()...)
+}
+
+// describeSilentWorkers reports the workers for whose return runs are waiting.
 func (d *diagnosticsCollector) describeSilentWorkers() (problems []health.Problem) {
 	var silent map[uint64]dispatch.SilentWorker
 	d.replica.View(func(st *store.State) { silent = d.dispatch.SilentWorkers(st) })

@@ -82,6 +82,8 @@ type peerResponse struct {
 	SitePoll     time.Duration       `json:"site_poll,omitempty"`
 	SiteReports  []sitestatus.Report `json:"site_reports,omitempty"`
 	SiteProblems []health.Problem    `json:"site_problems,omitempty"` // with Trouble
+
+	LossProblems []health.Problem `json:"loss_problems,omitempty"` // with Trouble
 }
 
 type peerServer struct {
@@ -162,7 +164,8 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 		res.Health = p.health()
 	}
 	if req.Trouble {
-		res.Trouble = append(p.diagnostics.describeSilentWorkers(), p.trouble.problems()...)
+		res.Trouble = p.trouble.problems()
+		res.LossProblems = p.diagnostics.describeLosses()
 		res.SiteProblems = p.sites.problems()
 	}
 	if req.SiteUpdate != nil {

@@ -35,6 +35,7 @@ type troubleMonitor struct {
 	applied chan struct{} // signaled for each log entry
 
 	latest atomic.Pointer[[]health.Problem]
+	losses atomic.Pointer[[]health.Problem] // a follower's copy; see [Node.lossProblems]
 }
 
 // problems returns the latest verdicts, which the caller must not modify.
@@ -85,6 +86,7 @@ func (m *troubleMonitor) hasLiveRuns() (ok bool) {
 // previous verdicts stand while no leader responds.
 func (m *troubleMonitor) refresh(ctx context.Context, detector *troubleDetector) {
 	if m.replica.Raft().Leading() {
+		m.losses.Store(nil)
 		if found := detector.find(ctx); ctx.Err() == nil {
 			m.logChanges(m.problems(), found)
 			m.latest.Store(&found)
@@ -96,6 +98,7 @@ func (m *troubleMonitor) refresh(ctx context.Context, detector *troubleDetector)
 	defer cancel()
 	if response, err := m.peers.request(ctx, "", peerRequest{Trouble: true}); err == nil {
 		m.latest.Store(&response.Trouble)
+		m.losses.Store(&response.LossProblems)
 		m.sites.ofLeader.Store(&response.SiteProblems)
 	}
 }
