@@ -204,8 +204,11 @@ func (c *Client) Signal(ctx context.Context, run scheduler.RunID, name string, v
 func (c *Client) invokeAtMostOnce(ctx context.Context, method string, req, res proto.Message) (uncertain bool, err error) {
 	for {
 		uncertain, err := c.nodes.invoke(ctx, uploadTimeout(req), method, req, res)
-		if err == nil || uncertain || !shouldFailOver(err) || !clock.Sleep(ctx, maxBackoff/10) {
+		if err == nil || uncertain || !shouldFailOver(err) {
 			return uncertain, err
+		}
+		if !clock.Sleep(ctx, maxBackoff/10) {
+			return false, noResponseError(ctx, err)
 		}
 	}
 }

@@ -243,7 +243,12 @@ func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration,
 		}
 
 		if !clock.Sleep(ctx, backoff/2+rand.N(backoff/2)) {
-			return uncertain, fmt.Errorf("%w: no node responded: %w", context.Cause(ctx), cause)
+			return uncertain, noResponseError(ctx, cause)
 		}
 	}
+}
+
+// noResponseError reports that ctx ended while a call kept failing with cause.
+func noResponseError(ctx context.Context, cause error) error {
+	return fmt.Errorf("%w: no node responded: %w", context.Cause(ctx), cause)
 }
