@@ -39,7 +39,7 @@ var Variables = []Variable{
 	{"GRPC_ADDR", "listen `address` for workers; needs WORKER_TOKEN"},
 	{"NODES", "`addresses` that a worker connects to"},
 	{"PATIENCE", "`time` for which a disconnected worker keeps its runs, from 10s to 24h (default 10s, or 2m for runs that cannot be repeated)"},
-	{"WORKER_DIR", "`directory` in which a worker keeps undelivered results across a restart"},
+	{"WORKER_DIR", "`directory` in which a worker keeps its name and undelivered results across a restart"},
 	{"HUB", "`addresses` of the hub that this node's cluster attaches to as a site"},
 	{"SITE", "`name` of this site at its hub"},
 	{"ACCEPT_SITES", "be a hub: let sites attach at GRPC_ADDR"},
