@@ -113,6 +113,7 @@ var writes = map[string]write{
 	"Scheduler.PauseQueue":     {(*fx).pendingRun, byName((*scheduler.Scheduler).PauseQueue)},
 	"Scheduler.ResumeQueue":    {(*fx).pendingRun, byName((*scheduler.Scheduler).ResumeQueue)},
 	"Scheduler.SetTenant":      {(*fx).tenant, func(c ctx, f *fx) error { return f.follower.SetTenant(c, f.name+"+", scheduler.Tenant{Like: f.name}) }},
+	"Scheduler.UpdateTenant":   {(*fx).tenant, updateTenant},
 	"Scheduler.PauseTenant":    {(*fx).pendingRun, byName((*scheduler.Scheduler).PauseTenant)},
 	"Scheduler.ResumeTenant":   {(*fx).pendingRun, byName((*scheduler.Scheduler).ResumeTenant)},
 	"Scheduler.SetCanary":      {(*fx).task, func(c ctx, f *fx) error { return f.follower.SetCanary(c, f.name, "v2", scheduler.Canary{Share: 0.5}) }},
@@ -221,7 +222,7 @@ var notWrites = strings.Fields(`Scheduler.At Scheduler.Await Scheduler.Backup Sc
 Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Scheduler.Explain Scheduler.ExplainTick Scheduler.PlanRetry Scheduler.Export Scheduler.Forecast
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
-Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
+Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.StatsFor Scheduler.Tenant Scheduler.Ticks Scheduler.Workers Space.All Space.Get
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestLongWrites_AreClassified(t *testing.T) {
@@ -309,5 +310,12 @@ func TestLongWrites_DeadlineIsNeverDefinite(t *testing.T) {
 				f.T.Errorf("repeated signal with a timeout of %v: %v", timeout, err)
 			}
 		}
+	})
+}
+
+func updateTenant(c ctx, f *fx) error {
+	return f.follower.UpdateTenant(c, f.name, func(t *scheduler.Tenant) error {
+		t.Weight++
+		return nil
 	})
 }

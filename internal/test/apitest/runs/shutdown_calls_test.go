@@ -94,6 +94,9 @@ func shutdownCalls() map[string]shutdownCall {
 		"Reschedule": func(ctx context.Context, f shutdownTarget) error {
 			return f.s.Reschedule(ctx, f.pending, scheduler.In(time.Minute))
 		},
+		"UpdateTenant": func(ctx context.Context, f shutdownTarget) error {
+			return f.s.UpdateTenant(ctx, "echo", func(*scheduler.Tenant) error { return nil })
+		},
 		"RetrySteps": func(ctx context.Context, f shutdownTarget) error {
 			return f.s.RetrySteps(ctx, f.finished, scheduler.NewRunID())
 		},
