@@ -889,7 +889,7 @@ export const zh = {
   'The backlog of {r} will clear in about {a} at the current rate, or about {b} with a limit of {m}.': '积压的 {r} 个运行按当前速率约需 {a} 处理完；上限为 {m} 时约需 {b}。',
   'Add tenant…': '添加租户…',
   'Add tenant': '添加租户',
-  'Start of a tenant’s name': '租户名称的开头',
+  'Start of the name': '租户名称的开头',
   'Search tenants': '搜索租户',
   'No tenant’s name starts with that text.': '没有以此开头的租户。',
   '{n} of {m} tenants, by name': '{m} 个租户中的 {n} 个，按名称排序',

@@ -61,7 +61,7 @@ export function Tenants({ running }: { running: number }): Kids {
   return h(
     'section.section',
     h('div.section-head', h('h2', t('Tenants')), h('span.faint.small', t('Share of busy slots. The marker shows each tenant’s weighted fair share.'))),
-    h('div.row.tenant-tools', h('label.field', icon('search', 14), input(prefix, { type: 'search', placeholder: t('Start of a tenant’s name'), 'aria-label': t('Search tenants') })), addButton),
+    h('div.row.tenant-tools', h('label.field', icon('search', 14), input(prefix, { type: 'search', placeholder: t('Start of the name'), 'aria-label': t('Search tenants') })), addButton),
     !page && waiting(data),
     page?.tenants.length === 0 && h('p.faint', t('No tenant’s name starts with that text.')),
     page && page.tenants.length > 0 && h(TenantTable, { page, byName, running, reload: data.reload }),
