@@ -297,12 +297,13 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 	if s.AtLevel(store.Level3) && g.oneIn(8) {
 		return store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: q.Name}, QueuePart: store.QueueDelete}
 	}
-	if format.ConditionalQueueUpdate.Open(s) && g.oneIn(8) {
+
+	part := store.QueuePart(g.rng.IntN(5))
+	if part == store.QueueConfig && format.ConditionalQueueUpdate.Open(s) {
 		current := s.Queue(q.Name)
-		q.Declared = pickOf(g.rng, current.SettingsHash(), 1)
-		return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueConfig}
+		q.Declared = []uint64{0, current.SettingsHash(), 1}[s.Meta().Index%3] // unconditional, current or stale
 	}
-	return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueuePart(g.rng.IntN(5))}
+	return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: part}
 }
 
 func (g *Generator) openSession() store.Command {
