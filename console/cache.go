@@ -54,7 +54,7 @@ func (c *untypedCachedValue) get(q *apiRequest, ttl time.Duration, load func(con
 		}
 		wait := cmp.Or(q.cacheWait, maxCacheWait)
 		if ttl > 0 && requested.Sub(c.loadedAt) <= c.ttlLocked(ttl)+2*maxTTL {
-			wait = min(wait, briefCacheWait)
+			wait = min(wait, c.briefWaitLocked(wait, requested.Sub(q.started)))
 		}
 		startsRefresh := refreshDone == nil
 		if startsRefresh {
@@ -92,6 +92,16 @@ func (c *untypedCachedValue) stale() (any, error) {
 		return c.value, errCacheLoading
 	}
 	return c.value, c.err
+}
+
+// briefWaitLocked shortens a request's wait limit for a value that has only just expired.
+// A quick refresh is still awaited if the request spent its time elsewhere, as on a dead node.
+func (c *untypedCachedValue) briefWaitLocked(limit, spent time.Duration) time.Duration {
+	brief := max(limit/10, briefCacheWait)
+	if c.cost > brief {
+		return brief
+	}
+	return spent + brief
 }
 
 // ttlLocked returns how long to cache the value: ttl, or longer if refreshing that
