@@ -21,7 +21,7 @@ type alertRuleInput struct {
 	verdicts      failing.Verdicts
 	jobs          map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
 	schedules     []Schedule                     // those that may need attention, with their recent ticks
-	groups        map[string]int                 // by task, how many need it if schedules has only a sample
+	groups        map[string]scheduleGroup       // by task, if schedules has only a sample
 	next          []NextTick
 	queues        []Queue
 	unschedulable []Run // one run for each task that no worker can run
@@ -78,7 +78,7 @@ func (n *Need) covers(other *Need) bool {
 	case other.Kind == "cause":
 		return byJob
 	case other.Kind == "ticks":
-		byGroup := n.Values.Schedules > 0 && other.Values.Schedules == 0
+		byGroup := n.Values.Schedules > 0 && other.Values.Schedules == 0 && (n.Proof != "" || other.Proof == "")
 		return byGroup || byJob && sameSchedule || byCause && other.Values.Outcome == "failed"
 	case p.Is(health.TaskFailing):
 		return byJob || byCause

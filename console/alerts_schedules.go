@@ -21,6 +21,15 @@ const (
 	groupSample = 10
 )
 
+// A scheduleGroup stands for the schedules of a task, if too many need attention.
+type scheduleGroup struct {
+	count int
+
+	// manyFailed is false if the failed schedules are still reported one by one. After an
+	// outage, missed ticks may keep the group's alert open for a month.
+	manyFailed bool
+}
+
 // loadSchedules sets the fields of in that describe schedules. It reads the ticks only of
 // those that need attention or are overdue, as they are while their trigger fails.
 func (h *overviewHTTPHandler) loadSchedules(q *apiRequest, in *alertRuleInput) error {
@@ -33,10 +42,12 @@ func (h *overviewHTTPHandler) loadSchedules(q *apiRequest, in *alertRuleInput) e
 	}
 
 	var ids []string
-	in.groups = make(map[string]int)
+	in.groups = make(map[string]scheduleGroup)
 	for task, g := range groups {
 		if g.Count > failing.MaxPerTask {
-			in.groups[task], g.IDs = g.Count, g.IDs[:groupSample]
+			failed, few := fewFailedSchedules(r.Attention(), task, q.scope)
+			in.groups[task] = scheduleGroup{g.Count, !few}
+			g.IDs = slices.Concat(failed, g.IDs[:groupSample])
 		}
 		ids = append(ids, g.IDs...)
 	}
@@ -70,6 +81,24 @@ func (h *overviewHTTPHandler) loadSchedules(q *apiRequest, in *alertRuleInput) e
 		in.schedules = append(in.schedules, row)
 	}
 	return nil
+}
+
+// fewFailedSchedules returns the schedules of task that have a failure streak. It returns
+// false if there are too many, or if some may be outside the scope.
+func fewFailedSchedules(index *attention.Index, task string, scope Scope) (ids []string, ok bool) {
+	if !scope.unrestricted() {
+		return nil, false
+	}
+	for _, s := range index.All() {
+		if s.Failing == 0 || !index.Has(task, s.ID) {
+			continue
+		}
+		if len(ids) == failing.MaxPerTask {
+			return nil, false
+		}
+		ids = append(ids, s.ID)
+	}
+	return ids, true
 }
 
 // selectSchedules returns the caller's schedules that need attention, by task, and the
@@ -122,12 +151,13 @@ func addNextTick(ticks []NextTick, s *scheduler.Schedule) []NextTick {
 // one. It takes the details from the most severe of their alerts in single.
 func groupAlerts(in *alertRuleInput, single []Need) (alerts []Need) {
 	for _, task := range slices.Sorted(maps.Keys(in.groups)) {
-		n := Need{Kind: "ticks", Level: "warn"}
-		if sample := slices.DeleteFunc(slices.Clone(single), func(n Need) bool { return n.Values.Task != task }); len(sample) > 0 {
+		group, n := in.groups[task], Need{Kind: "ticks", Level: "warn"}
+		separate := func(a Need) bool { return a.Values.Task != task || a.Proof != "" && !group.manyFailed }
+		if sample := slices.DeleteFunc(slices.Clone(single), separate); len(sample) > 0 {
 			n = slices.MinFunc(sample, compareLevels)
 		}
-		n.Values = NeedAbout{Task: task, Run: n.Values.Run, Outcome: n.Values.Outcome, Schedules: in.groups[task]}
-		n.Title = fmt.Sprintf("%d schedules of %s need attention", in.groups[task], task)
+		n.Values = NeedAbout{Task: task, Run: n.Values.Run, Outcome: n.Values.Outcome, Schedules: group.count}
+		n.Title = fmt.Sprintf("%d schedules of %s need attention", group.count, task)
 		n.Text = "Their ticks failed or did not run since their last success."
 		alerts = append(alerts, n)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -42,6 +43,51 @@ func TestLongWebhook_ManyFailingSchedulesHideNoOtherTask(t *testing.T) {
 		repaired.Store(true)
 		time.Sleep(3 * time.Minute)
 		hook.expect(t, "resolved 250 schedules", "resolved Node", "resolved wages failed")
+	})
+}
+
+func TestLongWebhook_ManySkippingSchedulesHideNoFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		bill := scheduler.NewJob[string]("bill")
+		s := apitest.Start(t, hook.option(console.Webhook{}), scheduler.WithConcurrency(120), scheduler.WithFunc(bill, func(_ context.Context, card string) error {
+			if card == "expired" {
+				return scheduler.Permanent(errors.New("declined"))
+			}
+			time.Sleep(2 * time.Second)
+			return nil
+		}))
+		twice := scheduler.Times(time.Now().Add(time.Second), time.Now().Add(2*time.Second))
+		for i := range 120 {
+			apitest.NoError(t, s.Schedule(t.Context(), fmt.Sprint("customer-", i), twice, bill.With("valid")))
+		}
+		time.Sleep(time.Minute)
+		hook.expect(t, "firing 120 schedules of bill need attention")
+
+		apitest.NoError(t, s.Schedule(t.Context(), "wholesale", scheduler.Times(time.Now().Add(time.Second)), bill.With("expired")))
+		hook.expect(t, "firing wholesale failed")
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "wholesale"))
+		hook.expect(t, "resolved wholesale failed")
+	})
+}
+
+func TestLongJobs_FloodOfFailuresHidesNoOtherTask(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mail mailbox
+		_, commands := backupCommand()
+		ping := scheduler.NewJob[int]("ping")
+		s := apitest.Start(t, commands, mail.option(),
+			scheduler.WithFunc(ping, func(context.Context, int) error { return scheduler.Permanent(errors.New("refused")) }),
+			scheduler.WithCron("backup", "1 0 * * *", failBackup, apitest.ExactBackoff(time.Hour, 2)))
+		time.Sleep(61 * time.Second)
+		for i := range 5100 {
+			apitest.Enqueue(t, s, ping, i)
+		}
+
+		time.Sleep(time.Minute)
+		if got := mail.Take(); !slices.Contains(got, "backup failed") {
+			t.Errorf("got mail %q, want one about the backup", got)
+		}
 	})
 }
 

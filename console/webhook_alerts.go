@@ -95,11 +95,13 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		active.Repeat = repeatsJobAlert
 	}
 	sites := internals.Node(e.sched).Sites.Summary()
+	attention := internals.Node(e.sched).Replica.Attention()
 	active.KeepOpen = func(key string, a Need) bool {
 		if sites.Undetermined(a.problem()) {
 			return true
 		}
-		if a.Kind == "ticks" && (in.ticksIncomplete || in.groups[a.Values.Task] > 0) {
+		grouped := in.groups[a.Values.Task].count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)
+		if a.Kind == "ticks" && (in.ticksIncomplete || grouped) {
 			return true // its schedule may not have been read
 		}
 		if reportsJobs && a.reportsFailedJob() && in.now.Sub(a.Since) < jobQuietPeriod {

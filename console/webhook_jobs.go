@@ -43,7 +43,7 @@ func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error
 			byTask[s.Task] = append(byTask[s.Task], s.ID)
 		}
 	}
-	maps.DeleteFunc(byTask, func(task string, _ []string) bool { return in.groups[task] > 0 })
+	maps.DeleteFunc(byTask, func(task string, _ []string) bool { return in.groups[task].manyFailed })
 
 	var jobs []failing.Job
 	for _, ids := range byTask {

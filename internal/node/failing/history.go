@@ -4,13 +4,14 @@ import (
 	"context"
 	"time"
 
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
 const (
-	maxCountedRuns = 1000   // of one job
-	maxScannedRuns = 20_000 // of all jobs
+	maxCountedRuns = 1000 // of one job
+	maxScannedRuns = 5000 // in one search for failed schedules
 )
 
 // Recent describes a job's latest failures, for notifications that report each one.
@@ -60,15 +61,33 @@ func failuresIn(r *replica.Replica, period time.Duration) *store.Query {
 // RecentSchedules returns, by task, the schedules of the newest runs that failed in the
 // period or are being retried.
 func RecentSchedules(ctx context.Context, r *replica.Replica, period time.Duration) (map[string][]string, error) {
-	byTask, listed, seen := make(map[string][]string), make(map[string]bool), 0
-	for run, err := range r.Runs().List(ctx, failuresIn(r, period)) {
-		seen++
-		if err != nil || seen > maxScannedRuns {
-			return byTask, err
+	byTask, listed := make(map[string][]string), make(map[string]bool)
+	scan := func(tasks ...string) (complete bool, _ error) {
+		q, seen := failuresIn(r, period), 0
+		q.Tasks = tasks
+		for run, err := range r.Runs().List(ctx, q) {
+			seen++
+			if err != nil || seen > maxScannedRuns {
+				return false, err
+			}
+			if m := run.More; m != nil && !listed[m.Schedule] && r.Schedule(m.Schedule) != nil {
+				listed[m.Schedule] = true
+				byTask[run.Spec.Task] = append(byTask[run.Spec.Task], m.Schedule)
+			}
 		}
-		if m := run.More; m != nil && !listed[m.Schedule] && r.Schedule(m.Schedule) != nil {
-			listed[m.Schedule] = true
-			byTask[run.Spec.Task] = append(byTask[run.Spec.Task], m.Schedule)
+		return true, nil
+	}
+	if complete, err := scan(); complete || err != nil {
+		return byTask, err
+	}
+
+	// A flood of one task's failures must not hide those of another.
+	for task := range cluster.Walk(r.Raft(), (*store.State).ScheduledTasks) {
+		if len(byTask[task]) > MaxPerTask {
+			continue
+		}
+		if _, err := scan(task); err != nil {
+			return nil, err
 		}
 	}
 	return byTask, nil
