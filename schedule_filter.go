@@ -120,11 +120,15 @@ func (s *Scheduler) ResumeSchedules(ctx context.Context, f ScheduleFilter) (_ Sc
 }
 
 // DeleteSchedules is like [Scheduler.PauseSchedules], but calls [Scheduler.DeleteSchedule].
-// It returns [ErrInvalid] if f has no condition besides After and Limit.
+// It returns [ErrInvalid] if f has no condition besides After and Limit, or if f.Tenants
+// contains "", so that an unset variable cannot delete every schedule without a tenant.
 func (s *Scheduler) DeleteSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
 	defer annotate(&err, "delete schedules")
 	if !f.hasCondition() {
 		return ScheduleCounts{}, fmt.Errorf("filter must have at least one condition: %w", ErrInvalid)
+	}
+	if slices.Contains(f.Tenants, "") {
+		return ScheduleCounts{}, fmt.Errorf("tenant must not be empty: %w", ErrInvalid)
 	}
 	return changeSchedules(ctx, s, f, s.DeleteSchedule, func(*Schedule) bool { return true })
 }

@@ -31,7 +31,7 @@ func (in *scheduleBulkInput) target(*apiHandlers, *apiRequest) (Target, error) {
 }
 
 func (in *scheduleBulkInput) validate() error {
-	return cmp.Or(checkNonNegative("rate", in.Body.Rate), checkNonNegative("count", in.Body.Count))
+	return cmp.Or(in.schedulesFilter.validate(), checkNonNegative("rate", in.Body.Rate), checkNonNegative("count", in.Body.Count))
 }
 
 // scheduleSkipReason returns why the bulk action of request r must skip s, or "".
@@ -53,8 +53,6 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 	switch {
 	case scheduleActions[in.Action] == nil:
 		return out, invalid("parameter action must be pause, resume or delete")
-	case in.Failing != nil && !*in.Failing: // ignoring it would change the failing schedules too
-		return out, invalid("parameter failing must be true or omitted in a bulk action")
 	case in.Action == "delete" && in.isEmpty():
 		return out, invalid("deleting schedules requires at least one filter")
 	}

@@ -13,6 +13,13 @@ import (
 
 const maxSchedulePage = 500
 
+func (f *schedulesFilter) validate() error {
+	if f.Failing != nil && !*f.Failing { // ignoring it would select the failing schedules too
+		return invalid("parameter failing must be true or omitted")
+	}
+	return nil
+}
+
 func (f *schedulesFilter) onlyFailing() bool { return f.Failing != nil && *f.Failing }
 
 func (f *schedulesFilter) isEmpty() bool {

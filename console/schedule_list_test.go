@@ -54,6 +54,8 @@ func TestScheduleList_FiltersAndPages(t *testing.T) {
 			w.wantSchedules(query, "dues")
 		}
 		w.wantProblem(400, "GET schedules?paused=maybe", "")
+		w.wantProblem(400, "GET schedules?failing=false", "")
+		w.wantProblem(400, "GET schedules/bulk/preview?action=pause&failing=false", "")
 
 		var all, scoped console.Schedules
 		w.mustDo(&all, "GET schedules?limit=1", "")

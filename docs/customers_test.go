@@ -58,6 +58,9 @@ func syncDigests(ctx context.Context, client scheduler.Client, customers []custo
 }
 
 func closeAccount(ctx context.Context, client scheduler.Client, c customer) error {
+	if c.ID == "" { // it would select every schedule without a tenant
+		return errors.New("customer has no ID")
+	}
 	schedules := scheduler.SchedulesOf(client)
 	for sc, err := range schedules.List(ctx, scheduler.ScheduleFilter{Tenants: []string{c.ID}}) {
 		if err == nil {

@@ -184,7 +184,7 @@ func TestSchedules_ChangeByFilter(t *testing.T) {
 			scheduler.WithSchedule("a-declared", yearly, apitest.Echo.With("", scheduler.ForTenant("ash"))))
 		scheduleFor(t, s, "ash", "b", "c", "d")
 		scheduleFor(t, s, "elm", "e")
-		for _, f := range []scheduler.ScheduleFilter{{}, {Tenants: []string{}}, {After: "a", Limit: 1}, {Prefix: "b", Limit: -1}} {
+		for _, f := range []scheduler.ScheduleFilter{{}, {Tenants: []string{}}, {Tenants: []string{""}}, {After: "a", Limit: 1}, {Prefix: "b", Limit: -1}} {
 			apitest.WantErr(t, fmt.Sprintf("delete %+v", f), apitest.ErrOf(s.DeleteSchedules(t.Context(), f)), scheduler.ErrInvalid)
 		}
 
