@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
+	"github.com/escapement-go/scheduler/ai/internal/secret"
 )
 
 // A Right is a caller's permission level. Each level includes the lower ones.
@@ -88,7 +89,7 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 		return nil, fmt.Errorf("format result of tool %s: %w", name, err)
 	}
 	var tree any
-	dec := json.NewDecoder(bytes.NewReader(data))
+	dec := json.NewDecoder(bytes.NewReader(secret.MaskOutputs(data)))
 	dec.UseNumber()
 	if err := dec.Decode(&tree); err != nil {
 		return nil, fmt.Errorf("format result of tool %s: %w", name, err)

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/ai/internal/secret"
 )
 
 var readTools = []Tool{
@@ -317,8 +316,6 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 			e.Run.LateResults[i].Result = nil
 		}
 	}
-	e.Run.Input = secret.MaskOutputs(e.Run.Input)
-	e.Run.Result = secret.MaskOutputs(e.Run.Result)
 
 	out := struct {
 		scheduler.Explanation

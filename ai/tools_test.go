@@ -146,6 +146,23 @@ func TestCall_RedactsSecrets(t *testing.T) {
 	}, fails)
 }
 
+func TestCall_RedactsPublishedCommandOutput(t *testing.T) {
+	job := scheduler.NewJob[string]("publish")
+	publishes := scheduler.WithFunc(job, func(ctx context.Context, _ string) error {
+		return scheduler.Publish(ctx, map[string]any{"code": 0, "output": "as hunter2", "masked_output": "as ***"})
+	})
+	withAdvisor(t, ai.Config{Payloads: true}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		f := apitest.Enqueue(t, s.Scheduler, job, "")
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		got, err := a.Call(t.Context(), reader, "get_run", json.RawMessage(fmt.Sprintf(`{"id": %q}`, f.ID())))
+		if err != nil || !strings.Contains(string(got), `"output":"as ***"`) {
+			t.Errorf("get_run = %s, %v; want the masked output", got, err)
+		}
+	}, publishes)
+}
+
 func TestCall_RedactsLogLinesBeforeTruncating(t *testing.T) {
 	job := scheduler.NewJob[string]("print")
 	prints := scheduler.WithFunc(job, func(ctx context.Context, line string) error {

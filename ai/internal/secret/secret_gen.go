@@ -58,7 +58,7 @@ var (
 	credential = regexp.MustCompile(`(?:` + CredentialPattern + `|^PASS` + number + `)$`)
 	variable   = regexp.MustCompile(`^` + OptionPattern + `$|(?i)` + anyOf(stems) + `|PASSW|(^|_)PASS_`)
 
-	locationName = regexp.MustCompile(`(?i)^PWD$|BYPASS$|(FILE|PATH|DIR|JAR|COMMAND|CMD|ASKPASS)$`)
+	locationName = regexp.MustCompile(`^PWD$|(?i)BYPASS$|(FILE|PATH|DIR|JAR|COMMAND|CMD|ASKPASS)$`)
 	dataName     = regexp.MustCompile(`(?i)(^|_)(PAGE|PAGINATION|NEXT|CONTINUATION|SYNC|RESUME|IDEMPOTENCY|START|STOP|END)_?TOKEN|` +
 		`(^|_)(FIRST|SECOND|LAST|RENDER)_PASS$`)
 
