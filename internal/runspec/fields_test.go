@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
@@ -24,6 +25,27 @@ func apply(t *testing.T, old *runspec.RunTemplate, fields any) (runspec.RunTempl
 		t.Fatal(err)
 	}
 	return parsed.Options.Apply(old, runspec.RunTemplate{Spec: new(runspec.Default("task"))})
+}
+
+func TestApply_MaxBackoffCapsInheritedBackoff(t *testing.T) {
+	const second, minute = int64(time.Second), int64(time.Minute)
+	task := runspec.RunTemplate{Spec: new(runspec.Default("task"))}
+	task.Retry.Initial = 10 * minute
+
+	for _, c := range []struct {
+		set          runspec.OptionValues
+		initial, max int64
+	}{
+		{runspec.OptionValues{"max_backoff": minute}, minute, minute},
+		{runspec.OptionValues{"max_backoff": 20 * minute}, 10 * minute, 20 * minute},
+		{runspec.OptionValues{"max_backoff": second / 2}, second, second},
+		{runspec.OptionValues{"max_backoff": minute, "backoff": 10 * minute}, 10 * minute, 10 * minute},
+	} {
+		got, _, err := c.set.Apply(nil, task)
+		if err != nil || got.Retry.Initial != c.initial || got.Retry.Max != c.max {
+			t.Errorf("%v: got %+v, %v; want delays from %d to %d", c.set, got.Retry, err, c.initial, c.max)
+		}
+	}
 }
 
 func TestFields_SetRenderAndReset(t *testing.T) {

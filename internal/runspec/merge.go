@@ -38,6 +38,11 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 		return t, "debounce_delay", fmt.Errorf("debounce_delay requires debounce: %w", store.ErrInvalid)
 	}
 	if r := t.Retry; r != (store.Retry{}) { // the options of Reschedule have no retry policy
+		// The task's backoff must not raise a maximum that the user set. The built-in one
+		// does, and the hashes of schedules depend on that.
+		if own, _ := v["backoff"].(int64); own == 0 && r.Initial == defaults.Retry.Initial {
+			r.Initial = min(r.Initial, max(r.Max, int64(defaultInitial)))
+		}
 		t.Retry, err = Backoff{time.Duration(r.Initial), time.Duration(r.Max), r.Factor, r.Jitter, r.Attempts}.Retry()
 		if err != nil {
 			return t, "backoff", err
