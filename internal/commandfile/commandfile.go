@@ -184,9 +184,16 @@ func Parse(text []byte) (*File, error) {
 		return nil, err
 	}
 
-	var entries struct{ Commands []yaml.Node }
+	var entries struct {
+		Commands        []yaml.Node
+		Queues, Tenants yaml.Node
+	}
 	if err := doc.Decode(&entries); err != nil {
 		return nil, err
+	}
+	hasList := entries.Commands != nil || !entries.Queues.IsZero() || !entries.Tenants.IsZero()
+	if f.Prune && !hasList {
+		return nil, errors.New(`the file sets prune but lists nothing, and may be cut off; to remove everything, write "commands: []"`)
 	}
 	for i := range min(len(f.Commands), len(entries.Commands)) {
 		f.Commands[i].line = entries.Commands[i].Line

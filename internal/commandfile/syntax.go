@@ -60,6 +60,9 @@ func parseDocument(text []byte) (*yaml.Node, error) {
 		return nil, fmt.Errorf("line %d: %w", at.Line, err)
 	}
 	root := doc.Content[0]
+	if yamlblank.Is(root) { // only "---"
+		return nil, yamlblank.EmptyFileError("commands")
+	}
 	if err := fillEmptied(root, "", yamlblank.Find(root, text)); err != nil {
 		return nil, err
 	}

@@ -103,6 +103,9 @@ func (p *parser) parseYAML(text []byte) (*yaml.Node, error) {
 	if len(p.errs) > 0 {
 		return nil, p.errs[0]
 	}
+	if yamlblank.Is(doc.Content[0]) { // only "---"
+		return nil, p.errorAfter(nil, yamlblank.EmptyFileError("schedules"))
+	}
 	p.warnAboutTags(&doc)
 	p.blanks = yamlblank.Find(doc.Content[0], text)
 	return doc.Content[0], nil

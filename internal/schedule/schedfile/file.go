@@ -278,7 +278,7 @@ func (p *parser) parseString(n *yaml.Node) string {
 	if target := resolveAlias(n); target.Kind == yaml.ScalarNode && target.Tag != "!!null" {
 		return target.Value
 	}
-	if isBlank(n) {
+	if yamlblank.Is(n) {
 		p.fail(n, errors.New("the value is missing: supply one or remove the field"))
 	} else {
 		p.fail(n, errors.New("value must be a string"))

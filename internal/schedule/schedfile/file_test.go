@@ -76,6 +76,7 @@ func TestParse_AcceptsEverySchemaField(t *testing.T) {
 func TestParse_ReportsErrorPositions(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                        `x:1:1: the file is empty; if there are no schedules, write "schedules: []"`,
+		"---\n# schedules:\n":     `x:1:1: the file is empty; if there are no schedules, write "schedules: []"`,
 		"- a":                     "x:1:1: value must be a mapping",
 		"schedules:\n  - id: [1]": "x:2:9: value must be a string; x:2:5: the schedule has no task",
 		"schedules:\n  - id: a\n    task: b\n    nmae: c":                `x:4:5: unknown field "nmae"`,

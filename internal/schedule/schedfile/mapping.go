@@ -110,12 +110,10 @@ func isNull(n *yaml.Node) bool {
 	return n.Tag == "!!null" && n.Value != ""
 }
 
-func isBlank(n *yaml.Node) bool { return n.Tag == "!!null" && n.Value == "" && n.Style == 0 }
-
 const bareKeyHint = "put a space after each colon, and quote values that contain a comma"
 
 // isBareKey reports whether e is a key without a value in a {flow mapping}. That is
 // usually a typo, as in {to:ann} (missing space) or {subject: Hi, all} (unquoted comma).
 func isBareKey(mapping *yaml.Node, e yamlMappingEntry) bool {
-	return resolveAlias(mapping).Style&yaml.FlowStyle != 0 && isBlank(e.value)
+	return resolveAlias(mapping).Style&yaml.FlowStyle != 0 && yamlblank.Is(e.value)
 }

@@ -30,6 +30,9 @@ func EmptyFileError(key string) error {
 	return fmt.Errorf(`the file is empty; if there are no %s, write "%[1]s: []"`, key)
 }
 
+// Is reports whether nothing is written for n, not even null.
+func Is(n *yaml.Node) bool { return n.Tag == "!!null" && n.Value == "" && n.Style == 0 }
+
 var lineBreak = regexp.MustCompile("\r\n|[\n\r\u0085\u2028\u2029]")
 
 // Find returns the reason for each blank value below root, which was parsed from text.
@@ -52,8 +55,7 @@ func (f *finder) visit(n *yaml.Node) {
 	}
 	for i, child := range n.Content {
 		isValue := n.Kind == yaml.MappingNode && i%2 == 1
-		isBlank := child.Tag == "!!null" && child.Value == "" && child.Style == 0
-		if !isValue || !isBlank {
+		if !isValue || !Is(child) {
 			f.visit(child)
 			continue
 		}
