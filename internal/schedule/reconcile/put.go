@@ -63,7 +63,8 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	wall, elapsed := r.node.Replica.Now()
 	put.Next = rule.Next(selectClock(put.Schedule.Trigger.TickClock(), wall, elapsed))
 	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put, Guard: d.guard})
-	if err == nil && put.Next == 0 && !put.Again(old) { // not an error: code may declare a finished schedule
+	finished := put.Next == 0 && put.Schedule.Trigger.Kind != store.TriggerAfterAll // whose ticks follow other schedules
+	if err == nil && finished && !put.Again(old) {                                  // not an error: code may declare a finished schedule
 		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
 	}
 	return err

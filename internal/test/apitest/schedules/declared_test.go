@@ -335,6 +335,7 @@ func TestSchedule_WarnsWithoutFutureTicks(t *testing.T) {
 			}))),
 			scheduler.WithSchedule("over", scheduler.Times(apitest.Epoch.Add(-time.Hour)), apitest.Echo.With("")),
 			scheduler.WithSchedule("once", scheduler.Times(apitest.Epoch.Add(time.Hour)), apitest.Echo.With("")),
+			scheduler.WithSchedule("then", scheduler.AfterAll("once"), apitest.Echo.With("")),
 		}
 		for range 3 {
 			apitest.Shutdown(t, apitest.Start(t, opts...))
