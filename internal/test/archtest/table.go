@@ -171,8 +171,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo"},
-		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
-		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/workflow"}},
+		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
 			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node/nodeerr", "internal/node/storageops", "internal/runspec",

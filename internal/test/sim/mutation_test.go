@@ -135,7 +135,7 @@ var mutants = []struct {
 		{"store/model_queue.go", `cmp.Or(q.MaxWaiting, o.MaxWaiting)`, `cmp.Or(q.MaxWaiting, 0)`},
 	}},
 	{"schedule quota is off by one", tenantOverload, []patch{
-		{"store/apply_schedule.go", `h.schedules.countByTenant[tenant] >= int(limit)`, `h.schedules.countByTenant[tenant] > int(limit)`},
+		{"store/apply_schedule.go", `h.schedules.index.byTenant[tenant].Len() >= int(limit)`, `h.schedules.index.byTenant[tenant].Len() > int(limit)`},
 	}},
 	{"batch counts as one call", tenantOverload, []patch{
 		{"store/apply_quota.go", `for m := t.usage.ensure(requestRateKey(q)); n > 0; n-- {`, `for m := t.usage.ensure(requestRateKey(q)); n > 0; n = 0 {`},

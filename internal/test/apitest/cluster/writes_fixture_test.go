@@ -156,6 +156,11 @@ func (f *fixture) freedQuota() {
 
 func (f *fixture) schedule() { f.must(f.leader.Schedule(f.T.Context(), f.name, yearly, job.With(""))) }
 
+func (f *fixture) pausedSchedule() {
+	f.schedule()
+	f.must(f.leader.PauseSchedule(f.T.Context(), f.name))
+}
+
 func (f *fixture) changedSchedule() {
 	f.schedule()
 	f.must(f.leader.Schedule(f.T.Context(), f.name, yearly, job.With("changed")))

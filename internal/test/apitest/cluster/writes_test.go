@@ -52,6 +52,13 @@ func byName(method func(*scheduler.Scheduler, ctx, string) error) func(ctx, *fx)
 	return func(c ctx, f *fx) error { return method(f.follower, c, f.name) }
 }
 
+func byPrefix(method func(*scheduler.Scheduler, ctx, scheduler.ScheduleFilter) (scheduler.ScheduleCounts, error)) func(ctx, *fx) error {
+	return func(c ctx, f *fx) error {
+		counts, err := method(f.follower, c, scheduler.ScheduleFilter{Prefix: f.name})
+		return wantOne(counts.Changed, err)
+	}
+}
+
 // wantNotFound accepts the leader's response that a resource does not exist.
 func wantNotFound(f *fx, err error) error {
 	if errors.Is(err, scheduler.ErrNotFound) && !f.Net.Path(f.leaderID, f.followerID).Cut {
@@ -113,7 +120,6 @@ var writes = map[string]write{
 	"Scheduler.PauseQueue":     {(*fx).pendingRun, byName((*scheduler.Scheduler).PauseQueue)},
 	"Scheduler.ResumeQueue":    {(*fx).pendingRun, byName((*scheduler.Scheduler).ResumeQueue)},
 	"Scheduler.SetTenant":      {(*fx).tenant, func(c ctx, f *fx) error { return f.follower.SetTenant(c, f.name+"+", scheduler.Tenant{Like: f.name}) }},
-	"Scheduler.UpdateTenant":   {(*fx).tenant, updateTenant},
 	"Scheduler.PauseTenant":    {(*fx).pendingRun, byName((*scheduler.Scheduler).PauseTenant)},
 	"Scheduler.ResumeTenant":   {(*fx).pendingRun, byName((*scheduler.Scheduler).ResumeTenant)},
 	"Scheduler.SetCanary":      {(*fx).task, func(c ctx, f *fx) error { return f.follower.SetCanary(c, f.name, "v2", scheduler.Canary{Share: 0.5}) }},
@@ -126,6 +132,17 @@ var writes = map[string]write{
 			lock.Unlock()
 		}
 		return err
+	}},
+
+	"Scheduler.PauseSchedules":  {(*fx).schedule, byPrefix((*scheduler.Scheduler).PauseSchedules)},
+	"Scheduler.ResumeSchedules": {(*fx).pausedSchedule, byPrefix((*scheduler.Scheduler).ResumeSchedules)},
+	"Scheduler.DeleteSchedules": {(*fx).schedule, byPrefix((*scheduler.Scheduler).DeleteSchedules)},
+	"ScheduleClient.Delete":     {(*fx).schedule, func(c ctx, f *fx) error { return scheduler.SchedulesOf(f.follower).Delete(c, f.name) }},
+	"Scheduler.UpdateTenant": {(*fx).tenant, func(c ctx, f *fx) error {
+		return f.follower.UpdateTenant(c, f.name, func(t *scheduler.Tenant) error {
+			t.Weight = 2
+			return wantOne(t.Limit, nil)
+		})
 	}},
 
 	"Space.Put": {(*fx).record, func(c ctx, f *fx) error {
@@ -146,9 +163,17 @@ var writes = map[string]write{
 	"POST updates/{name}": {(*fx).revivedDesk, func(c ctx, f *fx) error {
 		return f.request(c, "POST updates/ask", "", fmt.Sprintf(`{"start": {"task": "desk", "id": "%v"}, "value": 1}`, f.run), nil)
 	}},
-	"POST runs/retry":  {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},
-	"POST runs/delete": {(*fx).canceledRun, bulk("POST runs/delete", "queue=NAME")},
-	"POST runs/cancel": {(*fx).pendingRun, bulk("POST runs/cancel", "queue=NAME")},
+	"POST runs/retry":       {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},
+	"POST runs/delete":      {(*fx).canceledRun, bulk("POST runs/delete", "queue=NAME")},
+	"POST runs/cancel":      {(*fx).pendingRun, bulk("POST runs/cancel", "queue=NAME")},
+	"POST schedules/pause":  {(*fx).schedule, bulk("POST schedules/pause", "prefix=NAME")},
+	"POST schedules/resume": {(*fx).pausedSchedule, bulk("POST schedules/resume", "prefix=NAME")},
+	"POST schedules/delete": {(*fx).schedule, bulk("POST schedules/delete", "prefix=NAME")},
+	"POST schedules/batch": {(*fx).schedule, func(c ctx, f *fx) error {
+		var out json.RawMessage
+		err := f.request(c, "POST schedules/batch", "", `{"schedules": [{"id": "NAME", "task": "job", "input": "", "every": "24h"}]}`, &out)
+		return wantOne(strings.Count(string(out), `"updated"`), err)
+	}},
 	"GET runs, resolving an ID for a write": {(*fx).pendingRun, func(c ctx, f *fx) error {
 		var page console.Runs
 		err := f.request(c, "GET runs", "id="+f.run.String()[28:], "", &page)
@@ -205,6 +230,7 @@ func allWrites() map[string]write {
 		"DELETE queues/{name}":          {(*fx).pendingRun, ""},
 		"POST queues/{name}/pause":      {(*fx).pendingRun, ""},
 		"POST queues/{name}/resume":     {(*fx).pendingRun, ""},
+		"PATCH tenants/{name}":          {(*fx).tenant, `{"weight": 2}`},
 		"PUT tenants/{name}":            {(*fx).tenant, `{"limit": 2}`},
 		"POST tenants/{name}/pause":     {(*fx).pendingRun, ""},
 		"POST tenants/{name}/resume":    {(*fx).pendingRun, ""},
@@ -222,7 +248,8 @@ var notWrites = strings.Fields(`Scheduler.At Scheduler.Await Scheduler.Backup Sc
 Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Scheduler.Explain Scheduler.ExplainTick Scheduler.PlanRetry Scheduler.Export Scheduler.Forecast
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
-Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.StatsFor Scheduler.Tenant Scheduler.Ticks Scheduler.Workers Space.All Space.Get
+Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
+Scheduler.FindSchedules Scheduler.StatsFor Scheduler.Tenant
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestLongWrites_AreClassified(t *testing.T) {
@@ -310,12 +337,5 @@ func TestLongWrites_DeadlineIsNeverDefinite(t *testing.T) {
 				f.T.Errorf("repeated signal with a timeout of %v: %v", timeout, err)
 			}
 		}
-	})
-}
-
-func updateTenant(c ctx, f *fx) error {
-	return f.follower.UpdateTenant(c, f.name, func(t *scheduler.Tenant) error {
-		t.Weight++
-		return nil
 	})
 }

@@ -37,18 +37,20 @@ func TestAtMostOnce_FailsWhenInterrupted(t *testing.T) {
 
 func TestAtMostOnce_StepOnPartitionedWorker(t *testing.T) {
 	pay, order := scheduler.NewJob[string]("pay", scheduler.AtMostOnce()), scheduler.NewJob[int]("order", apitest.ExactBackoff(time.Second, 3))
-	run(t, func(f *fixture) {
-		partition := remotetest.StartWorker(f.t, f.Scheduler.Scheduler, scheduler.WithFunc(pay, f.handle))
-		workflow := apitest.Enqueue(f.t, f.Scheduler.Scheduler, order, 0)
-		f.Advance(time.Second)
-		partition(true)
-		f.Advance(30 * time.Second)
-		partition(false)
-		f.wantStarts("card at 1s")
-		f.wantExplained(workflow.ID(), "", "outcome unknown")
-	}, scheduler.WithFunc(order, func(ctx context.Context, _ int) error {
-		return apitest.ErrOf(pay.Step(ctx, "pay", "card").Wait(ctx))
-	}))
+	for outage, want := range map[time.Duration]string{30 * time.Second: "run succeeded", 3 * time.Minute: "outcome unknown"} {
+		run(t, func(f *fixture) {
+			partition := remotetest.StartWorker(f.t, f.Scheduler.Scheduler, scheduler.WithFunc(pay, f.handle))
+			workflow := apitest.Enqueue(f.t, f.Scheduler.Scheduler, order, 0)
+			f.Advance(time.Second)
+			partition(true)
+			f.Advance(outage)
+			partition(false)
+			f.wantStarts("card at 1s")
+			f.wantExplained(workflow.ID(), "", want)
+		}, scheduler.WithFunc(order, func(ctx context.Context, _ int) error {
+			return apitest.ErrOf(pay.Step(ctx, "pay", "card").Wait(ctx))
+		}))
+	}
 }
 
 func TestAtMostOnce_NeverRetriesErrors(t *testing.T) {

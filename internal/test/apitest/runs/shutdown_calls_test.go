@@ -50,6 +50,8 @@ func (f shutdownTarget) arguments(ctx context.Context, method reflect.Type, run 
 		scheduler.Cron("0 12 * * *"), scheduler.Days("2000-12-25"),
 		scheduler.Canary{Share: 0.5},
 		scheduler.RunFilter{Tasks: []string{"echo"}},
+		scheduler.ScheduleFilter{Prefix: "echo"},
+		func(*scheduler.Tenant) error { return nil },
 		scheduler.SignalRequest{Run: run, Name: "echo"},
 	}
 	at := apitest.Epoch.Add(-24 * time.Hour)
@@ -91,11 +93,17 @@ func shutdownCalls() map[string]shutdownCall {
 		"Schedule": func(ctx context.Context, f shutdownTarget) error {
 			return f.s.Schedule(ctx, "echo", scheduler.Every(time.Hour), apitest.Echo.With(""))
 		},
+		"ScheduleClient.Set": func(ctx context.Context, f shutdownTarget) error {
+			return scheduler.SchedulesOf(f.s).Set(ctx, "echo", scheduler.Every(time.Hour), apitest.Echo.With(scheduler.NewRunID().String()))
+		},
+		"ScheduleClient.Pause": func(ctx context.Context, f shutdownTarget) error {
+			return scheduler.SchedulesOf(f.s).Pause(ctx, "echo")
+		},
+		"ScheduleClient.List": func(ctx context.Context, f shutdownTarget) error {
+			return errorIn(scheduler.SchedulesOf(f.s).List(ctx, scheduler.ScheduleFilter{}))
+		},
 		"Reschedule": func(ctx context.Context, f shutdownTarget) error {
 			return f.s.Reschedule(ctx, f.pending, scheduler.In(time.Minute))
-		},
-		"UpdateTenant": func(ctx context.Context, f shutdownTarget) error {
-			return f.s.UpdateTenant(ctx, "echo", func(*scheduler.Tenant) error { return nil })
 		},
 		"RetrySteps": func(ctx context.Context, f shutdownTarget) error {
 			return f.s.RetrySteps(ctx, f.finished, scheduler.NewRunID())

@@ -109,10 +109,12 @@ func TestScheduleClient_ReturnsErrorsOfNode(t *testing.T) {
 			cron.ErrUnknownZone:      {When: everyMorning.With(scheduler.Zone("Mars/Base")), Call: call},
 			scheduler.ErrInvalid:     {When: scheduler.Cron("0 8 30 2 *"), Call: call},
 			scheduler.ErrUnknownTask: {When: everyMorning, Call: scheduler.NewJob[int]("unknown").With(0)},
-			scheduler.ErrNotFound:    {When: everyMorning.With(scheduler.Except(scheduler.NamedCalendar("unknown"))), Call: call},
 			scheduler.ErrOverloaded:  {When: everyMorning, Call: newsletter.With("", scheduler.ForTenant("free"))},
 		} {
 			apitest.WantErr(t, "set", c.Set(t.Context(), "second", spec.When, spec.Call), want)
+		}
+		for _, when := range []scheduler.Trigger{scheduler.Custom("unknown", 0), everyMorning.With(scheduler.Except(scheduler.NamedCalendar("unknown")))} {
+			apitest.WantErr(t, "unknown name in the trigger", c.Set(t.Context(), "second", when, call), scheduler.ErrInvalid)
 		}
 		apitest.WantErr(t, "get without an ID", apitest.ErrOf(c.Get(t.Context(), "")), scheduler.ErrInvalid)
 	})
