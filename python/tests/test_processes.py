@@ -336,54 +336,70 @@ needs_proc = pytest.mark.skipif(
 )
 
 
-@needs_proc
-def test_grpc_does_not_run_in_a_fork(program):
+def test_worker_leaves_grpc_usable_in_forks(program):
     p = program("""
+        def call():
+            import grpc
+            with grpc.insecure_channel(sys.argv[1], [("grpc.enable_http_proxy", 0)]) as channel:
+                channel.unary_unary("/escapement.v1.Runs/Get")(b"")
+
+        worker = make()
+        worker.task("stop")(lambda _: worker.stop())
+        worker.run()
+
+        fork = multiprocessing.get_context("fork").Process(target=call)
+        fork.start()
+        fork.join()
+        print("exit code", fork.exitcode)
+    """)
+    p.assign("stop")
+    assert "exit code 0" in p.output()
+
+
+@needs_proc
+def test_long_forks_of_a_busy_worker_survive(program):
+    pytest.importorskip("grpc", minversion="1.80")
+    p = program("""
+        import threading
+        os.dup2(os.open("log", os.O_WRONLY | os.O_CREAT), 2)  # gRPC's would fill the pipe
         worker = make()
         worker.task("getenv")(os.getenv)
 
-        def threads():
-            return len(os.listdir("/proc/self/task"))
+        def call():
+            with escapement.Client(sys.argv[1]) as client:
+                while True:
+                    client.enqueue("task")
 
-        def connect():
-            import grpc
-            grpc.insecure_channel(sys.argv[1])
+        def fork():
+            pid = os.fork() or os._exit(0)
+            return os.waitpid(pid, 0)[1]
 
-        @worker.task("pool")
-        def pool(function):
-            with multiprocessing.get_context("fork").Pool(4) as pool:
-                return pool.apply(globals()[function])
+        @worker.task("forks")
+        def forks(count):
+            for _ in range(3):
+                threading.Thread(target=call, daemon=True).start()
+            return [fork() for _ in range(count)]
 
         worker.run()
     """)
-    assert p.result("pool", "threads") == 1
-    assert "before the worker starts" in p.call("pool", "connect").error
-    assert p.result("getenv", "GRPC_ENABLE_FORK_SUPPORT") is None
+    assert p.result("getenv", "GRPC_POLL_STRATEGY") is None
+    assert p.result("forks", 40) == [0] * 40
 
 
-@pytest.mark.parametrize(
-    ("setup", "tls", "enabled"),
-    [
-        ("import grpc", "grpc.ssl_channel_credentials()", False),
-        ("import grpc, stubs", "grpc.ssl_channel_credentials()", True),
-        ("import stubs", "None", True),
-        ("escapement.Client(sys.argv[1]).enqueue('task')", "None", True),
-        ("os.environ['GRPC_ENABLE_FORK_SUPPORT'] = '1'", "None", True),
-    ],
-)
-def test_long_program_that_may_need_fork_support_keeps_it(program, setup, tls, enabled):
-    source = f"""
-        {setup}
-        worker = make(tls={tls})
-        worker.task("task")(print)
-        worker.stop()
+@needs_proc
+def test_long_fork_starts_although_a_native_thread_stays_busy(program):
+    p = program("""
+        import _thread, hashlib
+
+        def compute():
+            _thread.start_new_thread(hashlib.pbkdf2_hmac, ("sha256", b"", b"", 1 << 30))
+
+        os.register_at_fork(after_in_child=compute)
+        worker = make()
+        worker.task("fork")(lambda _: os.waitpid(os.fork() or os._exit(0), 0)[1])
         worker.run()
-        escapement._fork_support.note_use()
-        escapement._fork_support.warn_if_enabled()
-    """
-    p = program(source, stubs="import grpc")
-    assert ("fork handlers are installed" in p.output()) == enabled
-    assert p.process.returncode == 0
+    """)
+    assert p.result("fork") == 0
 
 
 FORKS = """
@@ -398,6 +414,11 @@ FORKS = """
         global hang
         hang = code == "hang"
         return os.fork() or exec(code)
+
+    @worker.task("fork in a thread")
+    def fork_in_thread(code):
+        from concurrent.futures import ThreadPoolExecutor
+        return ThreadPoolExecutor().submit(fork, code).result()
 
     worker.run()
 """
@@ -419,17 +440,15 @@ def test_long_only_a_fork_that_never_starts_is_killed(program):
 
 @needs_proc
 @pytest.mark.parametrize("stop", ["terminate", "kill"])
-def test_only_daemons_outlive_their_worker(program, tmp_path, stop):
+def test_long_only_healthy_forks_outlive_their_worker(program, tmp_path, stop):
     os.mkfifo(tmp_path / "pipe")
     p = program(FORKS)
-    p.result("fork", "hang")
-    p.result("fork", "os.fork() or print('nested', flush=True); time.sleep(600)")
-    p.wait_for("nested")
-    p.result("fork", "os.setsid(); os.closerange(1, 3); open('pipe').read()")
-    with open(tmp_path / "pipe", "wb", buffering=0) as daemon:
+    p.result("fork in a thread", "hang")
+    p.result("fork", "os.closerange(1, 3); open('pipe').read()")
+    with open(tmp_path / "pipe", "wb", buffering=0) as healthy:
         getattr(p.process, stop)()
-        p.output()
-        assert daemon.write(b"fails without a reader")
+        assert "hung in fork" in p.output()
+        assert healthy.write(b"fails without a reader")
 
 
 @pytest.mark.parametrize("isolation", ["thread", "process"])

@@ -15,7 +15,7 @@ from typing import Any, Generic, TypeVar
 import grpc
 from google.protobuf.message import Message
 
-from . import _fork, _fork_support
+from . import _fork
 from . import _pb as pb
 from ._blocking import POLL, Check, now, sleep
 from ._errors import Error
@@ -78,7 +78,7 @@ class _Node:
     """
 
     def __init__(self, address: str, tls: grpc.ChannelCredentials | None) -> None:
-        _fork_support.note_use()
+        _fork.note_channel()
         self.closed = False
         options = [*_CHANNEL_OPTIONS]
         if _is_loopback(address):  # unlike Go, grpcio would send it through http_proxy

@@ -6,11 +6,14 @@ parent.
 """
 
 import contextlib
+import functools
 import os
 import sys
 import traceback
 from collections.abc import Callable, Iterator
 from typing import Any
+
+import grpc
 
 from ._errors import Error
 
@@ -43,9 +46,30 @@ def forget(call: Any) -> None:
     _calls.pop(call, None)
 
 
-def disable_in_forks() -> None:
-    """Record that gRPC will prepare for no fork, as if a call never ended."""
-    _calls[object()] = os.getpid()
+@functools.cache
+def note_channel() -> None:
+    """Record that gRPC is in use. With its fork support off, that is like an endless call."""
+    if os.environ.get("GRPC_ENABLE_FORK_SUPPORT", "").lower() in ("0", "f", "false", "n", "no"):
+        _calls[object()] = os.getpid()
+
+
+def avoid_epoll() -> None:
+    """Make gRPC use poll, as on macOS, unless it is already initialized or configured.
+
+    In a fork, its epoll engine wakes threads that only the parent has, and often crashes.
+    Before grpcio 1.80, poll is no remedy: calls in the fork can abort or hang with it.
+    """
+    if tuple(map(int, grpc.__version__.split(".")[:2])) < (1, 80):
+        return
+
+    variable = "GRPC_POLL_STRATEGY"
+    if sys.platform != "linux" or variable in os.environ or not grpc_usable():
+        return
+    os.environ[variable] = "poll"
+    try:
+        grpc.insecure_channel("localhost:0").close()  # a channel connects only for a call
+    finally:
+        os.environ.pop(variable, None)  # other programs must not inherit it
 
 
 def grpc_usable() -> bool:

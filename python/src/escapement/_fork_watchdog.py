@@ -1,4 +1,4 @@
-"""Kills a worker's forks: those that never start, and its handlers' when it exits.
+"""Kills the forks of a worker that never start.
 
 A fork that deadlocks in a library's fork handler runs no Python code, and a killed worker
 cannot clean up. So this file runs as a process of its own, which imports only the standard
@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 EVENT = struct.Struct("ii")
 """Each record on standard input: a kind and a process ID. A fork's two come in any order."""
-FORKED, STARTED, STARTED_IN_HANDLER = range(3)
+FORKED, STARTED = range(2)
 
 _INTERVAL = 0.25  # seconds
 _STUCK_CHECKS = 20
@@ -29,7 +29,6 @@ class _Status(NamedTuple):
     """A process, as described in proc_pid_stat(5)."""
 
     start_time: int
-    group: int
     is_fork: bool  # it has not executed another program
     unresponsive: bool  # asleep with SIGTERM blocked; waiting for a CPU or a disk does not count
 
@@ -47,19 +46,9 @@ def _status(pid: int) -> _Status | None:
     blocks_sigterm = bool(int(field[32]) & 1 << (signal.SIGTERM - 1))
     return _Status(
         start_time=int(field[22]),
-        group=int(field[5]),
         is_fork=bool(int(field[9]) & _PF_FORKNOEXEC),
         unresponsive=field[3] == b"S" and blocks_sigterm,
     )
-
-
-def children(thread: str) -> set[int]:
-    """Return the child processes of a thread, given its directory in /proc."""
-    try:
-        with open(f"/proc/{thread}/children", "rb") as file:
-            return set(map(int, file.read().split()))
-    except OSError:
-        return set()
 
 
 class _Fork:
@@ -97,34 +86,25 @@ class _Forks:
                     os.kill(pid, signal.SIGKILL)
                     os.write(2, b"escapement: killed process %d, which hung in fork()\n" % pid)
 
-    def kill_orphans(self, group: int) -> None:
-        """Kill the handlers' forks and theirs, except daemons, which leave the process group."""
-        pending = [pid for pid, fork in self._by_pid.items() if fork.stage != STARTED]
-        for pid in pending:
-            status = _status(pid)
-            if status and status.is_fork and status.group == group:
-                pending += children(f"{pid}/task/{pid}")
-                with contextlib.suppress(OSError):
-                    os.kill(pid, signal.SIGKILL)
+    def any_starting(self) -> bool:
+        return any(fork.stage == FORKED for fork in self._by_pid.values())
 
 
-def main(worker: int, group: int) -> None:
+def main(worker: int) -> None:
     forks, running = _Forks(), True
-    while running:
+    while running or forks.any_starting():
         time.sleep(_INTERVAL)
-        running = _status(worker) is not None  # a stuck fork keeps the pipe open
+        running = _status(worker) is not None
         while select.select([0], [], [], 0)[0]:
             data = os.read(0, EVENT.size)
-            if not data:
-                running = False
-                break
+            if not data:  # the worker has exited, and each fork has started or exited
+                return
             forks.record(*EVENT.unpack(data))
         forks.check()
-    forks.kill_orphans(group)
 
 
 if __name__ == "__main__":
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
     if os.fork() == 0:  # a handler may wait for all of the worker's children
-        main(int(sys.argv[1]), int(sys.argv[2]))
+        main(int(sys.argv[1]))

@@ -21,7 +21,6 @@ from . import (
     _annotations,
     _child,
     _fork,
-    _fork_support,
     _fork_watch,
     _log_capture,
     _options,
@@ -112,7 +111,6 @@ class Worker:
         prune: bool = False,
     ) -> None:
         self._connection = Connection(addresses, token, tls)
-        self._has_tls = tls is not None
         self._codec = codec
         self._spool = Spool(directory)
         self._name = (
@@ -279,7 +277,7 @@ class Worker:
             raise RuntimeError("the worker has no handlers; register one with @worker.task")
         self._started = True
         _log_capture.configure(self._capture_logs)
-        _fork_support.disable_if_unneeded(self._has_tls)
+        _fork.avoid_epoll()
         _signals.guard_forks()
         _fork_watch.install(os.getpid())
         return True
