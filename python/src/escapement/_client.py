@@ -416,7 +416,7 @@ class Client:
             raise Error(message, "payload_too_large")
         call = Call(self._connection, "Schedules/EditSchedules", request, pb.EditSchedulesResponse)
         try:
-            return self._send(call, check), call.failure is not None
+            return self._send(call, check), call.uncertain
         except Error as error:
             if not call.uncertain:
                 raise

@@ -312,7 +312,9 @@ class Call(Generic[M]):
             node, answer = self._try(check, deadline)
             was_uncertain, self.uncertain = self.uncertain, True
             try:
-                return self._response.FromString(answer())
+                response = self._response.FromString(answer())
+                self.uncertain = was_uncertain
+                return response
             except ValueError as closed:  # another thread closed the channel before the try
                 if not node.closed:
                     raise

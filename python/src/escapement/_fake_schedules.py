@@ -70,7 +70,7 @@ class FakeSchedules:
             version=old.version + 1 if old else 1,
             task=fields.get("task", ""),
             queue=fields.get("queue", "default"),
-            tenant=fields.get("tenant", ""),
+            tenant="" if fields.get("tenant") is None else str(fields["tenant"]),
             paused=old.paused if old else paused,
             definition=_payload.dumps(fields),
         )

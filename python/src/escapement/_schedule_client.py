@@ -42,8 +42,10 @@ class ScheduleSpec:
         self._arguments = (task, value, options)
 
     def _edit(self) -> pb.ScheduleEdit:
-        fields = _payload.dumps(_schedules.entry(self.id, *self._arguments))
-        return pb.ScheduleEdit(id=self.id, fields=fields)
+        fields = _schedules.entry(self.id, *self._arguments)
+        if fields.get("cron") == "":  # a node takes a blank field for an omitted one
+            raise ScheduleError("cron must not be empty", "cron")
+        return pb.ScheduleEdit(id=self.id, fields=_payload.dumps(fields))
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
@@ -242,7 +244,12 @@ class ScheduleClient:
     ) -> builtins.list[ScheduleResult]:
         _child.refuse_repetition(f"{action.lower()} a schedule")
         request = pb.EditSchedulesRequest(action=action, edits=edits)
-        response, repeated = self._transport._edit_schedules(request, check)
+        try:
+            response, repeated = self._transport._edit_schedules(request, check)
+        except Error as error:
+            if error.code != "payload_too_large" or len(edits) != 1:  # a large one is sent alone
+                raise
+            return [ScheduleResult(edits[0].id, "failed", error)]
 
         results = []
         for edit, result in zip(edits, response.results, strict=True):
@@ -283,8 +290,9 @@ def _batches(specs: Iterable[ScheduleSpec]) -> Iterator[_Batch]:
             raise TypeError(f"set_each takes ScheduleSpec items, got {type(spec).__name__}")
         try:
             edit = spec._edit()
-        except (TypeError, ValueError) as error:
-            batch.append(ScheduleResult(spec.id, "failed", ScheduleError(str(error))))
+        except (ScheduleError, TypeError, ValueError) as error:
+            invalid = error if isinstance(error, ScheduleError) else ScheduleError(str(error))
+            batch.append(ScheduleResult(spec.id, "failed", invalid))
             continue
         if batch and (len(batch) >= _MAX_EDITS or size + edit.ByteSize() > _MAX_BYTES):
             yield batch
@@ -304,7 +312,8 @@ def _list_request(where: ScheduleFilter) -> pb.ReadSchedulesRequest:
         if value is None and name != "after":  # tenant=None must not select every tenant
             raise TypeError(f"{name} must not be None; omit it to match all schedules")
         if name in ("tenant", "task", "queue"):
-            fields[f"{name}s"] = [value]
+            is_key = isinstance(value, int | uuid.UUID)  # set stores these as text
+            fields[f"{name}s"] = [str(value) if is_key else value]
         else:
             fields[name] = value
     return pb.ReadSchedulesRequest(**fields)
@@ -312,7 +321,8 @@ def _list_request(where: ScheduleFilter) -> pb.ReadSchedulesRequest:
 
 def _error(schedule_id: str, result: pb.ScheduleResult) -> Error:
     if result.fault.name == "invalid":
-        return ScheduleError(result.message, result.field)
+        description = result.message.removeprefix("invalid: ").removesuffix(": invalid")
+        return ScheduleError(description, result.field)
     message = f"schedule {schedule_id!r}: {result.message}"
     if result.fault.run:
         return DuplicateError(message, str(uuid.UUID(bytes=result.fault.run)))

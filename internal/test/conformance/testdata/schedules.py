@@ -1,6 +1,7 @@
 """Manages schedules through a node and through the testing kit, which must agree."""
 
 import asyncio
+import socket
 import sys
 from datetime import datetime, timezone
 
@@ -43,6 +44,10 @@ def lifecycle(schedules):
     for call in (schedules.get, schedules.pause, schedules.run_now, schedules.delete):
         assert failure(call, "a/1").code == "not_found"
 
+    schedules.set("a/2", TASK, cron=DAILY, tenant=42)  # a database's key
+    assert [s.tenant for s in schedules.list(tenant=42)] == ["42"]
+    assert failure(schedules.set, "a/2", TASK, cron="").field == "cron"
+
 
 def batches(schedules):
     ids = [f"b/{i:04}" for i in range(1100)]  # several requests and pages
@@ -79,9 +84,14 @@ def node_only(schedules):
         assert error.field == field
         assert value in str(error)
         assert "fields:" not in str(error)
+        assert "invalid" not in str(error)
     assert failure(schedules.set, "bad", "nonexistent", cron=DAILY).code == "unknown_task"
     assert schedules.get("declared").declared
     assert failure(schedules.delete, "declared").code == "conflict"
+
+    sizes = (1, 5 << 20, 2)
+    results = schedules.set_each(ScheduleSpec(f"e/{n}", TASK, "x" * n, cron=DAILY) for n in sizes)
+    assert [r.error and r.error.code for r in results] == [None, "payload_too_large", None]
 
     schedules.set("d", TASK, every=3600)
     assert schedules.get("d").next > datetime.now(timezone.utc)
@@ -98,3 +108,8 @@ with escapement.Client(ADDRESS) as real:
         asyncio.run(asynchronous(client.schedules))
     node_only(real.schedules)
 assert fake.enqueued == [(TASK, "two"), (TASK, None)]
+
+with socket.socket() as refusing:  # a node that is down cannot have deleted the schedule
+    refusing.bind(("127.0.0.1", 0))
+    with escapement.Client([f"127.0.0.1:{refusing.getsockname()[1]}", ADDRESS]) as real:
+        assert failure(real.schedules.delete, "absent").code == "not_found"
