@@ -71,6 +71,10 @@ var tunableFields = []string{
 // most double or halve, which limits the damage of a bad change.
 var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
 
+// builtInRetry holds the defaults of [scheduler.Backoff]. Any other retry policy is
+// explicit, even if the schedule takes it from its task.
+var builtInRetry = map[string]int64{"attempts": 25, "backoff": int64(time.Second), "max_backoff": int64(time.Hour)}
+
 // canaryFields lists the schedule fields that can be changed in a canary. In a canary,
 // some runs use the new settings while the rest keep the old ones. That works for
 // these fields because none of them affects when the schedule fires.
@@ -188,7 +192,11 @@ func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, befo
 		return fmt.Errorf("read schedule defaults: %w", err)
 	}
 	for name := range far {
-		if !bytes.Equal(before[name], baseline[name]) {
+		isDefault := bytes.Equal(before[name], baseline[name])
+		if value, ok := builtInRetry[name]; ok {
+			isDefault = numericValue(before[name]) == value
+		}
+		if !isDefault {
 			return fmt.Errorf("%s is currently %s; a proposal must keep it between half and double that value: %w", name, displayValue(before[name]), scheduler.ErrInvalid)
 		}
 	}
