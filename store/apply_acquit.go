@@ -25,7 +25,7 @@ func (h *attemptCommandHandler) acquitRun(r *Run) {
 	q, n := r.Quarantine(), *r
 	n.setQuarantine(nil)
 	if r.State != Scheduled || r.Due == Never || !q.Suspect {
-		h.runs.replace(r, &n) // its place in the queue stays the same
+		h.runs.publish(r, &n, EventSteps) // its due time stays the same
 		return
 	}
 

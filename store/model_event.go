@@ -25,7 +25,7 @@ const (
 	EventYielded                 // Run released its concurrency permit
 	EventResuming                // Run is waiting to reacquire its permit
 	EventResumed                 // Run reacquired its permit
-	EventSteps                   // Run's workflow state changed, or it was resolved or is about to move
+	EventSteps                   // Run's workflow state changed, or it was resolved or acquitted, or is about to move
 	EventRunPaused               // Run and its steps were paused
 	EventRunResumed              // Run and its steps were resumed
 	EventChanged                 // Change was written into the audit log
