@@ -307,6 +307,11 @@ func (b *readyQueue) audit(now clockReading) error {
 		}
 	}
 
+	for name, t := range b.fair.tenants {
+		if _, ok := b.fair.active[t]; !ok && (t.partitions > 0 || len(t.shares) > 0 || len(t.resources.used) > 0) {
+			return fmt.Errorf("tenant %q has runs but is not listed as active", name)
+		}
+	}
 	for at, p := range b.partitions {
 		if p.queue != b.limits.queues[at.queue] || p.tenant != b.fair.tenants[at.tenant] || at.key != nil && at.key != b.limits.keys.Get(at.key.KeyID) {
 			return fmt.Errorf("runs of queue %q refer to discarded counters", at.queue)

@@ -158,3 +158,10 @@ var Corruptions = map[string]func(*Dispatcher){
 		}
 	},
 }
+
+// ActiveTenants returns the number of tenants that a change of workers visits.
+func (d *Dispatcher) ActiveTenants() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.fair.active)
+}

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"maps"
 	"math"
 
 	"github.com/escapement-go/scheduler/store"
@@ -12,13 +13,35 @@ type fairShareScheduler struct {
 	index *workerIndex
 
 	tenants map[string]*tenantState
+	// active includes every tenant that has partitions, shares or leased resources. Only
+	// these depend on the workers. [fairShareScheduler.resetShares] removes the others.
+	active map[*tenantState]struct{}
+
 	elapsed int64                // set by [rateAndConcurrencyLimiter.advance]
 	level   [numMeasures]float64 // highest usage of a tenant when it was served
 	floor   [numMeasures]float64 // minimum usage of every tenant
 }
 
 func (f *fairShareScheduler) reset() {
-	*f = fairShareScheduler{index: f.index, tenants: make(map[string]*tenantState), elapsed: f.elapsed}
+	*f = fairShareScheduler{index: f.index, tenants: make(map[string]*tenantState), active: make(map[*tenantState]struct{}), elapsed: f.elapsed}
+}
+
+// resetShares discards the tenants' places in the dispatch order, and recomputes their
+// shares of the workers' resources.
+func (f *fairShareScheduler) resetShares() {
+	before := len(f.active)
+	for t := range f.active {
+		t.shares = nil
+		if len(t.resources.used) > 0 {
+			f.updateShare(t)
+			f.reorder(t)
+		} else if t.partitions == 0 {
+			delete(f.active, t)
+		}
+	}
+	if len(f.active) < before/2 {
+		f.active = maps.Collect(maps.All(f.active)) // a map never shrinks
+	}
 }
 
 // A tenantState holds a tenant's limits and fair-share usage.

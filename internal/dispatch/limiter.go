@@ -87,7 +87,7 @@ func (lim *rateAndConcurrencyLimiter) setSlots(n uint64) {
 	for _, q := range lim.queues {
 		q.unblock()
 	}
-	for _, t := range lim.fair.tenants {
+	for t := range lim.fair.active {
 		t.unblock()
 	}
 }
@@ -115,6 +115,7 @@ func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
 			}
 			t.shares = nil // a timer may still unblock the tenant
 			delete(lim.fair.tenants, name)
+			delete(lim.fair.active, t)
 		}
 	}
 }
@@ -225,6 +226,7 @@ func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
 	l.countShared(n)
 	if len(l.uses) > 0 {
+		lim.fair.active[l.tenant] = struct{}{}
 		lim.fair.updateShare(l.tenant)
 	}
 	if l.key != nil {

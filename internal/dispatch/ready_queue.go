@@ -73,13 +73,7 @@ func (b *readyQueue) rankAll() {
 	for _, q := range b.limits.queues {
 		q.groups, q.turns, q.last = nil, nil, 0
 	}
-	for _, t := range b.fair.tenants {
-		t.shares = nil
-		if len(t.resources.used) > 0 {
-			b.fair.updateShare(t)
-			b.fair.reorder(t)
-		}
-	}
+	b.fair.resetShares()
 	for _, l := range b.partitions {
 		l.group = b.index.group(l.at.task, l.at.requires)
 		l.group.partitions++
@@ -141,6 +135,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 			b.fair.join(l.tenant, dominantShare)
 		}
 		l.retain()
+		b.fair.active[l.tenant] = struct{}{}
 		if joinsResources { // that order is maintained only while such runs wait
 			b.fair.reorder(l.tenant)
 		}

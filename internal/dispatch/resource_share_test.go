@@ -228,3 +228,23 @@ func TestResourceQuota_LowerPriorityDoesNotOvertake(t *testing.T) {
 	w.pass(time.Second)
 	w.wantGate(w.enqueue(using("a", cpus(1)), 0), "tenant_resources")
 }
+
+func TestAttach_VisitsOnlyTenantsWithRuns(t *testing.T) {
+	w := newResourceFixture(t, 4, cpus(1))
+	for _, name := range []string{"idle", "leased", "waiting"} {
+		w.setTenant(name, store.Queue{Limit: 5})
+	}
+	w.enqueue(using("leased", cpus(1)), 0)
+	w.enqueue(using("waiting", cpus(1)), 0)
+
+	for i, worker := range []string{"a", "b", "c"} {
+		w.addWorker(worker, 1)
+		if got, want := w.d.ActiveTenants(), 2-i; got != want {
+			t.Fatalf("%d active tenants after %d runs finished, want %d", got, i, want)
+		}
+		for _, g := range w.take() {
+			w.complete(g, store.OutcomeSucceeded)
+		}
+		w.batch()
+	}
+}

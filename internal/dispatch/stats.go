@@ -242,7 +242,7 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 // quotas. As with permits, each queue may count all of the unused quota.
 func (f *fairShareScheduler) runsOverQuota(elapsed int64) map[*pendingRunPartition]int {
 	over := make(map[*pendingRunPartition]int)
-	for _, t := range f.tenants {
+	for t := range f.active {
 		if t.MaxUses == "" && t.MaxUsesPerRun == "" {
 			continue
 		}
