@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -232,8 +231,6 @@ type Count struct {
 	EverFailed     int `json:"ever_failed,omitzero"`
 }
 
-const maxForecast = 35 * 24 * time.Hour
-
 // Forecast counts the ticks of unpaused schedules per minute in [from, to), a
 // window of at most 35 days, omitting empty minutes. It ignores jitter, run
 // durations and overlap policies. Its cost grows with the number of ticks.
@@ -245,11 +242,8 @@ const maxForecast = 35 * 24 * time.Hour
 // [ErrTriggerUnavailable], the result still covers all other schedules.
 func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (counts []Count, err error) {
 	defer annotate(&err, "forecast")
-	if err := cmp.Or(runspec.CheckTime(from), runspec.CheckTime(to)); err != nil {
+	if err := runspec.CheckForecastRange(from, to); err != nil {
 		return nil, err
-	}
-	if window := to.Sub(from); window <= 0 || window > maxForecast {
-		return nil, fmt.Errorf("range from %v to %v must be non-empty and at most 35 days: %w", from, to, ErrInvalid)
 	}
 
 	p, _, err := planDryRun(ctx, s, declared)

@@ -302,6 +302,15 @@ func TestScope_ShowsOwnUnschedulableRuns(t *testing.T) {
 	})
 }
 
+func TestScope_ForecastRejectsInvalidRange(t *testing.T) {
+	withConsole(t, console.Config{Scope: acmeScope}, func(w *fixture) {
+		w.wantStatus(http.StatusOK, "GET forecast", "")
+		for _, query := range []string{"to=1990-01-01T00:00:00Z", "to=2200-01-01T00:00:00Z", "from=2500-01-01T00:00:00Z"} {
+			w.wantProblem(http.StatusBadRequest, "GET forecast?"+query, "")
+		}
+	})
+}
+
 func TestScope_HidesTenantStatsFromQueueScope(t *testing.T) {
 	mail := func(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail"}} }
 	withConsole(t, console.Config{Scope: mail}, func(w *fixture) {

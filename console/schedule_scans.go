@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // manySchedules is the number above which reading them all is too slow for each request.
@@ -89,13 +91,24 @@ func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, er
 }
 
 func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, error) {
+	nextDay := in.From.IsZero() && in.To.IsZero()
+	if in.From.IsZero() {
+		in.From = h.now()
+	}
+	if in.To.IsZero() {
+		in.To = in.From.Add(24 * time.Hour)
+	}
+	if err := runspec.CheckForecastRange(in.From, in.To); err != nil {
+		return Forecast{}, fmt.Errorf("scheduler: forecast: %w", err)
+	}
+
 	count := func(ctx context.Context) (Forecast, error) { return h.countTicks(ctx, in) }
 	switch {
 	case !q.scope.unrestricted(): // the counts would include out-of-scope schedules
 		return Forecast{Counts: []Load{}}, nil
 	case !hasManySchedules(q.ctx(), h.sched):
 		return count(q.ctx())
-	case in.From.IsZero() && in.To.IsZero():
+	case nextDay:
 		return h.nextDay.get(q.waitingAtMost(requestTimeout), count)
 	}
 
@@ -107,12 +120,6 @@ func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, e
 }
 
 func (h *tickHTTPHandler) countTicks(ctx context.Context, in forecastQuery) (Forecast, error) {
-	if in.From.IsZero() {
-		in.From = h.now()
-	}
-	if in.To.IsZero() {
-		in.To = in.From.Add(24 * time.Hour)
-	}
 	out := Forecast{Counts: []Load{}, ComputedAt: time.Now().UTC()}
 	counts, err := h.sched.Forecast(ctx, in.From, in.To)
 	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted

@@ -93,6 +93,19 @@ func CheckTime(t time.Time) error {
 	return nil
 }
 
+const maxForecast = 35 * 24 * time.Hour
+
+// CheckForecastRange rejects a range that is empty or too long to forecast.
+func CheckForecastRange(from, to time.Time) error {
+	if err := cmp.Or(CheckTime(from), CheckTime(to)); err != nil {
+		return err
+	}
+	if window := to.Sub(from); window <= 0 || window > maxForecast {
+		return fmt.Errorf("range from %v to %v must be non-empty and at most 35 days: %w", from, to, store.ErrInvalid)
+	}
+	return nil
+}
+
 // CheckPositive rejects a zero or negative duration.
 func CheckPositive(what string, d time.Duration) error {
 	if d <= 0 {
