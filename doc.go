@@ -46,6 +46,7 @@
 //     [Execution.Checkpoint], [Execution.Logger]
 //   - Schedules: [WithCron], [WithSchedule], [WithScheduleFile], [Cron], [Every],
 //     [Except], [Overlap], [CatchUp], [Scheduler.Schedule], [Scheduler.Backfill]
+//   - A schedule per customer: [SchedulesOf], [Scheduler.FindSchedules]
 //   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
 //   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
