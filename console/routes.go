@@ -101,9 +101,9 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET schedules/{id}/versions", Read, "List a schedule's versions, newest first.", h.schedules.versions),
 
 		newRoute("GET schedules/bulk/preview", Read, "Preview a bulk pause, resume or delete of schedules.", h.bulk.previewSchedules),
-		newRoute("POST schedules/pause", Bulk, "Pause all matching schedules, except declared ones.", h.bulk.changeSchedules("pause")),
-		newRoute("POST schedules/resume", Bulk, "Resume all matching schedules, except declared ones.", h.bulk.changeSchedules("resume")),
-		newRoute("POST schedules/delete", Bulk, "Delete all matching schedules, except declared ones.", h.bulk.changeSchedules("delete")),
+		newRoute("POST schedules/pause", Bulk, "Pause all matching schedules, except declared ones.", h.bulk.pauseSchedules),
+		newRoute("POST schedules/resume", Bulk, "Resume all matching schedules, except declared ones.", h.bulk.resumeSchedules),
+		newRoute("POST schedules/delete", Bulk, "Delete all matching schedules, except declared ones.", h.bulk.deleteSchedules),
 
 		newRoute("POST triggers/preview", Read, "Validate a trigger and preview its next ticks.", h.ticks.preview),
 		newRoute("GET forecast", Read, "Count upcoming ticks by minute.", h.ticks.forecast),

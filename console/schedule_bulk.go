@@ -79,35 +79,45 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 	return out, nil
 }
 
-// changeSchedules returns the handler that starts one of scheduleActions.
-func (h *bulkActionHTTPHandler) changeSchedules(action string) func(*apiRequest, scheduleBulkInput) (Operation, error) {
+func (h *bulkActionHTTPHandler) pauseSchedules(q *apiRequest, in scheduleBulkInput) (Operation, error) {
+	return h.changeSchedules(q, "pause", in)
+}
+
+func (h *bulkActionHTTPHandler) resumeSchedules(q *apiRequest, in scheduleBulkInput) (Operation, error) {
+	return h.changeSchedules(q, "resume", in)
+}
+
+func (h *bulkActionHTTPHandler) deleteSchedules(q *apiRequest, in scheduleBulkInput) (Operation, error) {
+	return h.changeSchedules(q, "delete", in)
+}
+
+// changeSchedules starts one of scheduleActions.
+func (h *bulkActionHTTPHandler) changeSchedules(q *apiRequest, action string, in scheduleBulkInput) (Operation, error) {
 	name := action + "_schedules"
-	return func(q *apiRequest, in scheduleBulkInput) (Operation, error) {
-		id, err := h.keys.resolve(q)
-		if err != nil {
-			return Operation{}, err
-		}
-		if op, err := h.findExisting(q, id, name); !errors.Is(err, scheduler.ErrNotFound) {
-			return op, err
-		}
-
-		preview, err := h.previewSchedules(q, scheduleBulkQuery{in.schedulesFilter, action})
-		if err != nil {
-			return Operation{}, err
-		}
-		if err := cmp.Or(preview.authorize(q, ChangeSchedule, in.asTarget()), preview.checkCount(in.Body.Count, "schedules")); err != nil {
-			return Operation{}, err
-		}
-		// A request without a filter may be schedules/{id}/pause with an empty ID.
-		if in.Body.Count == 0 && (preview.Will > confirmThreshold || in.isEmpty()) {
-			return Operation{}, invalid("set field \"count\" to confirm that you want to %s %d schedules", action, preview.Will)
-		}
-
-		op := newOperation(q, id, name, &bulkActionInput{Body: bulkOptions{Rate: in.Body.Rate, Note: in.Body.Note}})
-		op.state.Expected = preview.Will
-		detached, scope := q.http.WithContext(context.WithoutCancel(q.ctx())), q.scope // the operation outlives the request
-		return h.launch(q, op, func() error { return h.applyToSchedules(op, detached, scope, action, &in.schedulesFilter) })
+	id, err := h.keys.resolve(q)
+	if err != nil {
+		return Operation{}, err
 	}
+	if op, err := h.findExisting(q, id, name); !errors.Is(err, scheduler.ErrNotFound) {
+		return op, err
+	}
+
+	preview, err := h.previewSchedules(q, scheduleBulkQuery{in.schedulesFilter, action})
+	if err != nil {
+		return Operation{}, err
+	}
+	if err := cmp.Or(preview.authorize(q, ChangeSchedule, in.asTarget()), preview.checkCount(in.Body.Count, "schedules")); err != nil {
+		return Operation{}, err
+	}
+	// A request without a filter may be schedules/{id}/pause with an empty ID.
+	if in.Body.Count == 0 && (preview.Will > confirmThreshold || in.isEmpty()) {
+		return Operation{}, invalid("set field \"count\" to confirm that you want to %s %d schedules", action, preview.Will)
+	}
+
+	op := newOperation(q, id, name, &bulkActionInput{Body: bulkOptions{Rate: in.Body.Rate, Note: in.Body.Note}})
+	op.state.Expected = preview.Will
+	detached, scope := q.http.WithContext(context.WithoutCancel(q.ctx())), q.scope // the operation outlives the request
+	return h.launch(q, op, func() error { return h.applyToSchedules(op, detached, scope, action, &in.schedulesFilter) })
 }
 
 func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Request, scope Scope, action string, f *schedulesFilter) error {

@@ -60,7 +60,7 @@ func (f shutdownTarget) arguments(ctx context.Context, method reflect.Type, run 
 		example := slices.IndexFunc(examples, func(v any) bool { return reflect.TypeOf(v).AssignableTo(in) })
 		switch {
 		case method.IsVariadic() && i == method.NumIn()-1:
-		case in == reflect.TypeOf(at):
+		case in == reflect.TypeFor[time.Time]():
 			args = append(args, reflect.ValueOf(at))
 			at = at.Add(24 * time.Hour)
 		case example >= 0:
