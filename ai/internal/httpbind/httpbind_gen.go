@@ -218,6 +218,12 @@ func parseScalar(v reflect.Value, text string) error {
 		}
 	case *string:
 		*dst = text
+	case **bool:
+		b, err := strconv.ParseBool(text)
+		if err != nil {
+			return errors.New("must be true or false")
+		}
+		*dst = &b
 	case *int:
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
@@ -464,7 +470,7 @@ func memberType(t reflect.Type, key string) reflect.Type {
 			return f.Type
 		}
 	}
-	if e, ok := reflect.TypeAssert[ExtraFieldsUnmarshaler](reflect.New(t)); ok && e.AcceptsField(key) {
+	if e, ok := reflect.TypeAssert[ExtraFieldsUnmarshaler](reflect.New(t)); ok && promoted == nil && e.AcceptsField(key) {
 		return rawType
 	}
 	return promoted
