@@ -13,7 +13,7 @@ import (
 // Whatever else happens at a hub, only its site's report or removal ends a lease.
 func TestLongSite_OnlyReportOrRemovalEndsLease(t *testing.T) {
 	leases := 0
-	for seed := range uint64(thorough.Rounds(t, 2, 20)) {
+	for seed := range uint64(thorough.Rounds(t, 4, 20)) {
 		g, rng := storetest.NewGenerator(seed), rand.New(rand.NewPCG(seed, 1))
 		g.Leaps, g.Steps = true, true
 		s, restarted := store.NewState(), newReplica(5)
