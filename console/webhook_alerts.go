@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
@@ -86,7 +87,9 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	}
 	active.Problems = make(map[string]Need)
 	for _, a := range withoutRedundant(alerts) {
-		active.Problems[a.key()] = a.forWebhook()
+		if !in.isOutdated(&a) {
+			active.Problems[a.key()] = a.forWebhook()
+		}
 	}
 
 	reportsJobs := internals.Node(e.sched).Commands() != nil
@@ -112,6 +115,13 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		return present[key] || unavailable[a.Values.Node] && resource == health.Self
 	}
 	return active, nil
+}
+
+// isOutdated reports whether a is a health alert about a schedule that no longer fails.
+// Health lags by up to a minute, so it outlasts the alert that made it redundant.
+func (in *alertRuleInput) isOutdated(a *Need) bool {
+	_, stillFails := in.verdicts[failing.Job{Schedule: a.Values.Schedule}]
+	return a.problem().Is(health.ScheduleFailed) && !stillFails
 }
 
 // loadWorkload loads the runs, schedules and queues that the alert rules read.

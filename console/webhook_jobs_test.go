@@ -104,13 +104,13 @@ func TestLongWebhook_OmitOutputCoversHealthAlerts(t *testing.T) {
 		var hook webhookReceiver
 		s := apitest.Start(t, hook.option(console.Webhook{Slack: true, OmitOutput: true}))
 		remove := apitest.Root.Node(s).AddHealthCheck(func() []health.Problem {
-			return []health.Problem{health.ScheduleFailed.New("pay", "pay", 1, "exit code 1: private")}
+			return []health.Problem{health.TaskFailing.New("pay", "pay", 1, "r", "exit code 1: private")}
 		})
 		time.Sleep(time.Minute)
 		remove()
 		time.Sleep(time.Minute)
 		apitest.WantLines(t, "messages", hook.Take(),
-			"[FIRING] pay is failing\nschedule_failing: pay", "[RESOLVED] pay is failing\nschedule_failing: pay")
+			"[FIRING] pay keeps failing\ntask_failing: pay", "[RESOLVED] pay keeps failing\ntask_failing: pay")
 	})
 }
 
