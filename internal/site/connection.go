@@ -25,13 +25,16 @@ type connection struct {
 	began   time.Time
 
 	assigned  *queue[assignment]
-	finished  *queue[outcome]
+	finished  *queue[*outcome]
+	unlogged  *queue[*outcome]
 	reported  *queue[store.HubLease]
 	watched   sync.Map      // the set of store.HubLease values that are not yet reported
 	contested chan struct{} // capacity 1
 	synced    chan struct{} // closed once offset is set
 	offset    atomic.Int64  // the hub's wall clock minus the site's, in ns
 	roundTrip atomic.Int64  // ns
+
+	logBacklog atomic.Int64 // finished copies whose log the hub lacks
 
 	tasks sync.WaitGroup
 	fail  context.CancelCauseFunc // set by serve
@@ -40,10 +43,13 @@ type connection struct {
 // pingInterval exceeds a worker's one second, because no lease depends on it.
 const pingInterval = 3 * time.Second
 
+// MaxRoundTrip is the longest round-trip time that the timeouts of a link allow for.
+const MaxRoundTrip = 5 * time.Second
+
 func newConnection(l *Link, conn session.Conn, ses Session, profile store.OpenSession) *connection {
 	return &connection{
 		Link: l, conn: conn, session: ses, sent: profile, began: time.Now(),
-		assigned: newQueue[assignment](), finished: newQueue[outcome](), reported: newQueue[store.HubLease](),
+		assigned: newQueue[assignment](), finished: newQueue[*outcome](), unlogged: newQueue[*outcome](), reported: newQueue[store.HubLease](),
 		contested: make(chan struct{}, 1), synced: make(chan struct{}),
 	}
 }
@@ -68,7 +74,7 @@ func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
 	for _, lease := range held {
 		c.watch(ctx, *lease)
 	}
-	for _, loop := range []func(context.Context) error{c.write, c.maintain, c.accept, c.report, c.forget, c.sync} {
+	for _, loop := range []func(context.Context) error{c.write, c.maintain, c.accept, c.report, c.sendLogs, c.forget, c.sync} {
 		c.tasks.Go(func() { c.fail(loop(ctx)) })
 	}
 	c.fail(c.read())
@@ -84,6 +90,8 @@ func (c *connection) attach(held []*store.HubLease) error {
 	if err := c.conn.Send(hello); err != nil {
 		return err
 	}
+	// The round trip is still unknown, and may exceed the timeouts that apply before a ping.
+	_ = c.ping(MaxRoundTrip) // Receive reports the cause
 
 	f, err := c.conn.Receive()
 	if rejected, ok := f.(*session.ConnectionRejectedFrame); ok {
@@ -132,10 +140,11 @@ func (c *connection) observe(p *session.Pong) {
 	}
 }
 
-// capacity is zero while the node is stopping or overloaded. A site cannot reject a run
-// that has been assigned, so new ones must wait at the hub or go elsewhere.
+// capacity is zero while the node is stopping or overloaded, or its logs are far behind. A
+// site cannot reject a run that has been assigned, so new ones must wait at the hub or go elsewhere.
 func (c *connection) capacity() int {
-	if chansync.IsClosed(c.Node.Stopping()) || c.Node.Overloaded() {
+	logsBehind := c.logBacklog.Load() > int64(c.Capacity+maxBatchRuns)
+	if chansync.IsClosed(c.Node.Stopping()) || c.Node.Overloaded() || logsBehind {
 		return 0
 	}
 	return c.Capacity
@@ -161,12 +170,16 @@ func (c *connection) write(ctx context.Context) error {
 				return err
 			}
 		}
-		wall, _ := c.Node.Replica.Now()
-		ping := &session.Ping{Sent: int64(time.Since(c.began)), Wall: wall, Pause: int64(pingInterval - time.Second)}
-		if err := c.conn.Send(ping); err != nil {
+		if err := c.ping(time.Duration(c.roundTrip.Load())); err != nil {
 			return err
 		}
 	}
+}
+
+// ping sends a heartbeat, which extends the timeouts of both sides by slack.
+func (c *connection) ping(slack time.Duration) error {
+	wall, _ := c.Node.Replica.Now()
+	return c.conn.Send(&session.Ping{Sent: int64(time.Since(c.began)), Wall: wall, Pause: int64(pingInterval - time.Second + slack)})
 }
 
 // maintain opens the session again when the site's tasks change or a clone contests it.

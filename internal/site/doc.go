@@ -9,13 +9,13 @@
 //	│── attach: stored leases ─────────────────────▶│
 //	│◀─ assign: missing, canceled and new runs ─────│
 //	commit each lease with its copy
-//	│── log tail, then outcome ────────────────────▶│ finish the run
+//	│── outcome and log tail ──────────────────────▶│ finish the run
 //	delete the lease
 //
 // # Invariants
 //
 //   - A lease and its copy are committed together, and the lease is deleted only after the
-//     hub has acknowledged its report. Everything else is rebuilt on each connection.
+//     hub has acknowledged its report and log. Everything else is rebuilt on each connection.
 //   - Any message may be repeated or delayed. An assignment that finds its copy gets that
 //     copy's outcome, unless the hub has retried the run since.
 //   - A request to cancel is the same assignment with a reason. At the hub the run stays

@@ -16,8 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Transport carries a site's calls to its hub. It retries none of them. Dial, Report
-// and SendLogs use the session of the last Open that was not [OpenRequest].Attached.
+// A Transport carries a site's calls to its hub. It limits their time, and retries none. Dial,
+// Report and SendLogs use the session of the last Open that was not [OpenRequest].Attached.
 type Transport interface {
 	Open(ctx context.Context, q *OpenRequest) (Session, error)
 	Dial(ctx context.Context) (session.Conn, error)
@@ -118,9 +118,7 @@ func (l *Link) connect(ctx context.Context) (attached bool, _ error) {
 		return false, err
 	}
 
-	dial, cancel := context.WithTimeout(ctx, maxBackoff)
-	defer cancel()
-	conn, err := l.Transport.Dial(dial)
+	conn, err := l.Transport.Dial(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -24,9 +24,9 @@ type queue[T any] struct {
 
 func newQueue[T any]() *queue[T] { return &queue[T]{ready: make(chan struct{}, 1)} }
 
-func (q *queue[T]) push(item T) {
+func (q *queue[T]) push(items ...T) {
 	q.mu.Lock()
-	q.items = append(q.items, item)
+	q.items = append(q.items, items...)
 	q.mu.Unlock()
 	chansync.Notify(q.ready)
 }

@@ -3,9 +3,9 @@ package site
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
+	"time"
 
-	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -13,7 +13,14 @@ import (
 type outcome struct {
 	lease store.HubLease
 	run   *store.Run // the finished copy, or nil if there is none
+
+	logged       chan struct{} // closed once the hub has the log
+	acknowledged atomic.Bool   // the hub has the report or the log
 }
+
+// logHeadStart is how long outcomes wait for their logs. On a good link, the log of a
+// finished run is therefore complete.
+const logHeadStart = time.Second
 
 // watch queues a lease's outcome once its copy, and any run that continued it, has finished.
 func (c *connection) watch(ctx context.Context, lease store.HubLease) {
@@ -34,7 +41,7 @@ func (c *connection) watch(ctx context.Context, lease store.HubLease) {
 				return
 			}
 		}
-		c.finished.push(outcome{lease, run})
+		c.finished.push(&outcome{lease: lease, run: run, logged: make(chan struct{})})
 	})
 }
 
@@ -45,24 +52,34 @@ func (c *connection) report(ctx context.Context) error {
 		return nil
 	}
 
-	return c.finished.consume(ctx, func(ctx context.Context, batch []outcome) error {
-		if err := c.sendLogs(ctx, batch); err != nil {
-			return fmt.Errorf("send run logs: %w", err)
-		}
-		reports := make([]store.Report, len(batch))
-		for i := range batch {
-			reports[i] = c.reportOf(&batch[i])
-		}
-		if err := c.Transport.Report(ctx, reports); err != nil {
-			return fmt.Errorf("report outcomes: %w", err)
+	var sizer uploadSizer
+	return c.finished.consume(ctx, func(ctx context.Context, batch []*outcome) error {
+		c.logBacklog.Add(int64(len(batch)))
+		c.unlogged.push(batch...)
+		select {
+		case <-batch[len(batch)-1].logged:
+		case <-time.After(logHeadStart):
+		case <-ctx.Done():
 		}
 
-		for _, o := range batch {
-			c.watched.Delete(o.lease)
-			c.reported.push(o.lease)
+		encode := func(o *outcome) (store.Report, int) {
+			rep := c.reportOf(o)
+			return rep, rep.Msgsize()
+		}
+		if err := upload(ctx, &sizer, batch, encode, c.Transport.Report, c.acknowledge); err != nil {
+			return fmt.Errorf("report outcomes: %w", err)
 		}
 		return nil
 	})
+}
+
+// acknowledge records that the hub has o's report or its log. With both, the lease ends.
+func (c *connection) acknowledge(o *outcome) {
+	hadOther := o.acknowledged.Swap(true)
+	if hadOther {
+		c.watched.Delete(o.lease)
+		c.reported.push(o.lease)
+	}
 }
 
 func (c *connection) forget(ctx context.Context) error {
@@ -84,7 +101,7 @@ func (c *connection) reportOf(o *outcome) store.Report {
 		return rep
 	}
 
-	rep.Started, rep.Finished = c.hubTime(r.Started), c.hubTime(r.Finished)
+	rep.Started, rep.Finished = c.runTime(r, r.Started), c.runTime(r, r.Finished)
 	rep.Error, rep.Typed = r.More.Error, r.More.Typed
 	rep.Panicked = r.More.Panicked
 	*rep.Site = store.SiteOutcome{Expired: r.State == store.Expired, TimedOut: r.More.TimedOut, Unknown: r.OutcomeUnknown()}
@@ -100,55 +117,20 @@ func (c *connection) reportOf(o *outcome) store.Report {
 	return rep
 }
 
+// runTime is like [connection.hubTime] for an event of the copy r. The site's clock may have
+// been set since, so the result is kept between the creation of the hub's run and now.
+func (c *connection) runTime(r *store.Run, t int64) int64 {
+	if t == 0 {
+		return 0
+	}
+	now, _ := c.Node.Replica.Now()
+	return max(c.hubTime(min(t, now)), r.HubSource().Created)
+}
+
 // hubTime converts a wall time, unless it is zero, from the site's clock to the hub's.
 func (c *connection) hubTime(t int64) int64 {
 	if t == 0 {
 		return 0
 	}
 	return t + c.offset.Load()
-}
-
-// Limits on the part of a copy's log that the hub receives.
-const (
-	maxLogBytes = 64 << 10
-	maxLogLines = 4096
-)
-
-func (c *connection) sendLogs(ctx context.Context, batch []outcome) error {
-	var copies []store.RunID
-	for _, o := range batch {
-		if o.run != nil {
-			copies = append(copies, o.run.ID)
-		}
-	}
-	nodes := c.Node.LocateLogs(ctx, copies)
-
-	var chunks []runlog.Chunk
-	for _, o := range batch {
-		if o.run != nil && nodes[o.run.ID] != nil {
-			lines := c.logTail(ctx, o.run.ID, nodes[o.run.ID])
-			chunks = append(chunks, runlog.Chunk{Run: o.lease.Run, Fence: o.lease.Fence, Attempt: int(o.lease.Attempt), Lines: lines})
-		}
-	}
-	return c.Transport.SendLogs(ctx, chunks)
-}
-
-// logTail returns the last lines of a copy's attempts, numbered as those of one attempt.
-func (c *connection) logTail(ctx context.Context, id store.RunID, nodes []string) (lines []runlog.Line) {
-	size, number := 0, int64(0)
-	for line, err := range c.Node.Logs(ctx, id, node.LogFilter{Last: maxLogLines, Nodes: nodes}) {
-		if err != nil { // an unreadable log must not withhold the outcome
-			break
-		}
-		number = max(number+1, line.Number)
-		line.Number = number
-		line.Time = c.hubTime(line.Time)
-		lines = append(lines, line.Line)
-		size += len(line.Text)
-		for size > maxLogBytes {
-			size -= len(lines[0].Text)
-			lines = lines[1:]
-		}
-	}
-	return lines
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -19,10 +20,13 @@ import (
 )
 
 // A hubTransport implements [site.Transport] with the calls of a [Worker] that has no pool.
-type hubTransport struct{ worker *Worker }
+type hubTransport struct {
+	worker    *Worker
+	roundTrip *atomic.Int64 // ns; estimated by the last Open
+}
 
 func newHubTransport(nodes *failoverConn) hubTransport {
-	return hubTransport{&Worker{
+	return hubTransport{roundTrip: new(atomic.Int64), worker: &Worker{
 		isSite: true, client: newClient(Config{}, nodes),
 		log:        slog.New(slog.DiscardHandler), // a discarded report is only a duplicate
 		streamLoop: nodes.stalls.Loop("receiving runs"), logLoop: nodes.stalls.Loop("uploading logs"),
@@ -44,8 +48,10 @@ func (t hubTransport) Open(ctx context.Context, q *site.OpenRequest) (site.Sessi
 	setCapabilities(req.Worker, q.Labels, q.Resources)
 
 	w, res := t.worker, new(pb.OpenSiteResponse)
-	timeout := serverTimeout + transferTime(len(defaults)) // short, to notice soon that the link is back
+	timeout := t.connectTimeout() + transferTime(len(defaults))
+	began := time.Now()
 	_, err = w.client.nodes.invoke(ctx, timeout, pb.Sites_OpenSite_FullMethodName, req, res)
+	t.roundTrip.Store(int64(min(time.Since(began), site.MaxRoundTrip)))
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return site.Session{}, fmt.Errorf("the hub's release does not support sites; upgrade it first: %w", scheduler.ErrFormatLevel)
@@ -61,7 +67,18 @@ func (t hubTransport) Open(ctx context.Context, q *site.OpenRequest) (site.Sessi
 }
 
 // Dial implements [site.Transport].
-func (t hubTransport) Dial(ctx context.Context) (session.Conn, error) { return t.worker.dial(ctx) }
+func (t hubTransport) Dial(ctx context.Context) (session.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.connectTimeout())
+	defer cancel()
+	return t.worker.dial(ctx)
+}
+
+// connectTimeout limits a call that may have to connect first. It is short after a quick
+// response, so that a dead node is soon replaced.
+func (t hubTransport) connectTimeout() time.Duration {
+	const roundTrips = 4 // TCP, TLS, HTTP/2 and the call
+	return serverTimeout + roundTrips*time.Duration(t.roundTrip.Load())
+}
 
 // Report implements [site.Transport].
 func (t hubTransport) Report(ctx context.Context, reports []store.Report) error {
