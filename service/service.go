@@ -14,8 +14,9 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
-	"github.com/escapement-go/scheduler/internal/cli"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/cli/process"
+	"github.com/escapement-go/scheduler/internal/cli/serve"
 	"github.com/escapement-go/scheduler/internal/service"
 )
 
@@ -73,7 +74,7 @@ type Process struct {
 // It reads [os.Args] and the environment, replaces [log/slog.Default], and reloads files on
 // SIGHUP. A second SIGINT or SIGTERM kills the process. Call it once.
 func Main(ctx context.Context, app App) {
-	svc := &cli.Service{Name: app.Name, Help: app.Help, Handlers: app.Handlers, Declarations: app.Declarations, Flags: app.Flags}
+	svc := &serve.Service{Name: app.Name, Help: app.Help, Handlers: app.Handlers, Declarations: app.Declarations, Flags: app.Flags}
 	if app.Setup != nil {
 		svc.Setup = func(ctx context.Context, p *service.Process) error { return app.Setup(ctx, (*Process)(p)) }
 	}
@@ -81,7 +82,7 @@ func Main(ctx context.Context, app App) {
 	if app.Name == "" {
 		process.ActAsInit()
 	}
-	process.Run(ctx, func(ctx context.Context, args []string, env cli.Env) int {
+	process.Run(ctx, func(ctx context.Context, args []string, env cmdline.Env) int {
 		return svc.Run(ctx, filepath.Base(os.Args[0]), args, env)
 	})
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 )
 
 // An apiCommand describes a CLI command that calls one HTTP route. Positional
@@ -44,7 +46,7 @@ func (a *app) buildCommand(c apiCommand) *cobra.Command {
 		c.renderer = details()
 	}
 
-	cmd := newCommand(c.use, cmp.Or(c.short, summary), func(ctx context.Context, args []string) error {
+	cmd := cmdline.NewCommand(c.use, cmp.Or(c.short, summary), func(ctx context.Context, args []string) error {
 		r := &apiRequest{method: method, path: path, query: url.Values{}, header: header.Clone()}
 		rest, err := a.fillPath(ctx, r, args)
 		if err != nil {
@@ -186,7 +188,7 @@ func (a *app) completeName(cmd *cobra.Command, args []string, prefix string) (na
 	if ok && a.client.call(ctx, newGetRequest(source.route, query), &doc) == nil {
 		for _, item := range jsonElements(jsonField(doc, source.route)) {
 			if name := formatCell(jsonField(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`()") {
-				names = append(names, escapeControls(name))
+				names = append(names, cmdline.EscapeControls(name))
 			}
 		}
 	}

@@ -14,13 +14,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/recovery"
 )
 
 func (a *app) backupCommand() *cobra.Command {
 	var keyFiles []string
-	cmd := newCommand("backup FILE", "Download a backup of a running node", func(ctx context.Context, args []string) error {
+	cmd := cmdline.NewCommand("backup FILE", "Download a backup of a running node", func(ctx context.Context, args []string) error {
 		if args[0] != "-" {
 			keys, err := a.backupKeys(keyFiles)
 			if err != nil {
@@ -29,7 +31,7 @@ func (a *app) backupCommand() *cobra.Command {
 			return a.saveBackup(ctx, args[0], keys)
 		}
 		if a.IsTerminal(a.Stdout) {
-			return exitErrorf(exitUsage, "a backup is binary; redirect the output or pass a file name")
+			return exit.Errorf(exit.Usage, "a backup is binary; redirect the output or pass a file name")
 		}
 		_, err := a.downloadBackup(ctx, a.Stdout)
 		return err
@@ -49,7 +51,7 @@ func keyFileFlag(cmd *cobra.Command, files *[]string) {
 func (a *app) backupKeys(files []string) (keys []string, err error) {
 	for _, path := range files {
 		if strings.Contains(strings.ToUpper(path), "AGE-SECRET-KEY-") { // an error about the file would print it
-			return nil, exitErrorf(exitUsage, "--key-file takes a file name; pass a key itself in %s", backupKeysVariable)
+			return nil, exit.Errorf(exit.Usage, "--key-file takes a file name; pass a key itself in %s", backupKeysVariable)
 		}
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -67,7 +69,7 @@ func (a *app) backupKeys(files []string) (keys []string, err error) {
 func (a *app) saveBackup(ctx context.Context, path string, keys []string) error {
 	if info, err := os.Stat(path); err == nil {
 		if !info.Mode().IsRegular() {
-			return exitErrorf(exitUsage, "%s is not a regular file", path)
+			return exit.Errorf(exit.Usage, "%s is not a regular file", path)
 		}
 		if err := a.confirm(ctx, fmt.Sprintf("Replace %s?", path)); err != nil {
 			return err
@@ -107,7 +109,7 @@ func (a *app) verifyDownload(ctx context.Context, path string, keys []string) er
 		a.notef("The backup lacks the finished runs that are unreadable on the node: %s", strings.Join(report.Problems, "; "))
 		return nil
 	case errors.Is(err, scheduler.ErrCorrupt):
-		return exitErrorf(exitCorrupt, "the download is incomplete or corrupt; if this recurs, stop the node and run: escapement verify DATA_DIR")
+		return exit.Errorf(exit.Corrupt, "the download is incomplete or corrupt; if this recurs, stop the node and run: escapement verify DATA_DIR")
 	}
 	return err
 }

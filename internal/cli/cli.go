@@ -10,34 +10,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
-	"net/http"
-	"os"
-	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/version"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/serve"
 )
 
 // Env is the process environment of a command.
-type Env struct {
-	Stdin          io.Reader
-	Stdout, Stderr io.Writer
-	Getenv         func(name string) string
-	IsTerminal     func(stream any) bool // called with Stdin, Stdout or Stderr
-	Transport      http.RoundTripper     // nil uses the network
-
-	// NotifyReload, if set, starts to deliver the signals that make serve reload its files.
-	NotifyReload func() <-chan os.Signal
-
-	// SetLogger, if set, makes the logger of serve the default of the process.
-	SetLogger func(*slog.Logger)
-}
+type Env = cmdline.Env
 
 // An app holds the state of one CLI invocation.
 type app struct {
@@ -52,42 +34,7 @@ type app struct {
 func Run(ctx context.Context, args []string, env Env) int {
 	a := &app{Env: env, client: &apiClient{env: env}, spec: loadSpec()}
 	a.client.warn = func(text string) { a.notef("Warning: %s", text) }
-	return a.execute(ctx, a.rootCommand(), args) //nolint:contextcheck // cobra passes ctx to the commands
-}
-
-// execute runs root, prints its error and returns the exit code.
-func (a *app) execute(ctx context.Context, root *cobra.Command, args []string) int {
-	root.Version = buildVersion()
-	root.SilenceErrors, root.SilenceUsage = true, true
-	root.SetOut(a.Stdout)
-	root.SetErr(a.Stderr)
-	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
-
-	parsed := false
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		err := cmd.ValidateRequiredFlags() // cobra would check them only after this hook
-		parsed = err == nil
-		return err
-	}
-
-	cmd, err := root.ExecuteContextC(ctx)
-	if err == nil {
-		return 0
-	}
-	for line := range strings.SplitSeq("Error: "+strings.TrimSpace(err.Error()), "\n") {
-		if errors.Is(err, scheduler.ErrInvalid) { // the exit code says so
-			line = strings.TrimSuffix(line, ": "+scheduler.ErrInvalid.Error())
-		}
-		a.notef("%s", strings.ReplaceAll(line, "\t", "  "))
-	}
-	switch {
-	case !parsed:
-		a.notef("Run '%s --help' for usage.", cmd.CommandPath())
-		return exitUsage
-	case ctx.Err() != nil:
-		return exitInterrupted
-	}
-	return exitCode(err)
+	return a.Execute(ctx, a.rootCommand(), args) //nolint:contextcheck // cobra passes ctx to the commands
 }
 
 func (a *app) rootCommand() *cobra.Command {
@@ -120,7 +67,7 @@ buckets.`,
 	addSection(root, "Online commands:", online...)
 	offline := append((&recoveryCommands{app: a}).commands(), a.lintCommand(), a.importCommand(), a.contextCommand())
 	addSection(root, "Offline commands:", offline...)
-	addSection(root, "Server:", a.serveCommand("escapement serve", new(Service)))
+	addSection(root, "Server:", serve.Command(a.Env, &a.json))
 	return root
 }
 
@@ -130,15 +77,6 @@ func (a *app) setOutput(format string) error {
 	}
 	a.json = format == "json"
 	return nil
-}
-
-// buildVersion returns the version of the program, which may be an application's.
-func buildVersion() string {
-	var main debug.Module
-	if info, ok := debug.ReadBuildInfo(); ok {
-		main = info.Main
-	}
-	return version.Of(main)
 }
 
 func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
@@ -174,34 +112,4 @@ func rejectSubcommand(cmd *cobra.Command, args []string) error {
 		}
 	}
 	return err
-}
-
-// newCommand returns a command that accepts the arguments named in use, where
-// [NAME] is optional and NAME... may repeat. Empty arguments and flags, which usually
-// come from unset shell variables, are rejected.
-func newCommand(use, short string, run func(ctx context.Context, args []string) error) *cobra.Command {
-	names := strings.Fields(use)[1:]
-	validate := func(cmd *cobra.Command, args []string) (err error) {
-		switch {
-		case len(args) < len(names)-strings.Count(use, "["):
-			return fmt.Errorf("missing argument %s", names[len(args)])
-		case len(args) > len(names) && !strings.Contains(use, "..."):
-			return fmt.Errorf("unexpected argument %q", args[len(names)])
-		}
-		for i, arg := range args {
-			if arg == "" {
-				return fmt.Errorf("argument %d is empty", i+1)
-			}
-		}
-		cmd.Flags().Visit(func(f *pflag.Flag) {
-			if f.Value.Type() == "string" && f.Value.String() == "" {
-				err = fmt.Errorf("--%s is empty", f.Name)
-			}
-		})
-		return err
-	}
-	return &cobra.Command{
-		Use: use, Short: short, Args: validate,
-		RunE: func(cmd *cobra.Command, args []string) error { return run(cmd.Context(), args) },
-	}
 }

@@ -25,6 +25,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
@@ -75,24 +76,24 @@ func (c *apiClient) configure() error {
 	}
 	base := parseConsoleURL(target.URL)
 	if base == nil {
-		return exitErrorf(exitUsage, "set --url or ESCAPEMENT_URL to the console's URL, such as https://example.com/admin/jobs, or select a context")
+		return exit.Errorf(exit.Usage, "set --url or ESCAPEMENT_URL to the console's URL, such as https://example.com/admin/jobs, or select a context")
 	}
 	if c.credentials, err = target.credentials(c.env.Getenv); err != nil {
 		return err
 	}
 	if c.timeout <= 0 {
-		return exitErrorf(exitUsage, "--request-timeout must be positive, got %v", c.timeout)
+		return exit.Errorf(exit.Usage, "--request-timeout must be positive, got %v", c.timeout)
 	}
 
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	if file := cmp.Or(c.caFile, target.CAFile, c.env.Getenv("ESCAPEMENT_CA_FILE")); file != "" {
 		pem, err := os.ReadFile(file)
 		if err != nil {
-			return exitErrorf(exitUsage, "--ca-file: %w", err)
+			return exit.Errorf(exit.Usage, "--ca-file: %w", err)
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
-			return exitErrorf(exitUsage, "--ca-file: %s contains no PEM certificate", file)
+			return exit.Errorf(exit.Usage, "--ca-file: %s contains no PEM certificate", file)
 		}
 	}
 	c.transport = cmp.Or[http.RoundTripper](c.env.Transport, transport)
@@ -179,7 +180,7 @@ func (c *apiClient) send(ctx context.Context, r *apiRequest) (*http.Response, er
 	case err != nil && connected.Load():
 		return nil, r.lostResponseError(fmt.Errorf("no response from %s: %w", c.base.Host, err))
 	case err != nil:
-		return nil, exitErrorf(exitUnavailable, "connect to %s: %w", c.base.Host, err)
+		return nil, exit.Errorf(exit.Unavailable, "connect to %s: %w", c.base.Host, err)
 	}
 	index, _ := strconv.ParseUint(res.Header.Get("Escapement-Index"), 10, 64)
 	c.index = max(c.index, index)
@@ -215,7 +216,7 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	for _, header := range c.headers {
 		name, value, ok := strings.Cut(header, ":")
 		if !ok {
-			return nil, exitErrorf(exitUsage, "--header must have the form 'Name: value'")
+			return nil, exit.Errorf(exit.Usage, "--header must have the form 'Name: value'")
 		}
 		req.Header.Set(name, strings.TrimSpace(value))
 	}
@@ -233,25 +234,25 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType s
 			return r.lostResponseError(fmt.Errorf("%s returned %s", c.base.Host, res.Status))
 		}
 		err = fmt.Errorf("%s returned %s instead of an API response; check that --url is the console's URL, including its path", c.base.Redacted(), res.Status)
-		if code == exitNotFound { // must not be mistaken for a missing run
-			code = exitFailure
+		if code == exit.NotFound { // must not be mistaken for a missing run
+			code = exit.Failure
 		}
 	}
 
 	switch {
 	case problem.Run != nil:
-		return exitErrorf(exitOutcomeUnknown, "%w; check with: escapement runs show %v", err, problem.Run)
+		return exit.Errorf(exit.OutcomeUnknown, "%w; check with: escapement runs show %v", err, problem.Run)
 	case errors.Is(err, scheduler.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
 		return r.lostResponseError(err)
 	case res.StatusCode == http.StatusUnauthorized:
 		err = fmt.Errorf("%w; set ESCAPEMENT_TOKEN or ESCAPEMENT_PASSWORD", err)
-	case code == exitNotFound: // the server does not always name the resource
+	case code == exit.NotFound: // the server does not always name the resource
 		path, _ := url.PathUnescape(r.path)
 		err = fmt.Errorf("%s: %w", path, err)
-	case exitCode(err) == exitCorrupt:
+	case exit.Code(err) == exit.Corrupt:
 		err = fmt.Errorf("%w; a running node repairs the history files that `escapement status` lists; for other corruption, stop the node and run: escapement verify DATA_DIR", err)
 	}
-	return &exitError{err, cmp.Or(code, exitCode(err))}
+	return exit.WithCode(err, cmp.Or(code, exit.Code(err)))
 }
 
 // lostResponseError wraps err for a request that may have reached the server but got
@@ -259,9 +260,9 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType s
 // "outcome unknown", because the change may have been applied.
 func (r *apiRequest) lostResponseError(err error) error {
 	if r.method == http.MethodGet {
-		return &exitError{err, exitUnavailable}
+		return exit.WithCode(err, exit.Unavailable)
 	}
-	return exitErrorf(exitOutcomeUnknown, "%w; the change may have been applied", err)
+	return exit.Errorf(exit.OutcomeUnknown, "%w; the change may have been applied", err)
 }
 
 // poll calls check, with a delay that grows to a second, until it reports true or
@@ -272,11 +273,24 @@ func (c *apiClient) poll(ctx context.Context, check func() (done bool, err error
 		switch done, err := check(); {
 		case err == nil && !done:
 			lastResponse = time.Now()
-		case exitCode(err) != exitUnavailable || time.Since(lastResponse) > c.timeout:
+		case exit.Code(err) != exit.Unavailable || time.Since(lastResponse) > c.timeout:
 			return err
 		}
 		if !clock.Sleep(ctx, delay) {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+var statusExitCodes = map[int]int{
+	http.StatusBadRequest:            exit.Usage,
+	http.StatusRequestEntityTooLarge: exit.Usage,
+	http.StatusUnprocessableEntity:   exit.Usage,
+	http.StatusNotFound:              exit.NotFound,
+	http.StatusConflict:              exit.Conflict,
+	http.StatusPreconditionFailed:    exit.Conflict,
+	http.StatusUnauthorized:          exit.Denied,
+	http.StatusForbidden:             exit.Denied,
+	http.StatusTooManyRequests:       exit.Unavailable,
+	http.StatusServiceUnavailable:    exit.Unavailable,
 }

@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
@@ -53,7 +55,7 @@ func loadContexts(getenv func(string) string) (*contextFile, error) {
 		err = f.decode(data)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, exitErrorf(exitUsage, "read %s: %w", f.path, err)
+		return nil, exit.Errorf(exit.Usage, "read %s: %w", f.path, err)
 	}
 	if f.Contexts == nil {
 		f.Contexts = make(map[string]namedContext)
@@ -87,7 +89,7 @@ func (f *contextFile) decode(data []byte) error {
 // save replaces the file atomically. If it is a symbolic link, its target is replaced.
 func (f *contextFile) save() error {
 	if f.path == "" {
-		return exitErrorf(exitUsage, "set HOME, or ESCAPEMENT_CONFIG to the path of a configuration file")
+		return exit.Errorf(exit.Usage, "set HOME, or ESCAPEMENT_CONFIG to the path of a configuration file")
 	}
 	path := f.path
 	if target, err := filepath.EvalSymlinks(path); err == nil {
@@ -106,8 +108,8 @@ func (f *contextFile) names() []string { return slices.Sorted(maps.Keys(f.Contex
 
 func (f *contextFile) find(name string) (namedContext, error) {
 	c, ok := f.Contexts[name]
-	if !ok { // exitNotFound could be mistaken for a missing run
-		return c, exitErrorf(exitUsage, "no context is named %q; the contexts are: %s", name, cmp.Or(strings.Join(f.names(), ", "), "none"))
+	if !ok { // exit.NotFound could be mistaken for a missing run
+		return c, exit.Errorf(exit.Usage, "no context is named %q; the contexts are: %s", name, cmp.Or(strings.Join(f.names(), ", "), "none"))
 	}
 	return c, nil
 }
@@ -121,7 +123,7 @@ func (c *apiClient) selectContext() (namedContext, error) {
 	}
 	switch {
 	case url != "" && name != "":
-		return namedContext{}, exitErrorf(exitUsage, "both a URL and the context %q are set; choose one with --url or --context", name)
+		return namedContext{}, exit.Errorf(exit.Usage, "both a URL and the context %q are set; choose one with --url or --context", name)
 	case url != "":
 		return namedContext{URL: url}, nil
 	}
@@ -151,13 +153,13 @@ func (c *namedContext) credentials(getenv func(string) string) (out credentials,
 }
 
 func readSecret(path string) (string, error) {
-	data, err := readText(path, strings.NewReader(""))
+	data, err := cmdline.ReadText(path, strings.NewReader(""))
 	if err != nil {
-		return "", exitErrorf(exitUsage, "read the context's credentials: %w", err)
+		return "", exit.Errorf(exit.Usage, "read the context's credentials: %w", err)
 	}
 	secret := strings.TrimRight(string(data), "\r\n")
 	if secret == "" || strings.ContainsAny(secret, "\r\n") {
-		return "", exitErrorf(exitUsage, "%s must contain exactly one line", path)
+		return "", exit.Errorf(exit.Usage, "%s must contain exactly one line", path)
 	}
 	return secret, nil
 }

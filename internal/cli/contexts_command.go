@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 func (a *app) contextCommand() *cobra.Command {
 	return parentCommand("context", "Save connection settings under a name",
-		newCommand("list", "List the contexts", a.listContexts),
+		cmdline.NewCommand("list", "List the contexts", a.listContexts),
 		a.setContextCommand(),
 		a.editContexts("use CONTEXT", "Make a context the default", func(f *contextFile, name string) error {
 			if a.Getenv("ESCAPEMENT_URL") != "" || a.Getenv("ESCAPEMENT_CONTEXT") != "" {
@@ -32,7 +35,7 @@ func (a *app) contextCommand() *cobra.Command {
 
 // editContexts returns a command that saves the configuration file if edit succeeds.
 func (a *app) editContexts(use, short string, edit func(f *contextFile, name string) error) *cobra.Command {
-	return newCommand(use, short, func(_ context.Context, args []string) error {
+	return cmdline.NewCommand(use, short, func(_ context.Context, args []string) error {
 		f, err := loadContexts(a.Getenv)
 		if err != nil {
 			return err
@@ -87,11 +90,11 @@ func (a *app) setContextCommand() *cobra.Command {
 		}
 		switch u := parseConsoleURL(c.URL); {
 		case u == nil:
-			return exitErrorf(exitUsage, "set --url to the console's URL, such as https://example.com/admin/jobs")
+			return exit.Errorf(exit.Usage, "set --url to the console's URL, such as https://example.com/admin/jobs")
 		case u.User != nil:
-			return exitErrorf(exitUsage, "--url must not contain credentials; use --user and --password-file")
+			return exit.Errorf(exit.Usage, "--url must not contain credentials; use --user and --password-file")
 		case in.TokenFile != "" && in.PasswordFile != "":
-			return exitErrorf(exitUsage, "set only one of --token-file and --password-file")
+			return exit.Errorf(exit.Usage, "set only one of --token-file and --password-file")
 		}
 		f.Contexts[name] = c
 		return nil

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 )
 
 func (a *app) eventsCommand() *cobra.Command {
@@ -89,6 +91,6 @@ func (p *eventPrinter) print(event json.RawMessage) error {
 		}
 	}
 	line := fmt.Sprintf("%s  %6s  %-14s  %s", formatCell(jsonField(event, "time")), jsonField(event, "index"), formatCell(jsonField(event, "kind")), strings.Join(fields, " "))
-	_, err := fmt.Fprintln(p.app.Stdout, escapeControls(strings.TrimSpace(line)))
+	_, err := fmt.Fprintln(p.app.Stdout, cmdline.EscapeControls(strings.TrimSpace(line)))
 	return err
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
@@ -66,7 +67,7 @@ func (f *apiFlag) Type() string { return strings.Replace(f.schema.kind(), "boole
 func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) error {
 	value, err := parseValues(&f.schema, f.rawValues, stdin)
 	if err != nil {
-		return exitErrorf(exitUsage, "invalid %s: %w", f.name(), err)
+		return exit.Errorf(exit.Usage, "invalid %s: %w", f.name(), err)
 	}
 	if !f.inQuery {
 		body[f.field] = value
@@ -75,7 +76,7 @@ func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) err
 
 	switch value := value.(type) {
 	case json.RawMessage:
-		return exitErrorf(exitUsage, "--%s does not accept JSON; repeat the flag for each value", f.name())
+		return exit.Errorf(exit.Usage, "--%s does not accept JSON; repeat the flag for each value", f.name())
 	case map[string]any:
 		for key, item := range value {
 			r.query.Add(f.field+"."+key, fmt.Sprint(item))
@@ -207,7 +208,7 @@ func parseObject(text string) (map[string]any, error) {
 func parseJSON(text string, stdin io.Reader) (value json.RawMessage, err error) {
 	data := []byte(text)
 	if path, ok := strings.CutPrefix(text, "@"); ok {
-		if data, err = readText(path, stdin); err != nil {
+		if data, err = cmdline.ReadText(path, stdin); err != nil {
 			return nil, err
 		}
 	}
@@ -215,34 +216,6 @@ func parseJSON(text string, stdin io.Reader) (value json.RawMessage, err error) 
 		return nil, fmt.Errorf(`must be JSON, such as '{"id": 7}' or '"text"', or @FILE: %w`, err)
 	}
 	return value, nil
-}
-
-// maxTextBytes limits input files, in case a device or database is passed by mistake.
-const maxTextBytes = 64 << 20
-
-// readText returns the contents of a file, or of stdin for "-", as UTF-8.
-func readText(path string, stdin io.Reader) ([]byte, error) {
-	source := stdin
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close() //nolint:errcheck // read-only
-		source = f
-	}
-
-	data, err := io.ReadAll(io.LimitReader(source, maxTextBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxTextBytes {
-		return nil, exitErrorf(exitUsage, "%s is larger than %d MiB", path, maxTextBytes>>20)
-	}
-	if data, err = textparse.UTF8(data); err != nil {
-		return nil, exitErrorf(exitUsage, "%s:%d: %w", path, strings.Count(string(data), "\n")+1, err)
-	}
-	return data, nil
 }
 
 // parseTime parses a time with a UTC offset, "now", or a signed duration from now.

@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/schedule/importer"
 )
 
@@ -25,7 +27,7 @@ type importOptions struct {
 
 func (a *app) importCommand() *cobra.Command {
 	var opts importOptions
-	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules and commands", func(ctx context.Context, paths []string) error {
+	cmd := cmdline.NewCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules and commands", func(ctx context.Context, paths []string) error {
 		return a.importFiles(ctx, paths, opts)
 	})
 	cmd.Example = "  crontab -l | escapement import - --readable --zone Europe/Berlin --user \"$USER\"\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
@@ -43,15 +45,15 @@ func (a *app) importCommand() *cobra.Command {
 
 func (a *app) importFiles(ctx context.Context, paths []string, opts importOptions) error {
 	if !token.IsIdentifier(opts.pkg) {
-		return exitErrorf(exitUsage, "--package must be a Go identifier, got %q", opts.pkg)
+		return exit.Errorf(exit.Usage, "--package must be a Go identifier, got %q", opts.pkg)
 	}
 	if _, err := cron.Parse("@daily", cron.WithZone(opts.zone)); err != nil {
-		return exitErrorf(exitUsage, "--zone: %w", err)
+		return exit.Errorf(exit.Usage, "--zone: %w", err)
 	}
 
 	im := &importer.Importer{Zone: opts.zone, User: opts.user, Readable: opts.readable}
 	for _, path := range paths {
-		text, err := readText(path, a.Stdin)
+		text, err := cmdline.ReadText(path, a.Stdin)
 		if err != nil {
 			return err
 		}
@@ -61,7 +63,7 @@ func (a *app) importFiles(ctx context.Context, paths []string, opts importOption
 		if err := im.Add(ctx, path, string(text), opts.format); ctx.Err() != nil {
 			return context.Cause(ctx)
 		} else if err != nil {
-			return &exitError{err, exitUsage}
+			return exit.WithCode(err, exit.Usage)
 		}
 	}
 	if len(im.Jobs) > 0 && !opts.dryRun {

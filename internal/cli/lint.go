@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
@@ -45,7 +46,7 @@ type scheduleLintResult struct {
 
 func (a *app) lintCommand() *cobra.Command {
 	l := &scheduleLinter{from: time.Now(), getenv: a.Getenv}
-	cmd := newCommand("lint PATH|EXPRESSION...", "Check schedule files, commands files or cron expressions, and list the next ticks", func(ctx context.Context, args []string) error {
+	cmd := cmdline.NewCommand("lint PATH|EXPRESSION...", "Check schedule files, commands files or cron expressions, and list the next ticks", func(ctx context.Context, args []string) error {
 		err := l.lint(ctx, args)
 		return errors.Join(a.print(l, l.rows), err)
 	})

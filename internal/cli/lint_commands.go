@@ -10,6 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/reload"
 )
@@ -49,7 +50,7 @@ func readCommandsFile(path string) (text []byte, ok bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || path == "-" {
 		return nil, false
 	}
-	text, err := readText(path, nil)
+	text, err := cmdline.ReadText(path, nil)
 	return text, err == nil && commandfile.Detect(text)
 }
 

@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
@@ -36,7 +37,7 @@ func (a *app) print(result any, renderers ...tableRenderer) error {
 	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		for i := range row {
-			row[i] = escapeControls(row[i])
+			row[i] = cmdline.EscapeControls(row[i])
 		}
 		_, _ = fmt.Fprintln(w, strings.Join(row, "\t")) // buffer writes cannot fail
 	}
@@ -50,7 +51,7 @@ func (a *app) print(result any, renderers ...tableRenderer) error {
 func (a *app) printJSON(doc string) error {
 	var b strings.Builder
 	for _, r := range doc {
-		if r != '\n' && isControl(r) {
+		if r != '\n' && cmdline.IsControl(r) {
 			fmt.Fprintf(&b, `\u%04x`, r)
 		} else {
 			b.WriteRune(r)

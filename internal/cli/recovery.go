@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/recovery"
 )
 
@@ -35,10 +37,10 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 	inspect := c.reportCommand("inspect", "Summarize a data directory or backup", recovery.Inspect)
 	verify := c.reportCommand("verify", "Read a whole data directory or backup, and fail if it is corrupt", recovery.Verify)
 
-	restore := newCommand("restore LOCATION NEW_DIR", "Create a data directory from a backup", c.restore)
+	restore := cmdline.NewCommand("restore LOCATION NEW_DIR", "Create a data directory from a backup", c.restore)
 	restore.Long = restore.Short + ".\n\nLOCATION is " + locationHelp
 
-	rebuild := newCommand("recover DATA_DIR NEW_DIR", "Create a new cluster from a surviving or corrupt data directory", c.recover)
+	rebuild := cmdline.NewCommand("recover DATA_DIR NEW_DIR", "Create a new cluster from a surviving or corrupt data directory", c.recover)
 	rebuild.Long = rebuild.Short + ".\n\nRun \"escapement inspect DATA_DIR\" first to see what may be lost."
 
 	for _, cmd := range []*cobra.Command{restore, rebuild} {
@@ -57,17 +59,17 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 		keyFileFlag(cmd, &c.keyFiles)
 	}
 
-	list := newCommand("list LOCATION", "List the restorable time ranges and their snapshots", c.listBackups)
+	list := cmdline.NewCommand("list LOCATION", "List the restorable time ranges and their snapshots", c.listBackups)
 	list.Long = list.Short + ".\n\nLOCATION is " + locationHelp
-	release := newCommand("release LOCATION HISTORY", "Let a held backup history expire", c.releaseHold)
-	remove := newCommand("delete LOCATION HISTORY", "Permanently delete a backup history", c.deleteHistory)
+	release := cmdline.NewCommand("release LOCATION HISTORY", "Let a held backup history expire", c.releaseHold)
+	remove := cmdline.NewCommand("delete LOCATION HISTORY", "Permanently delete a backup history", c.deleteHistory)
 	remove.Flags().BoolVar(&c.options.Force, "force", false, "delete it even if it is in use or no other history is current")
 
 	return []*cobra.Command{inspect, verify, parentCommand("backups", "List and delete backups", list, release, remove), restore, rebuild}
 }
 
 func (c *recoveryCommands) reportCommand(name, short string, f recoveryCommandFunc) *cobra.Command {
-	cmd := newCommand(name+" SOURCE", short, func(ctx context.Context, args []string) error {
+	cmd := cmdline.NewCommand(name+" SOURCE", short, func(ctx context.Context, args []string) error {
 		return c.report(func(o recovery.Options) (*recovery.Report, error) { return f(ctx, args[0], o) })
 	})
 	cmd.Long = short + ".\n\n" + sourceHelp
@@ -128,7 +130,7 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 	summary := table("histories", "history=id", "from", "to", "index", "nodes", "unfinished=unfinished_runs", "heartbeat", "held", "current")
 	err = c.checkComplete(histories)
 	if len(histories) == 0 {
-		err = exitErrorf(exitNotFound, "%s has no backups; check the path or prefix", args[0])
+		err = exit.Errorf(exit.NotFound, "%s has no backups; check the path or prefix", args[0])
 		if !c.json {
 			return err
 		}
@@ -150,7 +152,7 @@ func (c *recoveryCommands) checkComplete(histories []recovery.History) error {
 		}
 	}
 	if len(incomplete) > 0 && !anyComplete {
-		return exitErrorf(exitCorrupt, lacksParts, strings.Join(incomplete, ", "))
+		return exit.Errorf(exit.Corrupt, lacksParts, strings.Join(incomplete, ", "))
 	}
 	for _, id := range incomplete {
 		c.notef("Warning: "+lacksParts+".", id)

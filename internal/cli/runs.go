@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 var (
@@ -97,7 +98,7 @@ func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (str
 		return id.String(), nil
 	}
 	if strings.Contains(text, ",") { // the server would read a list
-		return "", exitErrorf(exitUsage, "%q is not a run ID", text)
+		return "", exit.Errorf(exit.Usage, "%q is not a run ID", text)
 	}
 	req := newGetRequest("runs", url.Values{"id": {text}})
 	if forWrite {
@@ -109,11 +110,11 @@ func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (str
 	}
 	switch len(page.Runs) {
 	case 0:
-		return "", exitErrorf(exitNotFound, "no recent run has an ID that ends in %q", text)
+		return "", exit.Errorf(exit.NotFound, "no recent run has an ID that ends in %q", text)
 	case 1:
 		return formatCell(jsonField(page.Runs[0], "id")), nil
 	}
-	return "", exitErrorf(exitUsage, "%q is ambiguous; list the matches with: escapement runs list --id %[1]s", text)
+	return "", exit.Errorf(exit.Usage, "%q is ambiguous; list the matches with: escapement runs list --id %[1]s", text)
 }
 
 func (a *app) listRunsCommand() *cobra.Command {
@@ -175,8 +176,8 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 
 		a.notef("Enqueued run %s.", id)
 		err := a.waitForRun(ctx, newGetRequest("runs/"+id, nil))
-		if exitCode(err) == exitUnavailable { // that code would invite a second enqueue
-			return exitErrorf(exitOutcomeUnknown, "%w; continue with: escapement runs wait %s", err, id)
+		if exit.Code(err) == exit.Unavailable { // that code would invite a second enqueue
+			return exit.Errorf(exit.OutcomeUnknown, "%w; continue with: escapement runs wait %s", err, id)
 		}
 		return err
 	}
@@ -187,7 +188,7 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 
 func (a *app) enqueueMany(ctx context.Context, r *apiRequest, args []string) (err error) {
 	if r.fields()["runs"], err = parseJSON(args[0], a.Stdin); err != nil {
-		return exitErrorf(exitUsage, "invalid runs: %w", err)
+		return exit.Errorf(exit.Usage, "invalid runs: %w", err)
 	}
 	if r.fields()["skip_duplicates"] == true {
 		return a.callAndPrint(ctx, r, table("results", "id", "outcome"))
@@ -233,7 +234,7 @@ func (a *app) fillValue(r *apiRequest, args []string) (err error) {
 	r.body = json.RawMessage("null")
 	if len(args) > 0 {
 		if r.body, err = parseJSON(args[0], a.Stdin); err != nil {
-			return exitErrorf(exitUsage, "invalid value: %w", err)
+			return exit.Errorf(exit.Usage, "invalid value: %w", err)
 		}
 	}
 	return nil

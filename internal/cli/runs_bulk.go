@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 // bulkCommand returns the command for the verb "Retry", "Cancel" or "Delete", which
@@ -31,11 +32,11 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 		run: func(ctx context.Context, r *apiRequest, ids []string) error {
 			switch {
 			case len(ids) == 0 && len(r.query) == 0:
-				return exitErrorf(exitUsage, "pass run IDs or at least one filter, such as --task")
+				return exit.Errorf(exit.Usage, "pass run IDs or at least one filter, such as --task")
 			case len(ids) == 0:
 				return a.changeMatching(ctx, verb, "runs", "runs/preview", r, dryRun)
 			case len(r.query)+len(r.fields()) > 0 || dryRun && action != "retry":
-				return exitErrorf(exitUsage, "run IDs cannot be combined with filters or other bulk flags")
+				return exit.Errorf(exit.Usage, "run IDs cannot be combined with filters or other bulk flags")
 			}
 			return a.changeRuns(ctx, action, ids, dryRun)
 		},
@@ -95,7 +96,7 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 	}
 	switch {
 	case preview.Refused != "":
-		return exitErrorf(exitDenied, "%s", preview.Refused)
+		return exit.Errorf(exit.Denied, "%s", preview.Refused)
 	case dryRun || preview.Will == 0:
 		return a.print(preview, table("", "matching", "affected=will"), table("left", "skipped=n", "reason"))
 	}
@@ -145,5 +146,5 @@ func (a *app) waitForOperation(ctx context.Context, op *console.Operation, noun 
 			return fmt.Errorf("interrupted after about %d of %d %s", op.Done, total, noun)
 		}
 	}
-	return exitErrorf(exitOutcomeUnknown, "operation %v may still be running: %w", op.ID, err)
+	return exit.Errorf(exit.OutcomeUnknown, "operation %v may still be running: %w", op.ID, err)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 )
 
 func (a *app) logsCommand() *cobra.Command {
@@ -57,7 +58,7 @@ func (p *logPrinter) stream(ctx context.Context, r *apiRequest, media string) (e
 
 	var gap error // set while the last line reports missing lines
 	lines := bufio.NewScanner(body)
-	lines.Buffer(nil, maxTextBytes)
+	lines.Buffer(nil, cmdline.MaxTextBytes)
 	for lines.Scan() {
 		data := strings.TrimPrefix(lines.Text(), "data: ")
 		if data == "event: end" {
@@ -95,7 +96,7 @@ func (p *logPrinter) print(line scheduler.LogLine, encoded string) error {
 		source = line.Level.String()
 	}
 	_, err := fmt.Fprintf(p.app.Stdout, "%s  %d  %-6s  %s\n",
-		line.Time.Format("2006-01-02T15:04:05.000Z07:00"), line.Attempt, escapeControls(source), formatLogText(line.Text))
+		line.Time.Format("2006-01-02T15:04:05.000Z07:00"), line.Attempt, cmdline.EscapeControls(source), formatLogText(line.Text))
 	return err
 }
 
@@ -106,7 +107,7 @@ func formatLogText(text string) string {
 	for line := range strings.Lines(strings.ReplaceAll(text, "\r\n", "\n")) {
 		cells := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		for i := range cells {
-			cells[i] = escapeControls(cells[i])
+			cells[i] = cmdline.EscapeControls(cells[i])
 		}
 		lines = append(lines, strings.Join(cells, "\t"))
 	}

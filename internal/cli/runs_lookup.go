@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 )
 
 func (a *app) findRunCommand() *cobra.Command {
@@ -65,6 +67,6 @@ func (a *app) printState(event string) error {
 	if a.json {
 		return a.printJSON(event + "\n")
 	}
-	_, err := fmt.Fprintln(a.Stdout, escapeControls(string(jsonField(json.RawMessage(event), "state"))))
+	_, err := fmt.Fprintln(a.Stdout, cmdline.EscapeControls(string(jsonField(json.RawMessage(event), "state"))))
 	return err
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 func (a *app) resolveCommand() *cobra.Command {
@@ -18,7 +20,7 @@ func (a *app) resolveCommand() *cobra.Command {
 func (a *app) resolveRun(ctx context.Context, r *apiRequest, args []string) (err error) {
 	if fields := r.fields(); len(args) > 0 {
 		if fields["result"], err = parseJSON(args[0], a.Stdin); err != nil {
-			return exitErrorf(exitUsage, "invalid result: %w", err)
+			return exit.Errorf(exit.Usage, "invalid result: %w", err)
 		}
 	}
 	var response json.RawMessage

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 // A retryPlan is the response of the route retry-plan.
@@ -90,7 +91,7 @@ func (a *app) printRetryPlans(ctx context.Context, ids, steps []string) error {
 		}
 		plans, renderers = append(plans, p.raw), append(renderers, p.render)
 		if p.Refusal != "" {
-			errs = append(errs, exitErrorf(exitConflict, "a retry of run %s would be rejected: %s", id, p.Refusal))
+			errs = append(errs, exit.Errorf(exit.Conflict, "a retry of run %s would be rejected: %s", id, p.Refusal))
 		}
 	}
 	if len(plans) > 0 {
@@ -108,8 +109,8 @@ func (a *app) confirmRetry(ctx context.Context, ids, steps []string) error {
 	var renderers []tableRenderer
 	for _, id := range ids {
 		p, err := a.fetchRetryPlan(ctx, id, steps)
-		switch code := exitCode(err); {
-		case code == exitNotFound, code == exitDenied: // an older server, or a token that may only retry
+		switch code := exit.Code(err); {
+		case code == exit.NotFound, code == exit.Denied: // an older server, or a token that may only retry
 		case err != nil:
 			return err
 		case p.NeedsConfirmation:
@@ -133,7 +134,7 @@ func (a *app) retryStepsCommand() *cobra.Command {
 			id := path.Base(path.Dir(r.path))
 			var steps []string
 			if list, err := json.Marshal(r.fields()["steps"]); err != nil || json.Unmarshal(list, &steps) != nil || len(steps) == 0 {
-				return exitErrorf(exitUsage, "--steps must be a list of run IDs")
+				return exit.Errorf(exit.Usage, "--steps must be a list of run IDs")
 			}
 			if dryRun {
 				return a.printRetryPlans(ctx, []string{id}, steps)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 )
 
 func (a *app) streamsCommand() *cobra.Command {
@@ -54,7 +55,7 @@ func (p *itemPrinter) printResponse(ctx context.Context, r *apiRequest, media st
 	defer body.Close() //nolint:errcheck // read-only
 
 	lines := bufio.NewScanner(body)
-	lines.Buffer(nil, maxTextBytes)
+	lines.Buffer(nil, cmdline.MaxTextBytes)
 	for lines.Scan() {
 		data := strings.TrimPrefix(lines.Text(), "data: ")
 		if data == "event: end" {
@@ -80,6 +81,6 @@ func (p *itemPrinter) print(item scheduler.StreamItem[json.RawMessage], encoded 
 		return p.app.printJSON(encoded + "\n")
 	}
 	text := fmt.Sprintf("%d  %s  %d  %s", item.Offset, cmp.Or(item.Step, "-"), item.Attempt, cmp.Or(string(item.Value), "(hidden)"))
-	_, err := fmt.Fprintln(p.app.Stdout, escapeControls(text))
+	_, err := fmt.Fprintln(p.app.Stdout, cmdline.EscapeControls(text))
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 func (a *app) callUpdate(ctx context.Context, r *apiRequest, args []string) error {
@@ -58,7 +59,7 @@ func (a *app) awaitReply(ctx context.Context, r *apiRequest, repeat func(accepte
 			return false, nil
 		})
 	}
-	if exitCode(err) == exitOutcomeUnknown || accepted && (exitCode(err) == exitUnavailable || ctx.Err() != nil) {
+	if exit.Code(err) == exit.OutcomeUnknown || accepted && (exit.Code(err) == exit.Unavailable || ctx.Err() != nil) {
 		a.notef("To get the reply, repeat the command with --idempotency-key %q", key)
 	}
 	if err != nil {
@@ -78,9 +79,6 @@ func (a *app) awaitReply(ctx context.Context, r *apiRequest, repeat func(accepte
 
 // noReplyYet returns the problem in err, and whether it means that a run has the request.
 func noReplyYet(err error) (*console.Problem, bool) {
-	if exit, ok := errors.AsType[*exitError](err); ok {
-		err = exit.error
-	}
-	problem, ok := errors.AsType[*console.Problem](err)
+	problem, ok := errors.AsType[*console.Problem](exit.Cause(err))
 	return problem, ok && strings.HasSuffix(problem.Type, ":no-reply")
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
 var scheduleColumns = []string{"id", "task", "version", "paused", "next", "trigger=says.en"}
@@ -54,7 +56,7 @@ func (a *app) setScheduleCommand() *cobra.Command {
 			for _, name := range unset {
 				field := strings.ReplaceAll(name, "-", "_")
 				if r.fields()[field] != nil {
-					return exitErrorf(exitUsage, "%s cannot be both set and unset", name)
+					return exit.Errorf(exit.Usage, "%s cannot be both set and unset", name)
 				}
 				r.fields()[field] = nil
 			}
@@ -80,11 +82,11 @@ func (a *app) changeSchedulesCommand(verb string) *cobra.Command {
 		run: func(ctx context.Context, r *apiRequest, ids []string) error {
 			switch {
 			case len(ids) == 0 && len(r.query) == 0 && !all:
-				return exitErrorf(exitUsage, "missing argument SCHEDULE, or a filter such as --tenant")
+				return exit.Errorf(exit.Usage, "missing argument SCHEDULE, or a filter such as --tenant")
 			case len(ids) == 0:
 				return a.changeMatching(ctx, verb, "schedules", "schedules/bulk/preview", r, dryRun)
 			case len(r.query)+len(r.fields()) > 0 || all || dryRun:
-				return exitErrorf(exitUsage, "a schedule ID cannot be combined with filters or other bulk flags")
+				return exit.Errorf(exit.Usage, "a schedule ID cannot be combined with filters or other bulk flags")
 			case action != "delete":
 				r.path = "schedules/" + escapeSegment(ids[0]) + "/" + action
 				return a.callAndPrint(ctx, r, table("", scheduleColumns...))

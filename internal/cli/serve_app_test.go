@@ -16,13 +16,14 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/cli"
+	"github.com/escapement-go/scheduler/internal/cli/serve"
 	"github.com/escapement-go/scheduler/internal/service"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
 // runService runs svc with variables that belong to the application, and returns its exit code.
-func runService(ctx context.Context, svc *cli.Service, out io.Writer, args string) int {
+func runService(ctx context.Context, svc *serve.Service, out io.Writer, args string) int {
 	env := map[string]string{"WORKER_TOKEN": "token", "COMMANDS": "not a file"}
 	return svc.Run(ctx, "shop", strings.Fields(args), cli.Env{
 		Stdout: out, Stderr: out, Getenv: func(name string) string { return env[name] }, IsTerminal: func(any) bool { return false },
@@ -31,7 +32,7 @@ func runService(ctx context.Context, svc *cli.Service, out io.Writer, args strin
 
 func TestService_HasFlagsOfServe(t *testing.T) {
 	var got strings.Builder
-	apitest.WantEqual(t, "exit code", runService(t.Context(), &cli.Service{Name: "shop"}, &got, "-help"), 0)
+	apitest.WantEqual(t, "exit code", runService(t.Context(), &serve.Service{Name: "shop"}, &got, "-help"), 0)
 	_, help := runCLI(t.Context(), nil, "", "serve", "--help")
 	for _, want := range regexp.MustCompile(`--[a-z-]+|ESCAPEMENT_\w+`).FindAllString(help, -1) {
 		if want != "--yes" && !strings.Contains(got.String(), want) {
@@ -42,7 +43,7 @@ func TestService_HasFlagsOfServe(t *testing.T) {
 
 func TestService_OwnFlagReplacesStandardOne(t *testing.T) {
 	t.Chdir(t.TempDir())
-	svc := &cli.Service{Name: "shop", Flags: new(flag.FlagSet)}
+	svc := &serve.Service{Name: "shop", Flags: new(flag.FlagSet)}
 	mode := svc.Flags.String("mode", "", "")
 	host := svc.Flags.String("h", "", "")
 	var got string
@@ -60,7 +61,7 @@ func TestService_OwnFlagReplacesStandardOne(t *testing.T) {
 
 func TestLongService_ServesRoutesOnNodeAndWorker(t *testing.T) {
 	t.Chdir(t.TempDir())
-	svc := &cli.Service{
+	svc := &serve.Service{
 		Name:         "shop",
 		Handlers:     []scheduler.Option{scheduler.WithHandler(echo, func(_ context.Context, text string) (string, error) { return text, nil })},
 		Declarations: []scheduler.Option{scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), echo.With("")), scheduler.WithDataDir("own")},

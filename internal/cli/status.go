@@ -11,6 +11,8 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
@@ -39,7 +41,7 @@ func (a *app) statusCommand() *cobra.Command {
 				a.notef("Alerts about runs and schedules may be missing: this node is not ready, or is loading its history.")
 			}
 			if strict && needsAttention(&status) {
-				return exitErrorf(exitUnavailable, "the cluster needs attention")
+				return exit.Errorf(exit.Unavailable, "the cluster needs attention")
 			}
 			return nil
 		},
@@ -118,7 +120,7 @@ func nextCommand(n *console.Need) string {
 func (a *app) healthCommand() *cobra.Command {
 	var wait time.Duration
 	var strict bool
-	cmd := newCommand("health", "Show a node's health, and fail if it is unhealthy", func(ctx context.Context, _ []string) error {
+	cmd := cmdline.NewCommand("health", "Show a node's health, and fail if it is unhealthy", func(ctx context.Context, _ []string) error {
 		doc, err := a.awaitHealthy(ctx, wait, strict)
 		if doc != nil {
 			if err := a.print(doc, renderHealth); err != nil {
@@ -143,11 +145,11 @@ func (a *app) awaitHealthy(ctx context.Context, wait time.Duration, strict bool)
 		var doc json.RawMessage
 		err := a.client.call(ctx, newGetRequest("health", nil), &doc)
 		if reasons, _ := splitProblems(doc); err == nil && string(jsonField(doc, "ok")) != "true" {
-			err = exitErrorf(exitUnavailable, "the node is unhealthy")
+			err = exit.Errorf(exit.Unavailable, "the node is unhealthy")
 		} else if err == nil && strict && len(reasons) > 0 {
-			err = exitErrorf(exitUnavailable, "the node reports warnings")
+			err = exit.Errorf(exit.Unavailable, "the node reports warnings")
 		}
-		if exitCode(err) != exitUnavailable || !time.Now().Before(deadline) || !clock.Sleep(ctx, 100*time.Millisecond) {
+		if exit.Code(err) != exit.Unavailable || !time.Now().Before(deadline) || !clock.Sleep(ctx, 100*time.Millisecond) {
 			return doc, err
 		}
 	}
@@ -186,14 +188,14 @@ func renderHealth(doc json.RawMessage) [][]string {
 }
 
 func (a *app) versionCommand() *cobra.Command {
-	return newCommand("version", "Show the version of this tool, and of the server if one is configured", func(ctx context.Context, _ []string) error {
+	return cmdline.NewCommand("version", "Show the version of this tool, and of the server if one is configured", func(ctx context.Context, _ []string) error {
 		versions := struct {
 			Client string `json:"client"`
 			Server string `json:"server,omitempty"`
 
 			ClientRelease string `json:"client_release"`
 			ServerRelease string `json:"server_release,omitempty"`
-		}{Client: buildVersion(), ClientRelease: version.Release}
+		}{Client: cmdline.BuildVersion(), ClientRelease: version.Release}
 
 		target, err := a.client.selectContext()
 		if err == nil && target.URL != "" {

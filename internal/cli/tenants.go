@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/queuespec"
 )
 
@@ -82,11 +83,11 @@ func (a *app) updateTenantCommand() *cobra.Command {
 			encodeUnlimited(r.fields())
 			for _, name := range unset {
 				if err := unsetTenantSetting(r.fields(), name); err != nil {
-					return exitErrorf(exitUsage, "invalid --unset: %w", err)
+					return exit.Errorf(exit.Usage, "invalid --unset: %w", err)
 				}
 			}
 			if len(r.fields()) == 0 {
-				return exitErrorf(exitUsage, "give at least one setting to change")
+				return exit.Errorf(exit.Usage, "give at least one setting to change")
 			}
 			return a.callAndPrint(ctx, r, details())
 		},

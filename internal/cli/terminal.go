@@ -5,36 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 )
 
-// isControl reports whether r could control a terminal or reorder its text.
-func isControl(r rune) bool {
-	return unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
-}
-
-// escapeControls replaces control characters and invalid UTF-8 with Go escape sequences.
-func escapeControls(text string) string {
-	var b strings.Builder
-	for text != "" {
-		r, size := utf8.DecodeRuneInString(text)
-		char := text[:size]
-		if isControl(r) || r == utf8.RuneError && size == 1 {
-			char = strings.Trim(strconv.QuoteToASCII(char), `"`)
-		}
-		b.WriteString(char)
-		text = text[size:]
-	}
-	return b.String()
-}
-
 func (a *app) notef(format string, args ...any) {
-	a.writeStderr(escapeControls(fmt.Sprintf(format, args...)) + "\n")
+	a.writeStderr(cmdline.EscapeControls(fmt.Sprintf(format, args...)) + "\n")
 }
 
 func (a *app) writeStderr(text string) {
@@ -47,10 +27,10 @@ func (a *app) confirm(ctx context.Context, question string) error {
 		return nil
 	}
 	if !a.IsTerminal(a.Stdin) {
-		return exitErrorf(exitUsage, "%s Pass --yes to confirm", question)
+		return exit.Errorf(exit.Usage, "%s Pass --yes to confirm", question)
 	}
 
-	a.writeStderr(escapeControls(question) + " [y/N] ")
+	a.writeStderr(cmdline.EscapeControls(question) + " [y/N] ")
 	answers := make(chan string, 1)
 	go func() { // a terminal read cannot be interrupted; it ends with the process
 		line, _ := bufio.NewReader(a.Stdin).ReadString('\n')
@@ -83,7 +63,7 @@ func (a *app) showProgress(status func() string) (stop func()) {
 		for {
 			select {
 			case <-ticker.C:
-				a.writeStderr(fmt.Sprintf("%s%s (%v)%s", clearLine, escapeControls(status()), time.Since(start).Round(time.Second), newline))
+				a.writeStderr(fmt.Sprintf("%s%s (%v)%s", clearLine, cmdline.EscapeControls(status()), time.Since(start).Round(time.Second), newline))
 			case <-done:
 				a.writeStderr(clearLine)
 				return

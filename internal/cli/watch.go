@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
@@ -33,8 +35,8 @@ func (a *app) watch(cmd *cobra.Command, run func() error) error {
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // an interrupt is the normal way to stop
 		}
-		if exitCode(err) == exitUnavailable {
-			stderr, err = stderr+"Error: "+escapeControls(err.Error())+"\n", nil
+		if exit.Code(err) == exit.Unavailable {
+			stderr, err = stderr+"Error: "+cmdline.EscapeControls(err.Error())+"\n", nil
 		}
 
 		if stdout+stderr != last {

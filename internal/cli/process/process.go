@@ -12,16 +12,16 @@ import (
 
 	"github.com/mattn/go-isatty"
 
-	"github.com/escapement-go/scheduler/internal/cli"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 )
 
 // Run calls command with a context that SIGINT and SIGTERM cancel. It exits with the
 // command's code, or returns if that is zero.
-func Run(ctx context.Context, command func(context.Context, []string, cli.Env) int) {
+func Run(ctx context.Context, command func(context.Context, []string, cmdline.Env) int) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal kills the process
 
-	code := command(ctx, os.Args[1:], cli.Env{
+	code := command(ctx, os.Args[1:], cmdline.Env{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, IsTerminal: isTerminal,
 		NotifyReload: notifyHangup, SetLogger: slog.SetDefault,
 	})

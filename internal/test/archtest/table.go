@@ -192,12 +192,18 @@ var Escapement = ImportPolicy{
 
 		// The command-line tool.
 		{Path: "cmd/escapement", May: []string{"internal/cli", "internal/cli/process"}},
-		{Path: "service", May: []string{".", "console", "internal/cli", "internal/cli/process", "internal/service"}},
-		{Path: "internal/cli/process", May: []string{"internal/cli", "internal/postmortem"}},
+		{Path: "service", May: []string{".", "console", "internal/cli/cmdline", "internal/cli/serve", "internal/cli/process", "internal/service"}},
+		{Path: "internal/cli/process", May: []string{"internal/cli/cmdline", "internal/postmortem"}},
+		{Path: "internal/cli/exit", May: []string{"."}},
+		{Path: "internal/cli/cmdline", May: []string{".", "internal/cli/exit", "internal/textparse"}},
+		{Path: "internal/cli/serve", May: []string{ // not recovery, which links raft-boltdb
+			".", "internal/bridge", "internal/cli/cmdline", "internal/cli/exit", "internal/commandfile", "internal/reload", "internal/service",
+			"internal/notify", "internal/notify/mail",
+		}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
-			"internal/commandfile", "internal/reload", "internal/service", "internal/runspec",
-			"internal/notify", "internal/notify/mail",
+			"internal/commandfile", "internal/reload", "internal/runspec",
+			"internal/cli/cmdline", "internal/cli/exit", "internal/cli/serve",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
@@ -245,7 +251,7 @@ var Escapement = ImportPolicy{
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
 		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamlblank", "internal/schedule/yamllimit", "internal/commandfile"}, "confined to the file parsers"},
 		{"mvdan.cc/sh/v3", []string{"internal/schedule/importer"}, "parses the commands of crontabs"},
-		{"github.com/spf13", []string{"internal/cli"}, "confined to the command-line tool"},
+		{"github.com/spf13", []string{"internal/cli/..."}, "confined to the command-line tool"},
 		{"github.com/emersion/go-ical", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
 		{"github.com/teambition/rrule-go", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
 		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/service", "internal/test/apitest/remotetest"}, "confined to worker/remote"},

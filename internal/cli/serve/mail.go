@@ -1,4 +1,4 @@
-package cli
+package serve
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/notify/mail"
@@ -46,7 +47,7 @@ func (a *app) mailOptions(cfg *service.Config, env *service.Env, commands *taski
 	_, isFlag := env.Flags["SMTP_URL"]
 	if u, err := url.Parse(rawURL); err == nil && isFlag {
 		if _, set := u.User.Password(); set {
-			return nil, exitErrorf(exitUsage, "--smtp-url must not contain a password, since any user can read the arguments of a process; set ESCAPEMENT_SMTP_PASSWORD")
+			return nil, exit.Errorf(exit.Usage, "--smtp-url must not contain a password, since any user can read the arguments of a process; set ESCAPEMENT_SMTP_PASSWORD")
 		}
 	}
 	server, err := mail.ParseServer(rawURL, env.Get("SMTP_PASSWORD"))
@@ -55,7 +56,7 @@ func (a *app) mailOptions(cfg *service.Config, env *service.Env, commands *taski
 	}
 	config := &mail.Config{Server: server, From: mailSender(env), To: mailRecipients(env), Commands: commands}
 	if err := env.Err(); err != nil {
-		return nil, &exitError{err, exitUsage}
+		return nil, exit.WithCode(err, exit.Usage)
 	}
 	if server == nil {
 		log.Warn("the mail server is unusable, so no mail is sent; pass --smtp-url")

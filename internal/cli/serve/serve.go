@@ -1,4 +1,7 @@
-package cli
+// Package serve implements "escapement serve", which is also the main function of package
+// service. It is separate from package cli so that applications do not link the recovery
+// commands and their dependencies.
+package serve
 
 import (
 	"cmp"
@@ -16,6 +19,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/service"
@@ -28,12 +33,23 @@ var serveVariables = []service.Variable{
 	{Name: "COMMANDS_FALLBACK", Usage: "`file` in which to save the last valid commands, for a start with invalid ones; without a copy, such a start waits"},
 }
 
+// An app holds the state of one invocation.
+type app struct {
+	cmdline.Env
+	json *bool // --json
+}
+
+// Command returns "escapement serve". json points to the value of its parent's --json flag.
+func Command(env cmdline.Env, json *bool) *cobra.Command {
+	return (&app{env, json}).serveCommand("escapement serve", new(Service))
+}
+
 // serveCommand returns the command that runs svc. invocation is how a user starts it.
 func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 	var probe bool
 	flags := make(map[string]*pflag.Flag) // by variable
 
-	cmd := newCommand("serve", "Run a scheduler node with its console, or a worker", func(ctx context.Context, _ []string) error {
+	cmd := cmdline.NewCommand("serve", "Run a scheduler node with its console, or a worker", func(ctx context.Context, _ []string) error {
 		env := &service.Env{Getenv: svc.filterEnv(a.Getenv), Flags: make(map[string]string)}
 		for name, f := range flags {
 			if f.Changed {
@@ -44,7 +60,7 @@ func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 		cfg, err := service.LoadConfig(env)
 		switch {
 		case err != nil:
-			return &exitError{err, exitUsage}
+			return exit.WithCode(err, exit.Usage)
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)
 		}
@@ -87,7 +103,7 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	// A terminal gets text, and a log collector gets JSON.
 	logOptions := &slog.HandlerOptions{Level: cfg.LogLevel}
 	log := slog.New(slog.NewJSONHandler(a.Stderr, logOptions))
-	if !a.json && a.IsTerminal(a.Stderr) {
+	if !*a.json && a.IsTerminal(a.Stderr) {
 		log = slog.New(slog.NewTextHandler(a.Stderr, logOptions))
 	}
 	if a.SetLogger != nil {
@@ -152,7 +168,7 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 
 	err = service.Run(ctx, cfg, program)
 	if err != nil && !svc.isServe() {
-		return &exitError{err, exitFailure}
+		return exit.WithCode(err, exit.Failure)
 	}
 	return err
 }
@@ -161,7 +177,7 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 // instead of failing.
 func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger, requests <-chan os.Signal) (*reload.Commands, error) {
 	path := env.Get("COMMANDS")
-	read := func() ([]byte, error) { return readText(path, a.Stdin) }
+	read := func() ([]byte, error) { return cmdline.ReadText(path, a.Stdin) }
 	source := reload.Config{
 		Path: path, Fallback: env.Get("COMMANDS_FALLBACK"), StateFile: cfg.StatePath("commands.incomplete"),
 		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log, Supplemental: !svc.isServe(), Requests: requests,
@@ -174,7 +190,7 @@ func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Confi
 			return err
 		}
 		if cfg.Worker && len(commands.File().Commands)+len(svc.Handlers) == 0 {
-			return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
+			return exit.Errorf(exit.Usage, "a worker needs a commands file with at least one task; pass --commands")
 		}
 		return nil
 	}
@@ -184,7 +200,7 @@ func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Confi
 		err = service.AwaitCommands(ctx, cfg, log, load)
 	}
 	if _, invalid := errors.AsType[*reload.InvalidError](err); invalid {
-		err = &exitError{err, exitUsage}
+		err = exit.WithCode(err, exit.Usage)
 	}
 	return commands, err
 }
