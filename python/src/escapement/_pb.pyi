@@ -33,6 +33,22 @@ class StreamItem(_Message):
     checkpoint: _b.int
     def __init__(self, *, run: _b.bytes = ..., step: _b.str = ..., attempt: _b.int = ..., value: _b.bytes = ..., checkpoint: _b.int = ...) -> None: ...
 
+class SiteCall(_Message):
+    session: _b.int
+    node: _b.str
+    id: _b.str
+    def __init__(self, *, session: _b.int = ..., node: _b.str = ..., id: _b.str = ...) -> None: ...
+
+class ExchangeRequest(_Message):
+    call: SiteCall
+    control: _b.bytes
+    data: _b.bytes
+    def __init__(self, *, call: SiteCall = ..., control: _b.bytes = ..., data: _b.bytes = ...) -> None: ...
+
+class ExchangeResponse(_Message):
+    reply: _b.bytes
+    def __init__(self, *, reply: _b.bytes = ...) -> None: ...
+
 class SyncSiteRequest(_Message):
     session: _b.int
     cluster: _b.str
@@ -152,7 +168,8 @@ class FromLeader(_Message):
     pong: Pong
     retired: Retired
     fragment: Fragment
-    def __init__(self, *, attached: Attached = ..., refused: Refused = ..., assign: Assign = ..., cancel: Cancel = ..., pong: Pong = ..., retired: Retired = ..., fragment: Fragment = ...) -> None: ...
+    site_call: SiteCall
+    def __init__(self, *, attached: Attached = ..., refused: Refused = ..., assign: Assign = ..., cancel: Cancel = ..., pong: Pong = ..., retired: Retired = ..., fragment: Fragment = ..., site_call: SiteCall = ...) -> None: ...
 
 class Fragment(_Message):
     data: _b.bytes
@@ -170,7 +187,8 @@ class Attach(_Message):
     heartbeat_timeouts: _b.bool
     assigned_heartbeat_timeouts: _b.bool
     site: _b.bool
-    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ..., assigned_heartbeat_timeouts: _b.bool = ..., site: _b.bool = ...) -> None: ...
+    site_calls: _b.bool
+    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ..., assigned_heartbeat_timeouts: _b.bool = ..., site: _b.bool = ..., site_calls: _b.bool = ...) -> None: ...
 
 class Credit(_Message):
     any: _b.int

@@ -1825,3 +1825,113 @@ var Sites_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "workers.proto",
 }
+
+const (
+	SiteCalls_Exchange_FullMethodName = "/escapement.v1.SiteCalls/Exchange"
+)
+
+// SiteCallsClient is the client API for SiteCalls service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// SiteCalls carries the HTTP requests that a hub forwards to its sites. Go library only.
+type SiteCallsClient interface {
+	// Exchange fetches part of a request, or delivers part of its response, through any node.
+	// It is authorized as Work.
+	Exchange(ctx context.Context, in *ExchangeRequest, opts ...grpc.CallOption) (*ExchangeResponse, error)
+}
+
+type siteCallsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewSiteCallsClient(cc grpc.ClientConnInterface) SiteCallsClient {
+	return &siteCallsClient{cc}
+}
+
+func (c *siteCallsClient) Exchange(ctx context.Context, in *ExchangeRequest, opts ...grpc.CallOption) (*ExchangeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExchangeResponse)
+	err := c.cc.Invoke(ctx, SiteCalls_Exchange_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// SiteCallsServer is the server API for SiteCalls service.
+// All implementations must embed UnimplementedSiteCallsServer
+// for forward compatibility.
+//
+// SiteCalls carries the HTTP requests that a hub forwards to its sites. Go library only.
+type SiteCallsServer interface {
+	// Exchange fetches part of a request, or delivers part of its response, through any node.
+	// It is authorized as Work.
+	Exchange(context.Context, *ExchangeRequest) (*ExchangeResponse, error)
+	mustEmbedUnimplementedSiteCallsServer()
+}
+
+// UnimplementedSiteCallsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedSiteCallsServer struct{}
+
+func (UnimplementedSiteCallsServer) Exchange(context.Context, *ExchangeRequest) (*ExchangeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Exchange not implemented")
+}
+func (UnimplementedSiteCallsServer) mustEmbedUnimplementedSiteCallsServer() {}
+func (UnimplementedSiteCallsServer) testEmbeddedByValue()                   {}
+
+// UnsafeSiteCallsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to SiteCallsServer will
+// result in compilation errors.
+type UnsafeSiteCallsServer interface {
+	mustEmbedUnimplementedSiteCallsServer()
+}
+
+func RegisterSiteCallsServer(s grpc.ServiceRegistrar, srv SiteCallsServer) {
+	// If the following call panics, it indicates UnimplementedSiteCallsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&SiteCalls_ServiceDesc, srv)
+}
+
+func _SiteCalls_Exchange_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExchangeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SiteCallsServer).Exchange(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SiteCalls_Exchange_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SiteCallsServer).Exchange(ctx, req.(*ExchangeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// SiteCalls_ServiceDesc is the grpc.ServiceDesc for SiteCalls service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var SiteCalls_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.SiteCalls",
+	HandlerType: (*SiteCallsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Exchange",
+			Handler:    _SiteCalls_Exchange_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}
