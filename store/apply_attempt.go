@@ -87,6 +87,9 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	if h.AtLevel(Level2) {
 		n.Worker = h.sessions.byID[session].Node // the run outlives the session
 	}
+	if format.RunGeneration.Open(h) {
+		n.Gen = h.sessions.byID[session].Gen
+	}
 	if format.TaskDefaults.Open(h) && !r.hasSteps() { // a workflow must be able to finish
 		n.Spec = h.sessions.defaults.specFor(&h.sessions.byID[session].Session, r.Spec)
 	}

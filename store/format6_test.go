@@ -12,6 +12,7 @@ func format6Records() map[string]record {
 	records := format5Records()
 	records["copied-new-run"] = &store.NewRun{ID: id(1), InputSchedule: "s"}
 	records["copied-run"] = &store.RunMore{InputSchedule: "s"}
+	records["run"].(*store.Run).Gen = 3
 
 	records["guarded-command"] = &store.Command{
 		Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "digest"}, Guard: &store.ScheduleGuard{ID: "digest", Version: 2},

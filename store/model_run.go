@@ -94,6 +94,7 @@ type Run struct {
 	Fence   uint64 `msg:"g,omitempty"`  // fencing token of the current or last lease
 	Session uint64 `msg:"w,omitempty"`  // holder of the current or last lease
 	Worker  string `msg:"wk,omitempty"` // node or remote worker name of Session; level 2
+	Gen     uint64 `msg:"gn,omitempty"` // application generation of Session; level 6
 	Attempt uint32 `msg:"a,omitempty"`  // leases granted so far, excluding those released unstarted
 
 	Failures   uint32 `msg:"e,omitempty"` // handler errors

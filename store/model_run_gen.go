@@ -711,8 +711,8 @@ func (z *Resolution) Msgsize() (s int) {
 func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(23)
-	var zb0001Mask uint32 /* 23 bits */
+	zb0001Len := uint32(24)
+	var zb0001Mask uint32 /* 24 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -754,41 +754,45 @@ func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Attempt == 0 {
+	if z.Gen == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Failures == 0 {
+	if z.Attempt == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Crashes == 0 {
+	if z.Failures == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Interrupts == 0 {
+	if z.Crashes == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Snoozes == 0 {
+	if z.Interrupts == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Index == 0 {
+	if z.Snoozes == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Key == "" {
+	if z.Index == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Step == nil {
+	if z.Key == "" {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.More == nil {
+	if z.Step == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
+	}
+	if z.More == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -870,41 +874,46 @@ func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendString(o, z.Worker)
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "gn"
+			o = append(o, 0xa2, 0x67, 0x6e)
+			o = msgp.AppendUint64(o, z.Gen)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendUint32(o, z.Attempt)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendUint32(o, z.Failures)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendUint32(o, z.Crashes)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			o = msgp.AppendUint32(o, z.Interrupts)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendUint32(o, z.Snoozes)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendUint64(o, z.Index)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "ky"
 			o = append(o, 0xa2, 0x6b, 0x79)
 			o = msgp.AppendString(o, z.Key)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			if z.Step == nil {
@@ -917,7 +926,7 @@ func (z *Run) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			if z.More == nil {
@@ -1059,6 +1068,12 @@ func (z *Run) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Worker")
 				return
 			}
+		case "gn":
+			z.Gen, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Gen")
+				return
+			}
 		case "a":
 			z.Attempt, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
@@ -1155,7 +1170,7 @@ func (z *Run) Msgsize() (s int) {
 	} else {
 		s += z.Spec.Msgsize()
 	}
-	s += 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Worker) + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 2
+	s += 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Worker) + 3 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 2
 	if z.Step == nil {
 		s += msgp.NilSize
 	} else {

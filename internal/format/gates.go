@@ -271,6 +271,10 @@ const WorkflowLogPosition Gate = 3
 // can restore the input's types. Before, the copy had no link to the schedule.
 const InputSchedule Gate = 6
 
+// RunGeneration records the application generation of a run's worker. Before, the release
+// that executed a run was unknown once its process had exited.
+const RunGeneration Gate = 6
+
 // SignalSender lets a workflow remember the idempotency keys of the signals that it sends.
 // Before, only the recipient did, and many senders could make it forget one.
 const SignalSender Gate = 3
