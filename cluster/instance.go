@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -119,7 +120,11 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 	g.awaitsApplyFunc.Store(&awaitsApply)
 	appliedIndex := func() uint64 { return min(r.AppliedIndex(), n.Applied()) }
 	g.appliedIndexFunc.Store(&appliedIndex)
-	if n.conns != nil {
+	switch build, _ := debug.ReadBuildInfo(); {
+	case n.conns == nil: // a single node has no replication to overlap
+	case !linksReviewedRaft(build):
+		n.log.Warn("unreviewed version of hashicorp/raft; appending to the log synchronously, which is slower", keyReviewed, reviewedRaftVersions)
+	default:
 		commitNeedsFollower := func() bool {
 			return r.State() == raft.Leader && !isSoleVoter(r.GetConfiguration().Configuration(), n.cfg.ID)
 		}

@@ -23,6 +23,7 @@ const (
 	keyPath     = "path"
 	keyPeer     = "peer"
 	keyReason   = "reason"
+	keyReviewed = "reviewed"
 	keyTerm     = "term"
 )
 
