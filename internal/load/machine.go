@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"io/fs"
 	"math"
 	"path"
@@ -36,8 +37,9 @@ type cpuCounters struct {
 	scope   string  // the cgroup or CPU list that they cover
 	stalled float64 // seconds in which some task waited; 0 without pressure stall information
 
-	limited   bool
-	throttled float64 // seconds of periods in which the quota ran out
+	limited      bool
+	throttled    float64 // seconds of periods in which the quota ran out
+	throttledCPU float64 // seconds for which it had, summed over all CPUs
 
 	cpus             float64 // that the process may use
 	ownBusy, allBusy float64 // CPU seconds on those, and on all
@@ -77,8 +79,11 @@ func (m *machineSampler) score(r *Report, now time.Time) {
 // pressureSince returns the fraction of the given seconds in which tasks waited for a CPU.
 func (c cpuCounters) pressureSince(before cpuCounters, seconds float64) float64 {
 	stalled := (c.stalled - before.stalled) / seconds
-	if c.limited {
-		return max(stalled, (c.throttled-before.throttled)/seconds)
+	switch {
+	case c.limited && c.stalled > 0: // stalls include throttling
+		return stalled
+	case c.limited: // both are upper bounds
+		return min(c.throttled-before.throttled, c.throttledCPU-before.throttledCPU) / seconds
 	}
 
 	// The kernel averages stalls over all busy CPUs. Only those that the process may use
@@ -104,7 +109,9 @@ func (m *machineSampler) readCPU() cpuCounters {
 		if quota > 0 && quota < c.cpus*period {
 			c = cpuCounters{scope: dir, limited: true, cpus: quota / period}
 			c.stalled = m.words(dir, "cpu.pressure").value("total") / 1e6
-			c.throttled = m.words(dir, "cpu.stat").value("nr_throttled") * period / 1e6
+			stat := m.words(dir, "cpu.stat")
+			c.throttled = stat.value("nr_throttled") * period / 1e6
+			c.throttledCPU = cmp.Or(stat.value("throttled_usec")/1e6, stat.value("throttled_time")/1e9, c.throttled)
 		}
 	}
 	return c
@@ -147,7 +154,7 @@ func listsCPU(list string, cpu float64) bool {
 }
 
 // readMemory returns the bytes in use in the innermost cgroup with a limit, or else in the
-// machine, and the fewest available at any level. The page cache counts as available.
+// machine, and the fewest available at any level. The kernel's caches count as available.
 func (m *machineSampler) readMemory() (used, available float64) {
 	info := m.words("/proc", "meminfo")
 	total, available := 1024*info.value("MemTotal:"), 1024*info.value("MemAvailable:")
@@ -155,10 +162,12 @@ func (m *machineSampler) readMemory() (used, available float64) {
 		return 0, 0
 	}
 
+	available = min(available+m.reclaimableZFSCache(), total)
 	used = total - available
 	for _, dir := range slices.Backward(m.memoryDirs) {
 		for _, version := range [...]struct{ limit, usage, prefix string }{
 			{"memory.max", "memory.current", ""},
+			{"memory.high", "memory.current", ""}, // above it, the kernel throttles allocations
 			{"memory.limit_in_bytes", "memory.usage_in_bytes", "total_"},
 		} {
 			limit := m.words(dir, version.limit).number(0)
@@ -167,11 +176,23 @@ func (m *machineSampler) readMemory() (used, available float64) {
 			}
 			stat := m.words(dir, "memory.stat")
 			cache := stat.value(version.prefix+"active_file") + stat.value(version.prefix+"inactive_file")
+			// Version 1 has only the total of kernel memory, which is mostly such caches if large.
+			cache += stat.value("slab_reclaimable") + m.words(dir, "memory.kmem.usage_in_bytes").number(0)
 			used = max(m.words(dir, version.usage).number(0)-cache, 0)
 			available = min(available, max(limit-used, 0))
 		}
 	}
 	return used, available
+}
+
+// reclaimableZFSCache returns the bytes by which the ARC can shrink. MemAvailable omits them.
+func (m *machineSampler) reclaimableZFSCache() float64 {
+	rows := m.words("/proc/spl/kstat/zfs", "arcstats") // of name, type and value
+	size, floor := slices.Index(rows, "size"), slices.Index(rows, "c_min")
+	if size < 0 || floor < 0 {
+		return 0
+	}
+	return max(rows.number(size+2)-rows.number(floor+2), 0)
 }
 
 func (m *machineSampler) text(dir, file string) string {

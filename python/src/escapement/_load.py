@@ -22,6 +22,7 @@ _TICKS_PER_SECOND = 100
 _BUSY_COLUMNS = (1, 2, 3, 6, 7, 8)  # user, nice, system, irq, softirq, steal
 _MEMORY_FILES = (
     ("memory.max", "memory.current", ""),
+    ("memory.high", "memory.current", ""),  # above it, the kernel throttles allocations
     ("memory.limit_in_bytes", "memory.usage_in_bytes", "total_"),
 )
 
@@ -32,7 +33,8 @@ class _Counters:
 
     scope: str  # the cgroup or CPU list that they cover
     stalled: float  # 0 without pressure stall information
-    throttled: float | None = None  # None without a quota
+    throttled: float | None = None  # whole periods; None without a quota
+    throttled_cpu: float = 0  # summed over all CPUs
     cpus: float = 0  # that the process may use
     own_busy: float = 0
     all_busy: float = 0
@@ -41,7 +43,10 @@ class _Counters:
     def pressure_since(self, before: _Counters, seconds: float) -> float:
         stalled = (self.stalled - before.stalled) / seconds
         if self.throttled is not None and before.throttled is not None:
-            return max(stalled, (self.throttled - before.throttled) / seconds)
+            if self.stalled:  # stalls include throttling
+                return stalled
+            bounds = (self.throttled - before.throttled, self.throttled_cpu - before.throttled_cpu)
+            return min(bounds) / seconds
 
         # The kernel averages stalls over all busy CPUs. Only those that the process may
         # use count, and no more of them can be contended than are busy.
@@ -103,10 +108,14 @@ class Monitor:
                 limit = _words(group / "cpu.cfs_quota_us") + _words(group / "cpu.cfs_period_us")
             quota, period = _number(limit, 0), _number(limit, 1)
             if 0 < quota < counters.cpus * period:
+                stat = _words(group / "cpu.stat")
+                periods = _value(stat, "nr_throttled") * period / 1e6
+                micros = _value(stat, "throttled_usec") or _value(stat, "throttled_time") / 1e3
                 counters = _Counters(
                     scope=str(group),
                     stalled=_value(_words(group / "cpu.pressure"), "total") / 1e6,
-                    throttled=_value(_words(group / "cpu.stat"), "nr_throttled") * period / 1e6,
+                    throttled=periods,
+                    throttled_cpu=micros / 1e6 or periods,
                     cpus=quota / period,
                 )
         return counters
@@ -137,7 +146,8 @@ class Monitor:
         if available == 0 and _after(info, "MemAvailable:") != "0":
             return 0, 0
 
-        used = max(total - available, 0)
+        available = min(available + self._reclaimable_zfs_cache(), total)
+        used = total - available
         for group in reversed(self._memory_dirs):
             for limit_file, usage_file, prefix in _MEMORY_FILES:
                 limit = _number(_words(group / limit_file), 0)
@@ -145,9 +155,20 @@ class Monitor:
                     continue
                 stat = _words(group / "memory.stat")
                 cache = sum(_value(stat, prefix + key) for key in ("active_file", "inactive_file"))
+                cache += _value(stat, "slab_reclaimable")
+                # Version 1 has only the total of kernel memory, mostly such caches if large.
+                cache += _number(_words(group / "memory.kmem.usage_in_bytes"), 0)
                 used = max(_number(_words(group / usage_file), 0) - cache, 0)
                 available = min(available, max(limit - used, 0))
         return used, available
+
+    def _reclaimable_zfs_cache(self) -> int:
+        """Return the bytes by which the ARC can shrink. MemAvailable omits them."""
+        rows = _words(self._proc / "spl/kstat/zfs/arcstats")  # of name, type and value
+        if "size" not in rows or "c_min" not in rows:
+            return 0
+        size, floor = (_number(rows, rows.index(name) + 2) for name in ("size", "c_min"))
+        return max(size - floor, 0)
 
 
 def _score(value: float, good: float, bad: float) -> int:
