@@ -13,7 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Demand describes a queue's need for workers, for autoscaling.
+// Demand describes a queue's need for workers, for autoscaling. Sites have workers of their
+// own, so it omits their runs, except that due ones count as Held until a site takes them.
 type Demand struct {
 	Queue   string        `json:"queue"`
 	Running int           `json:"running"`         // leased runs, including waiting handlers that hold no slot
@@ -92,7 +93,7 @@ func (s *Scheduler) DemandAhead(ctx context.Context, lead time.Duration) (list [
 		r, soon := ready[q.Name], ahead[q.Name]
 		if q.Name != store.Locks && (q.Leased+r.Runs+soon.Runs > 0 || q.Known) { // a lock takes no slot
 			list = append(list, Demand{
-				Queue: q.Name, Running: q.Leased, Ready: r.Runs - r.Held, Held: r.Held, Oldest: r.Oldest, Work: r.Work,
+				Queue: q.Name, Running: max(q.Leased-r.AtSites, 0), Ready: r.Runs - r.Held, Held: r.Held, Oldest: r.Oldest, Work: r.Work,
 				Upcoming: soon.Runs, UpcomingWork: soon.Total, UpcomingPeak: soon.Peak,
 			})
 		}

@@ -54,6 +54,9 @@ type ReadyRunStats struct {
 	Oldest time.Duration `json:"oldest"`         // wait of the oldest run
 	First  store.RunID   `json:"first"`          // the oldest run
 
+	// AtSites counts the queue's leased runs that sites hold. Runs that wait for a site are Held.
+	AtSites int `json:"at_sites,omitempty"`
+
 	// Gates counts the runs by blocking gate; "worker" means they only need a slot.
 	Gates map[string]int `json:"gates,omitempty"`
 
@@ -77,6 +80,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	for _, l := range d.ready.partitions {
 		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
+	sites := d.tracker.siteLabels()
 	var ages map[string]time.Duration
 	if len(d.ready.partitions) > 0 {
 		ages = d.tracker.medianAges(now.elapsed)
@@ -100,7 +104,10 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 			}
 		}
 
-		eligible, follow := l.startable(now.elapsed, open, overQuota[l])
+		eligible, follow := 0, 0.0
+		if key.requires == nil || !slices.ContainsFunc(key.requires.labels, func(p store.Pair) bool { return sites[p] }) {
+			eligible, follow = l.startable(now.elapsed, open, overQuota[l])
+		}
 		r.Runs += n
 		r.Held += n - eligible
 		r.Work += time.Duration(follow * float64(max(d.tracker.took[key.task], ages[key.task])))
@@ -123,7 +130,32 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 			ready[name] = r
 		}
 	}
+	if len(sites) > 0 {
+		d.tracker.countAtSites(ready)
+	}
 	return ready
+}
+
+// siteLabels returns the labels for which [store.State.GoesToSite] is true.
+func (r *leaseTracker) siteLabels() map[store.Pair]bool {
+	labels := make(map[store.Pair]bool)
+	for _, ses := range r.sessions {
+		if ses.Site != nil {
+			labels[store.Pair{Key: store.SiteLabel}] = true
+			labels[store.Pair{Key: store.SiteLabel, Value: ses.Node}] = true
+		}
+	}
+	return labels
+}
+
+func (r *leaseTracker) countAtSites(queues map[string]ReadyRunStats) {
+	for _, l := range r.leases {
+		if ses := r.sessions[l.session]; l.fence != 0 && ses != nil && ses.Site != nil {
+			stats := queues[l.spec.Queue]
+			stats.AtSites++
+			queues[l.spec.Queue] = stats
+		}
+	}
 }
 
 // heldBy names the limit that blocks the first of the pending runs in w. If no limit

@@ -16,7 +16,8 @@ const maxUpcoming = 100_000
 type UpcomingTimers struct {
 	Runs      []store.RunID
 	Schedules []string
-	Took      map[string]time.Duration // recent attempt duration by task, if this leader saw one
+	Took      map[string]time.Duration      // recent attempt duration by task, if this leader saw one
+	Ages      map[store.RunID]time.Duration // of the attempts that hold a slot
 }
 
 // Upcoming returns the delayed runs and the schedules with a timer within lead. Its cost
@@ -42,6 +43,16 @@ func (d *Dispatcher) Upcoming(lead time.Duration) (u UpcomingTimers) {
 			if len(u.Runs)+len(u.Schedules) == limit {
 				break
 			}
+		}
+	}
+
+	if len(u.Runs)+len(u.Schedules) == 0 {
+		return u
+	}
+	u.Ages = make(map[store.RunID]time.Duration)
+	for id, l := range d.tracker.leases {
+		if l.fence != 0 && l.place == store.PlaceHeld && len(u.Ages) < maxUpcoming {
+			u.Ages[id] = time.Duration(now.elapsed - l.since)
 		}
 	}
 	return u

@@ -43,6 +43,11 @@ func Estimate(sources []Source, now store.Moment, lead time.Duration) map[string
 		if loads[s.queue] == nil {
 			loads[s.queue] = &queueLoad{changes: make(map[int64]int), tenants: make(map[*store.QueueStats]*tenantLoad)}
 		}
+		if s.running {
+			loads[s.queue].changes[int64(s.remaining())/resolution]--
+			continue
+		}
+
 		from := now.Elapsed
 		if s.clock == store.Wall {
 			from = now.Wall
@@ -98,7 +103,7 @@ func (q *queueLoad) add(s *Source, in int64, reused int) {
 	t.withinQuota = max(t.withinQuota, fit)
 }
 
-// overlap returns the highest concurrency if every run starts when it is due.
+// overlap returns the highest increase in concurrency if every run starts when it is due.
 func (q *queueLoad) overlap() (peak int) {
 	running := 0
 	for _, at := range slices.Sorted(maps.Keys(q.changes)) {

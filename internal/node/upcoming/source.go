@@ -2,13 +2,15 @@ package upcoming
 
 import (
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Source is a delayed run, or a schedule that will create runs.
+// A Source is a delayed run, a schedule that will create runs, or a running attempt that will
+// free its slot.
 type Source struct {
 	Spec *store.Spec
 	Took time.Duration // of each run; the caller of [Estimate] sets it
@@ -21,12 +23,16 @@ type Source struct {
 	schedule *store.Schedule          // nil for a delayed run
 	rule     dispatch.CompiledTrigger // nil if only the next tick is known
 	live     int                      // the schedule's leased runs, whose slots its next ones take over
+
+	running bool
+	age     time.Duration // of the running attempt
 }
 
 // A CompileFunc compiles a schedule's built-in trigger.
 type CompileFunc func(*store.State, *store.Schedule) (dispatch.CompiledTrigger, error)
 
-// Sources yields the source of each timer, unless a pause or quota keeps its runs from starting.
+// Sources yields the source of each timer, unless a pause or quota keeps its runs from starting
+// or they go to a site. The running attempts of the same queues follow.
 func Sources(st *store.State, timers *dispatch.UpcomingTimers, compile CompileFunc) iter.Seq[Source] {
 	known := make(map[string]*store.QueueStats)
 	limits := func(name string) *store.QueueStats {
@@ -42,7 +48,7 @@ func Sources(st *store.State, timers *dispatch.UpcomingTimers, compile CompileFu
 			s.queue = limits(s.Spec.Queue)
 			s.tenant = limits(store.TenantQueue(s.Spec.Tenant))
 			_, _, oversized := s.tenant.Oversized(s.Spec.Uses)
-			return oversized || s.queue.Paused || s.tenant.Paused || yield(s)
+			return oversized || s.queue.Paused || s.tenant.Paused || st.GoesToSite(s.Spec) || yield(s)
 		}
 		for _, id := range timers.Runs {
 			r := st.LiveRun(id)
@@ -56,7 +62,27 @@ func Sources(st *store.State, timers *dispatch.UpcomingTimers, compile CompileFu
 				return
 			}
 		}
+
+		for id, age := range timers.Ages {
+			r := st.LiveRun(id)
+			if r == nil || r.AtSite() || known[r.Spec.Queue] == nil || hasNextTick(r, timers) {
+				continue
+			}
+			if !yield(Source{Spec: r.Spec, queue: known[r.Spec.Queue], running: true, age: age}) {
+				return
+			}
+		}
 	}
+}
+
+// hasNextTick reports whether r's slot is already counted in the live runs of a schedule's
+// source. timers.Schedules must be sorted.
+func hasNextTick(r *store.Run, timers *dispatch.UpcomingTimers) bool {
+	if r.More == nil {
+		return false
+	}
+	_, found := slices.BinarySearch(timers.Schedules, r.More.Schedule)
+	return found
 }
 
 func needsSlot(st *store.State, r *store.Run) bool {
@@ -77,6 +103,15 @@ func scheduleSource(st *store.State, sc *store.Schedule, compile CompileFunc) So
 		}
 	}
 	return s
+}
+
+// remaining returns how much longer a running attempt is expected to take. An overdue one
+// takes as long again, so that the slot of a stuck handler soon stops counting as reusable.
+func (s *Source) remaining() time.Duration {
+	if s.age > s.Took {
+		return s.age
+	}
+	return s.Took - s.age
 }
 
 // starts yields when the source's runs are expected to start, up to end, in ns on its

@@ -68,3 +68,36 @@ func TestLongDemandAhead(t *testing.T) {
 		})
 	}
 }
+
+func TestLongDemandAhead_ReusesSlotsThatBecomeFree(t *testing.T) {
+	const took = 40 * time.Second
+	job := scheduler.NewJob[time.Duration]("job", scheduler.Timeout(2*time.Hour))
+	for name, tc := range map[string]struct{ stuck, burst, want int }{
+		"steady":         {want: 10},
+		"stuck handlers": {stuck: 3, want: 13},
+		"burst":          {burst: 5, want: 15},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithFunc(job, func(_ context.Context, d time.Duration) error {
+				time.Sleep(d)
+				return nil
+			}))
+			for range tc.stuck {
+				apitest.Enqueue(t, s, job, 20*time.Minute)
+			}
+			time.Sleep(10 * time.Minute)
+			for i := range 60 {
+				apitest.Enqueue(t, s, job, took, scheduler.In(time.Duration(i)*took/10))
+			}
+			for range tc.burst {
+				apitest.Enqueue(t, s, job, took, scheduler.In(3*time.Minute))
+			}
+			time.Sleep(time.Minute + 1050*time.Millisecond)
+
+			got, err := s.DemandAhead(t.Context(), 5*time.Minute)
+			apitest.NoError(t, err)
+			apitest.WantEqual(t, name, got[0].Slots(time.Minute), tc.want)
+			time.Sleep(10 * time.Minute)
+		})
+	}
+}
