@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -201,10 +202,10 @@ func (a *app) versionCommand() *cobra.Command {
 		if err == nil && target.URL != "" {
 			var meta json.RawMessage
 			if err = a.client.call(ctx, newGetRequest("meta", nil), &meta); err == nil {
-				if json.Unmarshal(jsonField(meta, "version"), &versions.Server) != nil || versions.Server == "" {
-					versions.Server = "unknown"
-				}
 				_ = json.Unmarshal(jsonField(meta, "release"), &versions.ServerRelease) // absent before 0.6.0
+				if json.Unmarshal(jsonField(meta, "version"), &versions.Server) != nil || versions.Server == "" {
+					versions.Server = cmp.Or(versions.ServerRelease, "unknown")
+				}
 			}
 		}
 		if err := a.print(versions, details("client_release", "server_release")); err != nil {

@@ -15,7 +15,7 @@ func TestVersion_AddsReleaseWithoutChangingLines(t *testing.T) {
 		if !regexp.MustCompile(`^client:  \S+\nserver:  \S+$`).MatchString(stdout) {
 			sh.Errorf("got %q, want one line each for the client and the server", stdout)
 		}
-		sh.run("version --json", 0, `"client": "\S+"`, `"server": "\S+"`, `"client_release": "`+release, `"server_release": "`+release)
+		sh.run("version --json", 0, `"client": "\S+"`, `"server": "`+release, `"client_release": "`+release, `"server_release": "`+release)
 	})
 }
 
