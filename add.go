@@ -25,6 +25,10 @@ import (
 // Errors: those of New, such as [ErrDuplicate]; [ErrInvalid] for any other option;
 // [ErrClosed] once Start, Run or Shutdown has been called.
 func (s *Scheduler) Add(opts ...Option) error {
+	if s == nil {
+		return opError(fmt.Errorf("the Scheduler is nil, as on a service's worker; return handlers from service.App.Build: %w", ErrInvalid), "add")
+	}
+
 	var invalid error // worded as for New
 	err := componentsOf(s).node.UpdateRegistry(func() (node.Registry, error) {
 		current := componentsOf(s)

@@ -351,6 +351,13 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Offsite: func(create func() backup.OffsiteUploader) Option {
 		return optionFunc(func(c *schedulerConfig) { c.Offsite = create() })
 	},
+	Inspect: func(opts ...Option) (node.Config, any) {
+		c, _ := newSchedulerConfig(opts) // New reports the error
+		return c.nodeConfig(nil), c.codec
+	},
+	AfterDrain: func(f func()) Option {
+		return optionFunc(func(c *schedulerConfig) { c.AfterDrain = f })
+	},
 	BackupKeys: func(keys crypt.Keys) Option {
 		return optionFunc(func(c *schedulerConfig) { c.BackupKeys = keys })
 	},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -140,4 +141,15 @@ func TestAlerts_UseExistingMetrics(t *testing.T) {
 	if len(used) < 7 {
 		t.Errorf("rules use metrics %v, want at least 7", used)
 	}
+}
+
+var _ = stopAfterDrain
+
+func stopAfterDrain(server *http.Server) scheduler.Option {
+	return scheduler.WithBackground(func(ctx context.Context, _ *scheduler.Scheduler) error {
+		<-ctx.Done()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		return server.Shutdown(ctx)
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
@@ -41,22 +42,42 @@ type App struct {
 	// Help is printed at the top of --help.
 	Help string
 
-	// Setup, if set, is called once before anything starts, but not for --help or --probe.
-	// It may open databases and add routes. An error ends the program. ctx is canceled when
-	// shutdown begins, while handlers may still be running.
+	// Setup, if set, is called once the node or worker exists, before it starts. It may add
+	// routes and configure the console. An error ends the program. ctx is canceled when
+	// shutdown begins, while handlers and requests may still be running.
 	Setup func(ctx context.Context, p *Process) error
+
+	// Build, if set, opens the application's resources and returns what depends on them. It is
+	// called once, after flags are parsed and before the node or worker is created, but not for
+	// --help or --probe. An error ends the program, and the parts are then ignored. ctx is
+	// like that of Setup.
+	Build func(ctx context.Context) (Parts, error)
+}
+
+// Parts are what [App].Build adds to an application. All fields are optional.
+type Parts struct {
+	// Handlers, Declarations and Setup apply after the [App]'s fields of the same names.
+	Handlers     []scheduler.Option
+	Declarations []scheduler.Option
+	Setup        func(ctx context.Context, p *Process) error
+
+	// Close releases the resources once handlers and requests have finished or exceeded the
+	// drain timeout, or after a failed start. An error makes the exit status nonzero.
+	Close func() error
 }
 
 // A Process is the node or worker that is about to start.
 type Process struct {
-	// Client enqueues runs, once the process has started.
+	// Client enqueues runs, from when the process has started until its last request ends.
 	Client scheduler.Client
 
 	// Mux serves the HTTP port. Routes added to it have no authentication. It reserves
-	// /readyz, /livez, /metrics, /autoscaler/ and the console's path.
+	// /readyz, /livez, /metrics, /autoscaler/ and the console's path. Routes that hide part of
+	// the console are logged at startup.
 	Mux *http.ServeMux
 
-	// Scheduler is nil on a worker. It still accepts [scheduler.Scheduler.Add].
+	// Scheduler is nil on a worker. On a node it still accepts [scheduler.Scheduler.Add];
+	// [App].Build adds handlers to both.
 	Scheduler *scheduler.Scheduler
 
 	// Console may be modified during Setup. Setting its Path moves the console from "/".
@@ -75,8 +96,15 @@ type Process struct {
 // SIGHUP. A second SIGINT or SIGTERM kills the process. Call it once.
 func Main(ctx context.Context, app App) {
 	svc := &serve.Service{Name: app.Name, Help: app.Help, Handlers: app.Handlers, Declarations: app.Declarations, Flags: app.Flags}
-	if app.Setup != nil {
-		svc.Setup = func(ctx context.Context, p *service.Process) error { return app.Setup(ctx, (*Process)(p)) }
+	svc.Setup = chainSetups(app.Setup)
+	if app.Build != nil {
+		svc.Build = func(ctx context.Context) (func() error, error) {
+			parts, err := app.Build(ctx)
+			svc.Handlers = slices.Concat(app.Handlers, parts.Handlers)
+			svc.Declarations = slices.Concat(app.Declarations, parts.Declarations)
+			svc.Setup = chainSetups(app.Setup, parts.Setup)
+			return parts.Close, err
+		}
 	}
 
 	if app.Name == "" {
@@ -85,4 +113,19 @@ func Main(ctx context.Context, app App) {
 	process.Run(ctx, func(ctx context.Context, args []string, env cmdline.Env) int {
 		return svc.Run(ctx, filepath.Base(os.Args[0]), args, env)
 	})
+}
+
+// chainSetups returns a function that calls each setup that is not nil, until one fails.
+func chainSetups(setups ...func(context.Context, *Process) error) func(context.Context, *service.Process) error {
+	return func(ctx context.Context, p *service.Process) error {
+		for _, setup := range setups {
+			if setup == nil {
+				continue
+			}
+			if err := setup(ctx, (*Process)(p)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 }

@@ -64,6 +64,12 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Stub          func(handler Option) Option    // see schedulertest.Stub
 	EnqueueOnly   func() Option                  // as the last option, makes a scheduler for schedulertest.Client
 
+	// Inspect returns what options configure, and their scheduler.Codec. It ignores errors.
+	Inspect func(opts ...Option) (cfg node.Config, codec any)
+
+	// AfterDrain makes a remote worker call f when it stops, while its client still works.
+	AfterDrain func(f func()) Option
+
 	// Site makes the scheduler a site, and runs link in the background. opts must be
 	// WithLabel or WithConcurrency, and set the labels and capacity.
 	Site func(name string, opts []Option, link func(ctx context.Context, s Scheduler, labels []store.Pair, capacity int) error) Option

@@ -62,6 +62,7 @@ type Config struct {
 	MaxPayload   int           // in bytes
 	Zone         string        // default time zone of cron expressions
 	DrainTimeout time.Duration // how long a graceful shutdown waits for handlers
+	AfterDrain   func()        // if set, a remote worker calls it before closing its client
 	Retention    dispatch.RetentionPolicy
 	Backups      backup.Policy
 	Offsite      backup.OffsiteUploader // nil if disabled

@@ -27,9 +27,22 @@ func (c *crashOutput) notifySupervisorLocked(dir string) {
 
 // RecordKill marks the record in dir if its process, a child in the caller's cgroup that
 // has just received SIGKILL, ran out of memory.
-func RecordKill(dir string) error {
+func RecordKill(dir string) error { return recordKill(dir, false) }
+
+// RecordUnitExit is like [RecordKill] for the main process of a systemd unit, and does nothing
+// unless that was killed. The caller must be the unit's ExecStopPost, which runs before
+// systemd deletes the cgroup. SERVICE_RESULT alone is not enough: it names an OOM kill only
+// under an OOMPolicy that also stops the unit when one of its commands is killed.
+func RecordUnitExit(dir string, getenv func(string) string) error {
+	if dir == "" || getenv("EXIT_STATUS") != "KILL" {
+		return nil
+	}
+	return recordKill(dir, getenv("SERVICE_RESULT") == "oom-kill")
+}
+
+func recordKill(dir string, knownOOM bool) error {
 	st, err := readStatus(dir)
-	if err != nil || !memlimit.OOMKills().Exceeds(st.OOM) {
+	if err != nil || !knownOOM && !memlimit.OOMKills().Exceeds(st.OOM) {
 		return err
 	}
 	f, err := os.OpenFile(filepath.Join(dir, StatusFile), os.O_WRONLY, 0)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -20,36 +19,53 @@ import (
 // runNode runs a scheduler node until ctx is done. The servers start first, so
 // that liveness probes pass while the node waits for its peers.
 func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, opts []scheduler.Option) error {
-	web := newHTTPServer(mux)
-	defer web.Close() //nolint:errcheck // the process is exiting
-
 	site, err := cfg.siteOptions()
 	if err != nil {
 		return err
 	}
 	opts = slices.Concat(opts, site, app.nodeOptions(cfg), app.Handlers, app.Declarations)
+	effective, _ := root.Inspect(opts...)
+	if effective.Slots == scheduler.NoWorkers && !cfg.Observer() {
+		app.warnOfNodeOnlyHandlers()
+	}
+
+	web := app.newWebServer(ctx, effective.DrainTimeout)
+	defer web.Close() //nolint:errcheck // the process is exiting
+	opts = append(opts, scheduler.WithBackground(func(ctx context.Context, _ *scheduler.Scheduler) error {
+		<-ctx.Done() // the handlers have drained
+		web.drain(ctx)
+		return nil
+	}))
 	if cfg.statefulSet != nil {
+		cfg.statefulSet.web = web
 		opts = append(opts, cfg.statefulSet.options(ctx, cfg.cluster, app.Logger)...)
 	}
-	s, err := scheduler.New(append(opts, stopAfterDrain(web))...)
+	s, err := scheduler.New(opts...)
 	if err != nil {
 		return err
 	}
 
-	mux.Handle("GET /readyz", s.ReadinessHandler())
-	mux.Handle("GET /livez", s.LivenessHandler())
+	mux.Handle("GET /readyz", builtinRoute{s.ReadinessHandler()})
+	mux.Handle("GET /livez", builtinRoute{s.LivenessHandler()})
 	if app.Name != "escapement" { // the console already shows that name
 		cfg.Console.Title = app.Name
 	}
 	if err := app.Setup(ctx, &Process{Client: s, Mux: mux, Scheduler: s, Console: &cfg.Console, ConsoleURL: cfg.ConsoleURL}); err != nil {
 		return err
 	}
-	mux.Handle(cfg.ConsolePath(), console.New(s, cfg.Console))
+
+	if err := mountConsole(mux, cfg.ConsolePath(), console.New(s, cfg.Console)); err != nil {
+		return err
+	}
+	if routes := routesHidingConsole(mux, cfg.ConsolePath()); len(routes) > 0 {
+		app.Logger.Warn("routes hide part of the console or its API; move it with Process.Console.Path", keyRoutes, routes)
+	}
 	if cfg.autoscalerToken != "" { // grants access to this route only
 		api := console.New(s, console.Config{Path: "/autoscaler", Token: cfg.autoscalerToken, ReadOnly: true})
-		mux.Handle("GET /autoscaler/api/v1/demand", api)
+		mux.Handle("GET /autoscaler/api/v1/demand", builtinRoute{api})
 	}
 
+	web.Handler = holdUntilStarted(mux, s.Ready())
 	endpoints := []serverEndpoint{{cfg.HTTPAddr, web.Serve}}
 	if cfg.grpc.addr != "" {
 		server, err := newGRPCServer(&cfg.grpc, &cfg.site, s)
@@ -113,18 +129,6 @@ func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 		opts = append(opts, console.WithWebhook(hook))
 	}
 	return opts
-}
-
-// stopAfterDrain returns an option that stops the HTTP server during the
-// scheduler's shutdown, once the task handlers have finished. The scheduler still
-// accepts calls at that point, so in-flight requests can complete.
-func stopAfterDrain(server *http.Server) scheduler.Option {
-	return scheduler.WithBackground(func(ctx context.Context, _ *scheduler.Scheduler) error {
-		<-ctx.Done()
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-		defer cancel()
-		return server.Shutdown(ctx)
-	})
 }
 
 const (

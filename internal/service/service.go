@@ -18,13 +18,18 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // Keys of log records.
 const (
 	keyAddress = "address"
 	keyError   = "error"
+	keyRoutes  = "routes"
+	keyTasks   = "tasks"
 )
+
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // An App is what a service runs.
 type App struct {
@@ -66,7 +71,7 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 	}
 	metrics := promhttp.HandlerFor(prometheus.Gatherers{prometheus.DefaultGatherer, registry}, promhttp.HandlerOpts{})
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.InstrumentMetricHandler(registry, metrics))
+	mux.Handle("GET /metrics", builtinRoute{promhttp.InstrumentMetricHandler(registry, metrics)})
 
 	opts := []scheduler.Option{
 		scheduler.WithApp(app.Name, cfg.generation),

@@ -44,6 +44,7 @@ type statefulSetMember struct {
 	replicas      func(context.Context) (replicaCount, error)
 
 	log         *slog.Logger
+	web         *webServer  // may be nil
 	initialSize int         // pods with which to create the cluster; 0 if unknown
 	left        atomic.Bool // this node removed itself
 }
@@ -140,6 +141,9 @@ func (m *statefulSetMember) maintain(ctx context.Context, s *scheduler.Scheduler
 		m.removeDeparted(ctx, s)
 	}
 
+	if m.web != nil { // a removed node cannot serve its last requests
+		m.web.awaitDrained(removalTimeout)
+	}
 	ctx = context.WithoutCancel(ctx)
 	if m.ordinal > 0 && m.readReplicas(ctx).excludes(m.ordinal) {
 		m.left.Store(m.remove(ctx, s, m.ordinal))

@@ -2,9 +2,10 @@ package service
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
 	"sync"
-	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/worker/remote"
@@ -14,12 +15,26 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 	if cfg.schedules != "" {
 		app.Logger.Warn("a worker ignores its schedule file; give it to the nodes")
 	}
+	if cfg.workerDir == "" {
+		app.Logger.Warn("this worker records no crashes and restarts as a new worker; pass --worker-dir")
+	}
+	app.warnOfNodeOnlyHandlers()
+
+	opts = append(opts, app.Handlers...)
+	effective, codec := root.Inspect(opts...)
+	web := app.newWebServer(ctx, effective.DrainTimeout)
+	defer web.Close() //nolint:errcheck // the process is exiting
+	web.Handler = mux
+	opts = append(opts, root.AfterDrain(func() { web.drain(ctx) }))
+
 	dial, err := cfg.grpc.dialOptions()
 	if err != nil {
 		return err
 	}
 	conn := remote.Config{Addresses: cfg.grpc.nodes, Dial: dial, Token: cfg.grpc.token, Patience: cfg.patience, Dir: cfg.workerDir}
-	w, err := remote.NewWorker(conn, append(opts, app.Handlers...)...)
+	conn.Codec, _ = codec.(scheduler.Codec) // a worker rejects it as an option
+	opts = slices.DeleteFunc(opts, func(o scheduler.Option) bool { return root.Codec(o) != nil })
+	w, err := remote.NewWorker(conn, opts...)
 	if err != nil {
 		return err
 	}
@@ -39,12 +54,14 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 		background.Go(func() { app.Background(ctx, w.Client()) })
 	}
 
-	web := newHTTPServer(mux)
-	defer web.Close() //nolint:errcheck // the process is exiting
-	err = app.serveDuring(ctx, w.Run, serverEndpoint{cfg.HTTPAddr, web.Serve})
+	return app.serveDuring(ctx, w.Run, serverEndpoint{cfg.HTTPAddr, web.Serve})
+}
 
-	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-	defer cancel()
-	_ = web.Shutdown(stopCtx) // Close ends the remaining requests
-	return err
+// warnOfNodeOnlyHandlers reports the handlers among the declarations. They are not given to
+// workers, since they may depend on the node's scheduler.
+func (app *App) warnOfNodeOnlyHandlers() {
+	if declared, _ := root.Inspect(app.Declarations...); len(declared.Handlers) > 0 {
+		app.Logger.Warn("handlers in Declarations, including those of WithCron, never run on workers; put WithFunc in Handlers and WithSchedule in Declarations",
+			keyTasks, slices.Sorted(maps.Keys(declared.Handlers)))
+	}
 }

@@ -170,6 +170,9 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	}
 	w.tel.Start()
 	defer func() {
+		if w.opts.AfterDrain != nil {
+			w.opts.AfterDrain()
+		}
 		w.opts.Recorder.Stop()
 		w.client.Close()
 		if err = errors.Join(err, w.tel.Close()); err != nil {

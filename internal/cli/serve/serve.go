@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/service"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
@@ -46,7 +47,7 @@ func Command(env cmdline.Env, json *bool) *cobra.Command {
 
 // serveCommand returns the command that runs svc. invocation is how a user starts it.
 func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
-	var probe bool
+	var probe, recordExit bool
 	flags := make(map[string]*pflag.Flag) // by variable
 
 	cmd := cmdline.NewCommand("serve", "Run a scheduler node with its console, or a worker", func(ctx context.Context, _ []string) error {
@@ -63,6 +64,8 @@ func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 			return exit.WithCode(err, exit.Usage)
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)
+		case recordExit:
+			return postmortem.RecordUnitExit(cfg.StatePath(""), a.Getenv)
 		}
 		return a.serve(ctx, svc, cfg, env)
 	})
@@ -83,6 +86,7 @@ SLACK_WEBHOOK_URL.
 
 	standard := pflag.NewFlagSet("", pflag.ContinueOnError)
 	standard.BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")
+	standard.BoolVar(&recordExit, "record-exit", false, "only record an out-of-memory kill, as systemd's ExecStopPost")
 	for _, v := range slices.Concat(serveVariables, mailVariables, service.Variables) {
 		name := strings.ToLower(strings.ReplaceAll(v.Name, "_", "-"))
 		if strings.Contains(v.Usage, "`") {
@@ -114,6 +118,11 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
+	return svc.withResources(ctx, func() error { return a.run(ctx, svc, cfg, env, log, requests) })
+}
+
+// run loads the commands file, and runs the node or worker until ctx is done.
+func (a *app) run(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger, requests <-chan os.Signal) error {
 	commands, err := a.loadCommands(ctx, svc, cfg, env, log, requests)
 	if err != nil {
 		return err

@@ -198,7 +198,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/cli/cmdline", May: []string{".", "internal/cli/exit", "internal/textparse"}},
 		{Path: "internal/cli/serve", May: []string{ // not recovery, which links raft-boltdb
 			".", "internal/bridge", "internal/cli/cmdline", "internal/cli/exit", "internal/commandfile", "internal/reload", "internal/service",
-			"internal/notify", "internal/notify/mail",
+			"internal/notify", "internal/notify/mail", "internal/postmortem",
 		}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
@@ -212,7 +212,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/queuespec", May: []string{"internal/suggest"}},
 		{Path: "internal/schedule/yamlblank"},
 		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamlblank", "internal/schedule/yamllimit"}},
-		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
+		{Path: "internal/service", May: []string{".", "internal/bridge", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.
 		{Path: "internal/test/archtest"},
