@@ -46,10 +46,11 @@ func (t *attemptTracer) finish(x *worker.Execution, report store.Report, err err
 	}
 	switch {
 	case report.Panicked:
-		err = worker.ErrPanic // keep the stack out of the span
+		err = worker.ErrPanic // keep the stack out of the status
 	case report.Error != "" && (err == nil || x.Left()): // the handler did not return the failure
 		err = errors.New(report.Error)
 	}
+	span.(telemetry.Span).RecordFailure(&report)
 	span.(telemetry.Span).EndAttempt(report.Outcome, err)
 }
 

@@ -68,6 +68,18 @@ func TestTracing_AttemptSpanHasOutcome(t *testing.T) {
 				if got := attempts[0].Status().Description; !strings.Contains(got, test.status) || (got == "") != (test.status == "") {
 					t.Errorf("status = %q, want %q", got, test.status)
 				}
+				events := attempts[0].Events()
+				if (len(events) == 0) != (test.status == "") {
+					t.Errorf("events = %v, want an exception only for a failure", events)
+				}
+				for _, e := range events {
+					attrs := attribute.NewSet(e.Attributes...)
+					message, _ := attrs.Value("exception.message")
+					stack, _ := attrs.Value("exception.stacktrace")
+					if !strings.Contains(message.AsString(), test.status) || strings.Contains(stack.AsString(), "tracing_test.go") != test.panics {
+						t.Errorf("exception = %q with stack %q, want %q, and a stack only for a panic", message.AsString(), stack.AsString(), test.status)
+					}
+				}
 			})
 		})
 	}

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
@@ -134,16 +135,38 @@ func (s Span) endAttempt(outcome store.Outcome, err error) {
 	}
 	if s.span.IsRecording() {
 		s.span.SetAttributes(attribute.String("escapement.outcome", text))
-		switch outcome {
-		case store.OutcomeFailed, store.OutcomePermanent, store.OutcomeRetryAfter, store.OutcomeCrashed, store.OutcomeUnreadable, store.OutcomeMisfit:
+		if failsSpan(outcome) {
 			if err != nil {
 				text = err.Error()
 			}
 			s.setError(text, err)
-		default:
 		}
 	}
 	s.span.End()
+}
+
+// RecordFailure adds an exception event if the report is of a failure. That of a panic has the stack.
+func (s Span) RecordFailure(report *store.Report) {
+	if s.span == nil || !s.span.IsRecording() || !failsSpan(report.Outcome) {
+		return
+	}
+
+	var attrs []attribute.KeyValue
+	text := toValidUTF8(report.Error[:min(len(report.Error), maxStatusBytes)])
+	if report.Panicked {
+		attrs = append(attrs, attribute.String("exception.stacktrace", text))
+		text, _, _ = strings.Cut(text, "\n")
+	}
+	s.span.AddEvent("exception", trace.WithAttributes(append(attrs, attribute.String("exception.message", text))...))
+}
+
+func failsSpan(outcome store.Outcome) bool {
+	switch outcome {
+	case store.OutcomeFailed, store.OutcomePermanent, store.OutcomeRetryAfter, store.OutcomeCrashed, store.OutcomeUnreadable, store.OutcomeMisfit:
+		return true
+	default:
+		return false
+	}
 }
 
 func (s Span) setError(text string, err error) {
