@@ -76,7 +76,7 @@ func (c *schedulerConfig) describe() []bridge.Setting {
 		{Name: "WithOnFailed", Value: formatIf(c.Failed != nil, "on")},
 		{Name: "WithOnRecovered", Value: formatIf(c.Recovered != nil, "on")},
 		{Name: "WithOnMissed", Value: formatIf(c.Missed != nil, "on")},
-		{Name: "WithMeterProvider", Value: formatIf(c.Meters != nil, "on")},
+		{Name: "WithMeterProvider", Value: formatIf(c.Meters != nil || c.ScrapedMeters != nil, "on")},
 		{Name: "WithTracerProvider", Value: formatIf(c.Tracers != nil, "on")},
 	}
 }

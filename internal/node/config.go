@@ -97,6 +97,7 @@ type Config struct {
 	LogHandler    slog.Handler // receives the scheduler's logs asynchronously
 	HandlerLogger *slog.Logger // used by handlers; may block
 	Meters        metric.MeterProvider
+	ScrapedMeters metric.MeterProvider // behind a service's /metrics; gets the same as Meters
 	Tracers       trace.TracerProvider
 }
 

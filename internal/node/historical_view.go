@@ -72,7 +72,7 @@ type offlineNodeConfig struct {
 // newOfflineNode creates a node that serves queries from a given state, without goroutines.
 func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Node, error) {
 	cfg.Dir, cfg.Backups, cfg.Clock = "", backup.Policy{}, s.clock
-	cfg.LogHandler, cfg.Meters, cfg.Tracers = slog.DiscardHandler, nil, nil
+	cfg.LogHandler, cfg.Meters, cfg.ScrapedMeters, cfg.Tracers = slog.DiscardHandler, nil, nil, nil
 	cfg.Failed, cfg.Recovered, cfg.Missed, cfg.Undeclared = nil, nil, nil, nil
 	view, err := New(cfg)
 	if err != nil {

@@ -71,7 +71,7 @@ type Node struct {
 
 // New creates a node without starting it.
 func New(cfg Config) (*Node, error) {
-	tel, err := telemetry.New(cfg.Meters, cfg.Tracers, cfg.LogHandler)
+	tel, err := telemetry.New(cfg.Meters, cfg.Tracers, cfg.LogHandler, cfg.ScrapedMeters)
 	if err != nil {
 		return nil, fmt.Errorf("telemetry: %w", err)
 	}

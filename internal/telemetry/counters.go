@@ -16,7 +16,7 @@ func (t *Telemetry) Enqueued(task string, n int) {
 	t.metrics.runsEnqueued(task, n)
 }
 
-func (m *metricRegistry) runsEnqueued(task string, n int) { m.tasks.get(task).enqueued.n.Add(int64(n)) }
+func (m *measurements) runsEnqueued(task string, n int) { m.tasks.get(task).enqueued.n.Add(int64(n)) }
 
 // OutboxDuplicate counts an outbox row that was dropped because of its unique key.
 func (t *Telemetry) OutboxDuplicate(task string) {
@@ -34,7 +34,7 @@ func (t *Telemetry) Leased(task string, waited time.Duration) {
 	t.metrics.runLeased(task, waited)
 }
 
-func (m *metricRegistry) runLeased(task string, waited time.Duration) {
+func (m *measurements) runLeased(task string, waited time.Duration) {
 	m.samples.put(histogramSample{runWait, int64(max(waited, 0)), m.tasks.get(task).started})
 }
 
@@ -55,7 +55,7 @@ func (t *Telemetry) Started(task string, lateness time.Duration) {
 	t.metrics.runStarted(task, lateness)
 }
 
-func (m *metricRegistry) runStarted(task string, lateness time.Duration) {
+func (m *measurements) runStarted(task string, lateness time.Duration) {
 	s := m.tasks.get(task).started
 	s.n.Add(1)
 	m.samples.put(histogramSample{startLateness, int64(max(lateness, 0)), s})
@@ -71,7 +71,7 @@ func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.Run
 	t.metrics.attemptFinished(task, outcome, state, duration)
 }
 
-func (m *metricRegistry) attemptFinished(task string, outcome store.Outcome, state store.RunState, duration time.Duration) {
+func (m *measurements) attemptFinished(task string, outcome store.Outcome, state store.RunState, duration time.Duration) {
 	s := m.tasks.get(task)
 	if state.Final() {
 		s.finished.get(state).n.Add(1)
@@ -99,7 +99,7 @@ func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 	t.metrics.leaseEnded(outcome)
 }
 
-func (m *metricRegistry) leaseEnded(outcome store.Outcome) { m.leases.get(outcome).n.Add(1) }
+func (m *measurements) leaseEnded(outcome store.Outcome) { m.leases.get(outcome).n.Add(1) }
 
 // Tick increments the counter of schedule ticks with the given outcome. A zero
 // outcome is ignored.
@@ -110,7 +110,7 @@ func (t *Telemetry) Tick(outcome store.TickOutcome) {
 	t.metrics.countTick(outcome)
 }
 
-func (m *metricRegistry) countTick(outcome store.TickOutcome) { m.ticks.get(outcome).n.Add(1) }
+func (m *measurements) countTick(outcome store.TickOutcome) { m.ticks.get(outcome).n.Add(1) }
 
 // Committed records the size and commit latency of a Raft log entry.
 func (t *Telemetry) Committed(commands, bytes int, duration time.Duration) {
@@ -120,7 +120,7 @@ func (t *Telemetry) Committed(commands, bytes int, duration time.Duration) {
 	t.metrics.committed(commands, bytes, duration)
 }
 
-func (m *metricRegistry) committed(commands, bytes int, duration time.Duration) {
+func (m *measurements) committed(commands, bytes int, duration time.Duration) {
 	m.samples.put(
 		histogramSample{commitDuration, int64(max(duration, 0)), nil},
 		histogramSample{commitCommands, int64(commands), nil},

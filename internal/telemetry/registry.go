@@ -10,9 +10,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// A metricRegistry reports measurements to one meter.
 type metricRegistry struct {
+	*measurements
 	instruments
-	samples *callbackQueue[histogramSample] // for the histograms
+	gaugeRegistration metric.Registration
+}
+
+// measurements are taken once, and shared by the registries of all meters.
+type measurements struct {
+	registries []*metricRegistry
+	samples    *callbackQueue[histogramSample] // for the histograms
 
 	tasks  *boundedLabelMap[*perTaskRunCounters]
 	leases *countersByEnumValue[store.Outcome]
@@ -30,7 +38,6 @@ type metricRegistry struct {
 	nodesCallback         atomic.Pointer[func() []NodeGauge]
 	workerCallback        atomic.Pointer[func() WorkerGauge]
 	scheduleFilesCallback atomic.Pointer[func() bool]
-	gaugeRegistration     metric.Registration
 
 	statusCallback atomic.Pointer[func() NodeStatusMeasurements]
 	schedules      *boundedLabelMap[*metricSeries]
@@ -56,8 +63,8 @@ func newTaskCounters(name string) *perTaskRunCounters {
 	}
 }
 
-func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
-	m := &metricRegistry{
+func newMeasurements() *measurements {
+	m := &measurements{
 		tasks:             newBoundedLabelMap(maxLabelValues, newTaskCounters),
 		leases:            newEnumLabeledCounters[store.Outcome](numOutcomeSeries, "outcome"),
 		ticks:             newEnumLabeledCounters[store.TickOutcome](numTickSeries, "outcome"),
@@ -71,7 +78,11 @@ func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 		schedules:         newBoundedLabelMap(maxLabelValues, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
 		nodes:             newBoundedLabelMap(maxLabelValues, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
-	m.samples = newCallbackQueue(maxSamples, m.record)
+	m.samples = newCallbackQueue(maxSamples, func(s histogramSample) {
+		for _, r := range m.registries {
+			r.record(s)
+		}
+	})
 	m.samples.batchDelay = sampleBatchDelay
 
 	// Export these from the start, so that rate queries see the first increment.
@@ -81,26 +92,36 @@ func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	for o := store.TickRan; o <= store.TickBlocked; o++ {
 		m.ticks.get(o)
 	}
+	return m
+}
+
+// reportTo adds a registry for meter. Call it before any measurement is taken.
+func (m *measurements) reportTo(meter metric.Meter) error {
+	r := &metricRegistry{measurements: m}
 	builder := &instrumentBuilder{meter: meter}
-	if err := m.create(builder); err != nil {
-		return nil, err
+	if err := r.create(builder); err != nil {
+		return err
 	}
 
 	// Gauges have their own callback, because [Telemetry.Close] unregisters only them.
-	counters, err := meter.RegisterCallback(m.reportCounters, builder.counters...)
+	counters, err := meter.RegisterCallback(r.reportCounters, builder.counters...)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if m.gaugeRegistration, err = meter.RegisterCallback(m.reportGauges, builder.gauges...); err != nil {
-		return nil, errors.Join(err, counters.Unregister())
+	if r.gaugeRegistration, err = meter.RegisterCallback(r.reportGauges, builder.gauges...); err != nil {
+		return errors.Join(err, counters.Unregister())
 	}
-	return m, nil
+	m.registries = append(m.registries, r)
+	return nil
 }
 
-func (m *metricRegistry) close() error {
+func (m *measurements) close() (err error) {
 	m.queuesCallback.Store(nil)
 	m.nodesCallback.Store(nil)
 	m.workerCallback.Store(nil)
 	m.statusCallback.Store(nil)
-	return m.gaugeRegistration.Unregister()
+	for _, r := range m.registries {
+		err = errors.Join(err, r.gaugeRegistration.Unregister())
+	}
+	return err
 }

@@ -33,9 +33,9 @@ var noSpan = context.Background() //nolint:forbidigo // see above; nothing waits
 // Metric and log methods never block, so they may be called under locks. Span
 // methods call the application's tracer directly.
 type Telemetry struct {
-	metrics *metricRegistry // nil: no metrics
-	tracer  trace.Tracer    // nil: no traces
-	logs    *asyncLog       // nil: no log
+	metrics *measurements // nil: no metrics
+	tracer  trace.Tracer  // nil: no traces
+	logs    *asyncLog     // nil: no log
 
 	failures dedupingFailureLogger
 
@@ -46,16 +46,19 @@ type Telemetry struct {
 
 // New returns a Telemetry, or the errors from creating mp's instruments. A nil or no-op
 // mp, tp or log disables metrics, traces or logs at no cost. New starts no goroutines.
-func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*Telemetry, error) {
+// The providers in more receive the same metrics as mp.
+func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler, more ...metric.MeterProvider) (*Telemetry, error) {
 	t := new(Telemetry)
-	switch mp.(type) {
-	case nil, metricnoop.MeterProvider:
-	default:
-		m, err := newMetricRegistry(mp.Meter(Scope))
-		if err != nil {
+	for _, provider := range append([]metric.MeterProvider{mp}, more...) {
+		if _, isNoop := provider.(metricnoop.MeterProvider); isNoop || provider == nil {
+			continue
+		}
+		if t.metrics == nil {
+			t.metrics = newMeasurements()
+		}
+		if err := t.metrics.reportTo(provider.Meter(Scope)); err != nil {
 			return nil, fmt.Errorf("telemetry: %w", err)
 		}
-		t.metrics = m
 	}
 	switch tp.(type) {
 	case nil, tracenoop.TracerProvider:

@@ -94,7 +94,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("remote: new worker: %w", err)
 	}
-	tel, err := telemetry.New(set.Meters, set.Tracers, set.LogHandler)
+	tel, err := telemetry.New(set.Meters, set.Tracers, set.LogHandler, set.ScrapedMeters)
 	if err != nil {
 		return nil, fmt.Errorf("remote: new worker: telemetry: %w", err)
 	}
