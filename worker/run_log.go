@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -16,6 +17,16 @@ type attemptLog struct {
 	writer *runlog.Voice // nil if run logs are disabled
 	output *runlog.LineWriter
 	host   hostLogLimiter
+	copyTo atomic.Pointer[func(runlog.Line)]
+}
+
+func (s *attemptLog) write(line runlog.Line) {
+	if s.writer != nil {
+		s.writer.Say(line)
+	}
+	if copyTo := s.copyTo.Load(); copyTo != nil {
+		(*copyTo)(line)
+	}
 }
 
 func (x *Execution) openLog() *attemptLog {
@@ -28,6 +39,14 @@ func (x *Execution) openLog() *attemptLog {
 	}
 	x.log.CompareAndSwap(nil, s)
 	return x.log.Load()
+}
+
+func (x *Execution) copyLog(ctx context.Context, to *slog.Logger) {
+	to = x.named(to)
+	copyTo := func(line runlog.Line) {
+		to.LogAttrs(ctx, line.Level, line.Text, slog.String(keySource, line.Source)) //nolint:sloglint // the line is the message
+	}
+	x.openLog().copyTo.Store(&copyTo)
 }
 
 // closeLog flushes a partial output line after the handler returned.
@@ -49,11 +68,9 @@ func (x *Execution) Output() io.Writer {
 // Say appends a line to the run log and logs it to Config.HandlerLogger at Debug level,
 // within the limit of [Execution.Logger]. source names the line's origin, such as "stdout".
 func (x *Execution) Say(source, line string) {
-	if w := x.openLog().writer; w != nil {
-		w.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
-	}
+	x.openLog().write(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
 	if to := x.pool.cfg.HandlerLogger; to.Enabled(x.pool.base, slog.LevelDebug) && x.admitRecord(len(line)) {
-		x.named(to).LogAttrs(x.pool.base, slog.LevelDebug, "output", slog.String(keySource, source), slog.String(keyText, line))
+		x.named(to).LogAttrs(runlog.Mark(x.pool.base), slog.LevelDebug, "output", slog.String(keySource, source), slog.String(keyText, line))
 	}
 }
 
@@ -92,12 +109,12 @@ func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
 	})
 
 	if h.inRunLog(r.Level) {
-		h.x.openLog().writer.Say(runlog.Line{Time: h.x.pool.now().wall, Source: runlog.FromLogger, Level: r.Level, Text: text.String()})
+		h.x.openLog().write(runlog.Line{Time: h.x.pool.now().wall, Source: runlog.FromLogger, Level: r.Level, Text: text.String()})
 	}
 	if !h.to.Enabled(ctx, r.Level) || !h.x.admitRecord(text.Len()) {
 		return nil
 	}
-	return h.to.Handle(ctx, r)
+	return h.to.Handle(runlog.Mark(ctx), r)
 }
 
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {

@@ -1,4 +1,4 @@
-// Package workerbridge gives the root package and internal/workflow access to operations
+// Package workerbridge gives the module's other packages access to operations
 // on a worker.Execution that applications do not need, and keeps them out of the public API.
 //
 // The type parameter E stands for *worker.Execution, since importing it would be a cycle.
@@ -7,6 +7,7 @@ package workerbridge
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -18,6 +19,7 @@ type Operations[E any] struct {
 	AwaitAbandoned func(E, context.Context, <-chan struct{}, func(error)) bool
 	Now            func(E) time.Time
 	HasCodec       func(E) bool
+	CopyLog        func(E, context.Context, *slog.Logger)
 
 	AppendItem       func(E, context.Context, store.StreamItem, []byte) error
 	FlushStreams     func(E, context.Context) error
@@ -60,6 +62,10 @@ func Now[E any](x E) time.Time { return operations[E]().Now(x) }
 
 // HasCodec reports whether a codec protects the payloads of x.
 func HasCodec[E any](x E) bool { return operations[E]().HasCodec(x) }
+
+// CopyLog also writes each further line of the run log of attempt x to a logger, which must
+// not block. The records have the context ctx.
+func CopyLog[E any](ctx context.Context, x E, to *slog.Logger) { operations[E]().CopyLog(x, ctx, to) }
 
 // AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
 // plain is the item's value before the codec.
