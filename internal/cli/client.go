@@ -16,6 +16,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -206,6 +207,9 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	maps.Copy(req.Header, r.header)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Escapement-Index", strconv.FormatUint(c.index, 10))
+	if parent := c.env.Getenv("TRACEPARENT"); traceparentPattern.MatchString(parent) {
+		req.Header.Set("Traceparent", parent)
+	}
 	if password, ok := c.base.User.Password(); ok {
 		req.SetBasicAuth(c.base.User.Username(), password)
 	} else if c.credentials.token != "" {
@@ -222,6 +226,9 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	}
 	return req, nil
 }
+
+// traceparentPattern keeps a malformed variable from making the request invalid.
+var traceparentPattern = regexp.MustCompile(`^[0-9a-f-]+$`)
 
 // responseError returns the CLI error, with its exit code, for an API error response
 // or for a response from something else, such as a proxy.
