@@ -45,6 +45,13 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 		s.attempts.resumeHandlers()
 	}
 
+	if s.meta.RestoredHub {
+		s.holdRestoredRuns()
+	}
+	if len(s.runTable.held) == 0 {
+		s.meta.Unchecked = nil
+	}
+
 	if len(s.events) > 0 {
 		s.dirty.Events = append(s.dirty.Events, PackedEvents{index, packEvents(b.Wall, s.events)})
 	}
@@ -139,7 +146,9 @@ func (s *State) execute(c *Command) Result {
 		}
 		return s.attempts.openSession(c.Open)
 	case KindRemoveSite:
-		return s.removeSite(c.RemoveSite)
+		return s.removeSite(c.RemoveSite, c.SiteOffline)
+	case KindClaimRuns:
+		return s.claimRuns(c.Claim)
 	case KindAcceptRuns:
 		return s.acceptRuns(c.Accept)
 	case KindSetDefaults:
@@ -180,6 +189,9 @@ func (s *State) execute(c *Command) Result {
 		}
 		return s.finalizer.pauseRun(c.Run, true)
 	case KindResumeRun:
+		if r := s.LiveRun(c.Run.ID); r.heldAfterRestore() {
+			s.releaseHold(r, r.Spec)
+		}
 		return s.finalizer.pauseRun(c.Run, false)
 	case KindPutRecord:
 		return s.documentTable.put(c.Record)

@@ -7,6 +7,7 @@ import (
 )
 
 // removedSiteSpace is the [Record] namespace of removed sites, by cluster ID and name.
+// The data is the last [SiteBinding] if the site was offline, and otherwise empty.
 const removedSiteSpace = "\x01removed-sites"
 
 func removedSiteRecord(name string, b *SiteBinding) *Record {
@@ -16,19 +17,30 @@ func removedSiteRecord(name string, b *SiteBinding) *Record {
 // CheckSite returns [OK], or the reason to refuse a site that presents binding:
 //
 //   - [CodeSessionGone]: the site was removed.
+//   - [CodeOutdated]: a newer copy of the site's disk was removed while it was offline.
 //   - [CodeConflict]: the name belongs to another cluster.
 //   - [CodeStale]: another copy of the site's disk has connected.
 func (s *State) CheckSite(name string, binding *SiteBinding) Code {
-	switch ses := s.sessionTable.sites[name]; {
-	case s.documentTable.byID[removedSiteRecord(name, binding).ID()] != nil:
+	if removal := s.documentTable.byID[removedSiteRecord(name, binding).ID()]; removal != nil {
+		var last SiteBinding
+		if _, err := last.UnmarshalMsg(removal.Data); err == nil && last.supersedes(binding) {
+			return CodeOutdated
+		}
 		return CodeSessionGone
+	}
+
+	switch ses := s.sessionTable.sites[name]; {
 	case ses == nil:
 	case binding.Cluster != ses.Site.Cluster:
 		return CodeConflict
-	case binding.Epoch < ses.Site.Epoch, binding.Epoch == ses.Site.Epoch && binding.Token != ses.Site.Token:
+	case ses.Site.supersedes(binding):
 		return CodeStale
 	}
 	return OK
+}
+
+func (b *SiteBinding) supersedes(other *SiteBinding) bool {
+	return other.Epoch < b.Epoch || other.Epoch == b.Epoch && other.Token != b.Token
 }
 
 // openSite opens a site's only session, or updates it. A refusal has a code of
@@ -71,7 +83,7 @@ func (s *State) openSite(o *OpenSession) Result {
 }
 
 // removeSite deletes a site's session and fails its runs with an unknown outcome.
-func (s *State) removeSite(name string) Result {
+func (s *State) removeSite(name string, offline bool) Result {
 	ses := s.sessionTable.sites[name]
 	if ses == nil {
 		return Result{Code: CodeNotFound}
@@ -92,7 +104,11 @@ func (s *State) removeSite(name string) Result {
 		s.attempts.finishAtSite(s.LiveRun(id), rep)
 	}
 
-	s.documentTable.store(removedSiteRecord(name, ses.Site))
+	removal := removedSiteRecord(name, ses.Site)
+	if offline {
+		removal.Data = mustEncode(ses.Site.MarshalMsg(nil))
+	}
+	s.documentTable.store(removal)
 	delete(s.sessionTable.sites, name)
 	s.sessionTable.remove(ses)
 	return Result{}
@@ -103,7 +119,7 @@ func (s *State) removeSite(name string) Result {
 func (f *runFinalizer) requestCancel(r *Run, reason string, withParent bool) {
 	n := r.mutableCopy()
 	if !r.awaitsSiteCancel() {
-		n.More.Site = &Delegation{Cancel: reason, WithParent: withParent}
+		n.More.Site = &Delegation{Cancel: reason, WithParent: withParent, Claimed: r.More.Site.Claimed}
 	}
 	f.runs.publish(r, &n, EventSteps)
 }

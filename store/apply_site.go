@@ -51,7 +51,7 @@ func (s *State) acceptRuns(c *AcceptRuns) Result {
 func (s *State) acceptRun(a *AcceptedRun, asOf uint64) Code {
 	lease := a.Lease
 	switch held := s.HubLease(lease.Run); {
-	case held != nil && held.Fence == lease.Fence:
+	case held != nil && held.Fence == lease.Fence && !held.Reserved:
 		lease = *held
 	case a.New != nil:
 		if a.New.Spec == nil || !lease.Copy.Valid() {

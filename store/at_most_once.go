@@ -11,7 +11,8 @@ import (
 // its last started attempt lost its worker, was interrupted or canceled, timed out or
 // panicked. Every decision about repeating such a run must use this method.
 //
-// Any run's outcome is unknown if its site was removed, or lost the run's copy.
+// Any run's outcome is unknown if its site was removed, or lost the run's copy, or if
+// it ended while it was one of [State.HeldRuns].
 func (r *Run) OutcomeUnknown() bool {
 	if r.More != nil && r.More.Site != nil && r.HubSource() == nil {
 		return r.unknownAtSite()

@@ -87,6 +87,7 @@ const (
 	KindAcceptRuns
 	KindRemoveSite
 	KindAcquit
+	KindClaimRuns
 	kindEnd
 )
 
@@ -147,6 +148,10 @@ type Command struct {
 	Accept     *AcceptRuns     `msg:"ar,omitempty"`
 	RemoveSite string          `msg:"rm,omitempty"` // its name
 	Acquit     *Acquit         `msg:"aq,omitempty"`
+	Claim      *ClaimRuns      `msg:"cr,omitempty" json:",omitempty"`
+
+	// SiteOffline makes KindRemoveSite spare older copies of the site's disk. It requires level 6.
+	SiteOffline bool `msg:"so,omitempty" json:",omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -695,7 +700,7 @@ func (c *Command) hasBody() bool {
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
 		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil, KindMove: c.Move != nil,
-		KindAcceptRuns: c.Accept != nil, KindRemoveSite: c.RemoveSite != "", KindAcquit: c.Acquit != nil,
+		KindAcceptRuns: c.Accept != nil, KindRemoveSite: c.RemoveSite != "", KindAcquit: c.Acquit != nil, KindClaimRuns: c.Claim != nil,
 		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]

@@ -473,8 +473,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(47)
-	var zb0001Mask uint64 /* 47 bits */
+	zb0001Len := uint32(49)
+	var zb0001Mask uint64 /* 49 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -659,6 +659,14 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Acquit == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000000
+	}
+	if z.Claim == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000000000
+	}
+	if z.SiteOffline == false {
+		zb0001Len--
+		zb0001Mask |= 0x1000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1422,6 +1430,24 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+			// string "cr"
+			o = append(o, 0xa2, 0x63, 0x72)
+			if z.Claim == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Claim.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Claim")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+			// string "so"
+			o = append(o, 0xa2, 0x73, 0x6f)
+			o = msgp.AppendBool(o, z.SiteOffline)
 		}
 	}
 	return
@@ -2645,6 +2671,29 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cr":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Claim = nil
+			} else {
+				if z.Claim == nil {
+					z.Claim = new(ClaimRuns)
+				}
+				bts, err = z.Claim.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Claim")
+					return
+				}
+			}
+		case "so":
+			z.SiteOffline, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SiteOffline")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2912,6 +2961,13 @@ func (z *Command) Msgsize() (s int) {
 	} else {
 		s += z.Acquit.Msgsize()
 	}
+	s += 3
+	if z.Claim == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Claim.Msgsize()
+	}
+	s += 3 + msgp.BoolSize
 	return
 }
 

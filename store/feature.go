@@ -110,6 +110,10 @@ var features = append([]versionGatedFeature{
 	{"recording a late result", format.LateResults.Level(), func(c *Command) bool { return c.Kind == KindLateResult }},
 	{"keeping a late result", format.KeptResults.Level(), func(c *Command) bool { return c.LateResult != nil && c.LateResult.Keep != nil }},
 	{"attaching a site", format.Sites.Level(), func(c *Command) bool { return c.Kind == KindAcceptRuns || c.Open != nil && c.Open.Site != nil }},
+	{"tracking the runs of a restored site or hub", format.SiteRestores.Level(), func(c *Command) bool {
+		reserves := c.Accept != nil && slices.ContainsFunc(c.Accept.Runs, func(a AcceptedRun) bool { return a.Lease.Reserved })
+		return reserves || c.Kind == KindClaimRuns || c.SiteOffline
+	}},
 	{"RemoveSite", format.Sites.Level(), func(c *Command) bool { return c.Kind == KindRemoveSite }},
 	{"reporting a site's outcome", format.Sites.Level(), func(c *Command) bool {
 		return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.Site != nil })

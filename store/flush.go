@@ -139,6 +139,10 @@ type Meta struct {
 	Nodes   []NodeRecord `msg:"m,omitempty"` // sorted by ID; immutable
 	Origin  *Origin      `msg:"o,omitempty"` // nil unless restored from a backup; immutable
 
+	// These fields require format level 6; see [State.HeldRuns].
+	RestoredHub bool            `msg:"rh,omitempty"` // set by a restore, until the runs are held
+	Unchecked   []UncheckedSite `msg:"us,omitempty"` // nil unless a run is held; immutable
+
 	Legacy *Legacy `msg:"lg,omitempty"` // nil unless a migration is unfinished; never changed in place
 }
 

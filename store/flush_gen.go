@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(31)
-	var zb0001Mask uint32 /* 31 bits */
+	zb0001Len := uint32(33)
+	var zb0001Mask uint64 /* 33 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -350,9 +350,17 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.Legacy == nil {
+	if z.RestoredHub == false {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
+	}
+	if z.Unchecked == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -577,6 +585,23 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+			// string "rh"
+			o = append(o, 0xa2, 0x72, 0x68)
+			o = msgp.AppendBool(o, z.RestoredHub)
+		}
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+			// string "us"
+			o = append(o, 0xa2, 0x75, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Unchecked)))
+			for za0006 := range z.Unchecked {
+				o, err = z.Unchecked[za0006].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Unchecked", za0006)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -951,6 +976,31 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "rh":
+			z.RestoredHub, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RestoredHub")
+				return
+			}
+		case "us":
+			var zb0008 uint32
+			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unchecked")
+				return
+			}
+			if cap(z.Unchecked) >= int(zb0008) {
+				z.Unchecked = (z.Unchecked)[:zb0008]
+			} else {
+				z.Unchecked = make([]UncheckedSite, zb0008)
+			}
+			for za0006 := range z.Unchecked {
+				bts, err = z.Unchecked[za0006].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Unchecked", za0006)
+					return
+				}
+			}
 		case "lg":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1037,6 +1087,10 @@ func (z *Meta) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Origin.Cluster) + 2 + msgp.Uint64Size
+	}
+	s += 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
+	for za0006 := range z.Unchecked {
+		s += z.Unchecked[za0006].Msgsize()
 	}
 	s += 3
 	if z.Legacy == nil {

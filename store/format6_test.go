@@ -31,7 +31,22 @@ func format6Records() map[string]record {
 	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindAcquit, Acquit: &store.Acquit{Process: 7, Runs: []store.RunID{id(1)}}})
 
 	addKeptResults(records)
+	addSiteRestores(records)
 	return records
+}
+
+func addSiteRestores(records map[string]record) {
+	records["site-claim"] = &store.Delegation{Claimed: true, Held: true}
+	records["site-removal"] = &store.Command{Kind: store.KindRemoveSite, RemoveSite: "berlin", SiteOffline: true}
+
+	meta := records["meta"].(*store.Meta)
+	meta.RestoredHub = true
+	meta.Unchecked = []store.UncheckedSite{{Name: "berlin", Session: 2}}
+
+	batch := records["batch"].(*store.Batch)
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindClaimRuns, Claim: &store.ClaimRuns{
+		Session: 2, Leases: []store.HubLease{{Run: id(1), Fence: 3, Reserved: true}}, Copies: []store.RunID{id(2)}, Checked: true,
+	}})
 }
 
 func addKeptResults(records map[string]record) {

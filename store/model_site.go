@@ -4,7 +4,7 @@ import "slices"
 
 // A site is a cluster that acts as one remote worker of another cluster, its hub. Its
 // leases never expire, and it executes a local copy of each leased run. Everything in
-// this file requires format level 5.
+// this file requires format level 5, unless it names level 6.
 
 // SiteLabel is the worker label that holds a site's name. A site receives only the runs
 // that require this label.
@@ -28,9 +28,11 @@ type SiteBinding struct {
 // run. It is immutable.
 type Delegation struct {
 	// At the hub.
-	Cancel     string `msg:"c,omitempty"` // the reason of a pending request to cancel
-	WithParent bool   `msg:"p,omitempty"` // see [RunMore].EndedWithParent
-	Unknown    bool   `msg:"u,omitempty"` // see [Run.OutcomeUnknown]
+	Cancel     string `msg:"c,omitempty"`  // the reason of a pending request to cancel
+	WithParent bool   `msg:"p,omitempty"`  // see [RunMore].EndedWithParent
+	Unknown    bool   `msg:"u,omitempty"`  // see [Run.OutcomeUnknown]
+	Claimed    bool   `msg:"cl,omitempty"` // the site has stored the lease; see [ClaimRuns]; level 6
+	Held       bool   `msg:"hd,omitempty"` // the run is not leased; see [State.HeldRuns]; level 6
 
 	// At the site, these describe the hub's run.
 	Run         RunID  `msg:"i,omitzero"`
@@ -57,6 +59,25 @@ type HubLease struct {
 	Attempt uint32 `msg:"a"`
 	Copy    RunID  `msg:"c,omitzero"`
 	Error   string `msg:"e,omitempty"` // why there is no copy to execute
+
+	// Reserved is set while an at-most-once run has no copy, because the hub has yet to
+	// record the site's claim. It requires level 6.
+	Reserved bool `msg:"r,omitempty"`
+}
+
+// ClaimRuns is the command with which a hub records the runs that a site has. [Result].Each
+// has a code for each of Leases. It requires level 6.
+type ClaimRuns struct {
+	Session uint64     `msg:"s"`
+	Leases  []HubLease `msg:"l,omitempty"` // the site may start these once the command has succeeded
+	Copies  []RunID    `msg:"c,omitempty"` // those of [State.HeldRuns] that the site has
+	Checked bool       `msg:"k,omitempty"` // the site has no other held run
+}
+
+// An UncheckedSite has not reported which of [State.HeldRuns] it has. It requires level 6.
+type UncheckedSite struct {
+	Name    string `msg:"n"`
+	Session uint64 `msg:"s"` // a later site of that name has other data
 }
 
 // AcceptRuns is the command with which a site records leases and starts their copies.
@@ -99,5 +120,8 @@ func requiresSite(labels []Pair) bool {
 }
 
 func (r *Run) unknownAtSite() bool {
-	return r.State != Succeeded && r.More != nil && r.More.Site != nil && r.More.Site.Unknown
+	if r.State == Succeeded || r.More == nil || r.More.Site == nil {
+		return false
+	}
+	return r.More.Site.Unknown || r.More.Site.Held && r.State.Final()
 }

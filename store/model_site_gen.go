@@ -354,11 +354,165 @@ func (z *AcceptedRun) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *ClaimRuns) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Leases == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Copies == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Checked == false {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o = msgp.AppendUint64(o, z.Session)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Leases)))
+			for za0001 := range z.Leases {
+				o, err = z.Leases[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Leases", za0001)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Copies)))
+			for za0002 := range z.Copies {
+				o, err = z.Copies[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Copies", za0002)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "k"
+			o = append(o, 0xa1, 0x6b)
+			o = msgp.AppendBool(o, z.Checked)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ClaimRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Session")
+				return
+			}
+		case "l":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Leases")
+				return
+			}
+			if cap(z.Leases) >= int(zb0002) {
+				z.Leases = (z.Leases)[:zb0002]
+			} else {
+				z.Leases = make([]HubLease, zb0002)
+			}
+			for za0001 := range z.Leases {
+				bts, err = z.Leases[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Leases", za0001)
+					return
+				}
+			}
+		case "c":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Copies")
+				return
+			}
+			if cap(z.Copies) >= int(zb0003) {
+				z.Copies = (z.Copies)[:zb0003]
+			} else {
+				z.Copies = make([]RunID, zb0003)
+			}
+			for za0002 := range z.Copies {
+				bts, err = z.Copies[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Copies", za0002)
+					return
+				}
+			}
+		case "k":
+			z.Checked, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Checked")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ClaimRuns) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Leases {
+		s += z.Leases[za0001].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Copies {
+		s += z.Copies[za0002].Msgsize()
+	}
+	s += 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Delegation) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(11)
-	var zb0001Mask uint16 /* 11 bits */
+	zb0001Len := uint32(13)
+	var zb0001Mask uint16 /* 13 bits */
 	_ = zb0001Mask
 	if z.Cancel == "" {
 		zb0001Len--
@@ -372,37 +526,45 @@ func (z *Delegation) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4
 	}
-	if z.Run.IsZero() {
+	if z.Claimed == false {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Hub == "" {
+	if z.Held == false {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Created == 0 {
+	if z.Run.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Revived == 0 {
+	if z.Hub == "" {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Key.IsZero() {
+	if z.Created == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.KeyOf.IsZero() {
+	if z.Revived == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Schedule == "" {
+	if z.Key.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.ScheduledAt == 0 {
+	if z.KeyOf.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x400
+	}
+	if z.Schedule == "" {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.ScheduledAt == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -425,6 +587,16 @@ func (z *Delegation) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Unknown)
 		}
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "cl"
+			o = append(o, 0xa2, 0x63, 0x6c)
+			o = msgp.AppendBool(o, z.Claimed)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "hd"
+			o = append(o, 0xa2, 0x68, 0x64)
+			o = msgp.AppendBool(o, z.Held)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			o, err = z.Run.MarshalMsg(o)
@@ -433,22 +605,22 @@ func (z *Delegation) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x10) == 0 { // if not omitted
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			o = msgp.AppendString(o, z.Hub)
 		}
-		if (zb0001Mask & 0x20) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			o = msgp.AppendInt64(o, z.Created)
 		}
-		if (zb0001Mask & 0x40) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendUint32(o, z.Revived)
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o, err = z.Key.MarshalMsg(o)
@@ -457,7 +629,7 @@ func (z *Delegation) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.KeyOf.MarshalMsg(o)
@@ -466,12 +638,12 @@ func (z *Delegation) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o = msgp.AppendString(o, z.Schedule)
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			o = msgp.AppendInt64(o, z.ScheduledAt)
@@ -514,6 +686,18 @@ func (z *Delegation) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Unknown, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unknown")
+				return
+			}
+		case "cl":
+			z.Claimed, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Claimed")
+				return
+			}
+		case "hd":
+			z.Held, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Held")
 				return
 			}
 		case "i":
@@ -578,7 +762,7 @@ func (z *Delegation) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Delegation) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Cancel) + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Hub) + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + z.Key.Msgsize() + 2 + z.KeyOf.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Int64Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Cancel) + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Hub) + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + z.Key.Msgsize() + 2 + z.KeyOf.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Int64Size
 	return
 }
 
@@ -586,8 +770,8 @@ func (z *Delegation) Msgsize() (s int) {
 func (z *HubLease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Copy.IsZero() {
 		zb0001Len--
@@ -596,6 +780,10 @@ func (z *HubLease) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Error == "" {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Reserved == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -628,6 +816,11 @@ func (z *HubLease) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendString(o, z.Error)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendBool(o, z.Reserved)
 		}
 	}
 	return
@@ -681,6 +874,12 @@ func (z *HubLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Error")
 				return
 			}
+		case "r":
+			z.Reserved, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Reserved")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -695,7 +894,7 @@ func (z *HubLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *HubLease) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + z.Copy.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error)
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + z.Copy.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize
 	return
 }
 
@@ -887,5 +1086,66 @@ func (z *SiteOutcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z SiteOutcome) Msgsize() (s int) {
 	s = 1 + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z UncheckedSite) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "n"
+	o = append(o, 0x82, 0xa1, 0x6e)
+	o = msgp.AppendString(o, z.Name)
+	// string "s"
+	o = append(o, 0xa1, 0x73)
+	o = msgp.AppendUint64(o, z.Session)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *UncheckedSite) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "n":
+			z.Name, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Name")
+				return
+			}
+		case "s":
+			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Session")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z UncheckedSite) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint64Size
 	return
 }

@@ -3,6 +3,7 @@ package store_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -98,6 +99,14 @@ func addSite(t *testing.T, rng *rand.Rand, s *store.State, b *store.Batch) {
 			}
 		}
 	}
+
+	claim := &store.ClaimRuns{Session: site.ID}
+	for r := range s.ScanRuns() {
+		if r.State == store.Running && r.Fence%2 == 0 {
+			claim.Leases = append(claim.Leases, store.HubLease{Run: r.ID, Fence: r.Fence})
+		}
+	}
+	b.Commands = slices.Insert(b.Commands, 0, store.Command{Kind: store.KindClaimRuns, Claim: claim})
 
 	if !open {
 		binding := &store.SiteBinding{Cluster: fmt.Sprint(s.Meta().Index)}

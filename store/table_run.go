@@ -30,6 +30,7 @@ type runTable struct {
 	concurrent   int                // number of workflows with [Waits].Concurrent
 
 	failurePaused map[RunID]struct{} // see [State.PausedOnFailure]
+	held          map[RunID]struct{} // see [State.HeldRuns]
 	large         map[RunID]struct{} // see [State.LargeWorkflows]
 	failing       failingTaskIndex
 
@@ -41,7 +42,7 @@ func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
 		stateMachineContext: shared, queues: q, streams: newStreamTable(shared), recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
 		failurePaused: make(map[RunID]struct{}), successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
-		large: make(map[RunID]struct{}), failing: make(failingTaskIndex),
+		large: make(map[RunID]struct{}), held: make(map[RunID]struct{}), failing: make(failingTaskIndex),
 	}
 }
 
@@ -74,6 +75,12 @@ func (t *runTable) count(r *Run, delta int) {
 	t.queues.count(r, delta)
 	if r.Steps().holdsSteps() {
 		t.paused += delta
+	}
+	if r.heldAfterRestore() {
+		t.held[r.ID] = struct{}{}
+		if delta < 0 {
+			delete(t.held, r.ID)
+		}
 	}
 	if r.FailurePause() != nil {
 		if t.failurePaused[r.ID] = struct{}{}; delta < 0 {

@@ -50,6 +50,10 @@ const Moves Gate = 5
 // site executes. Before, a run could not leave its cluster.
 const Sites Gate = 5
 
+// SiteRestores records which at-most-once runs a site has, holds such runs at a restored hub,
+// and lets a restored site rejoin. Before, restoring either side could repeat them.
+const SiteRestores Gate = 6
+
 // DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
 // an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3

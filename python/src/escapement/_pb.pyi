@@ -49,6 +49,26 @@ class ExchangeResponse(_Message):
     reply: _b.bytes
     def __init__(self, *, reply: _b.bytes = ...) -> None: ...
 
+class ClaimRunsRequest(_Message):
+    session: _b.int
+    cluster: _b.str
+    leases: _abc.MutableSequence[Lease]
+    list: _b.bool
+    after: _b.bytes
+    copies: _abc.MutableSequence[_b.bytes]
+    def __init__(self, *, session: _b.int = ..., cluster: _b.str = ..., leases: _abc.Iterable[Lease] = ..., list: _b.bool = ..., after: _b.bytes = ..., copies: _abc.Iterable[_b.bytes] = ...) -> None: ...
+
+class ClaimRunsResponse(_Message):
+    ended: _abc.MutableSequence[Lease]
+    held: _abc.MutableSequence[HeldRun]
+    def __init__(self, *, ended: _abc.Iterable[Lease] = ..., held: _abc.Iterable[HeldRun] = ...) -> None: ...
+
+class HeldRun(_Message):
+    run: _b.bytes
+    created: _b.int
+    retries: _b.int
+    def __init__(self, *, run: _b.bytes = ..., created: _b.int = ..., retries: _b.int = ...) -> None: ...
+
 class SyncSiteRequest(_Message):
     session: _b.int
     cluster: _b.str

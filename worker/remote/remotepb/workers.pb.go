@@ -119,7 +119,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30, 0}
+	return file_workers_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type Ended_Why int32
@@ -174,7 +174,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37, 0}
+	return file_workers_proto_rawDescGZIP(), []int{40, 0}
 }
 
 type Report_Outcome int32
@@ -250,7 +250,7 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38, 0}
+	return file_workers_proto_rawDescGZIP(), []int{41, 0}
 }
 
 type AppendItemsRequest struct {
@@ -704,6 +704,202 @@ func (x *ExchangeResponse) GetReply() []byte {
 	return nil
 }
 
+type ClaimRunsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // the hub's cluster ID
+	Leases        []*Lease               `protobuf:"bytes,3,rep,name=leases,proto3" json:"leases,omitempty"`   // stored by the site, which starts them after the response
+	List          bool                   `protobuf:"varint,4,opt,name=list,proto3" json:"list,omitempty"`      // requests a page of the runs that a restored hub holds
+	After         []byte                 `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`     // the last run of the previous page
+	Copies        [][]byte               `protobuf:"bytes,6,rep,name=copies,proto3" json:"copies,omitempty"`   // the runs of that page that the site has
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimRunsRequest) Reset() {
+	*x = ClaimRunsRequest{}
+	mi := &file_workers_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimRunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimRunsRequest) ProtoMessage() {}
+
+func (x *ClaimRunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimRunsRequest.ProtoReflect.Descriptor instead.
+func (*ClaimRunsRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ClaimRunsRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *ClaimRunsRequest) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *ClaimRunsRequest) GetLeases() []*Lease {
+	if x != nil {
+		return x.Leases
+	}
+	return nil
+}
+
+func (x *ClaimRunsRequest) GetList() bool {
+	if x != nil {
+		return x.List
+	}
+	return false
+}
+
+func (x *ClaimRunsRequest) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+func (x *ClaimRunsRequest) GetCopies() [][]byte {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+type ClaimRunsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ended         []*Lease               `protobuf:"bytes,1,rep,name=ended,proto3" json:"ended,omitempty"` // those of the leases that the site must not start
+	Held          []*HeldRun             `protobuf:"bytes,2,rep,name=held,proto3" json:"held,omitempty"`   // in order of ID; empty after the last page
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimRunsResponse) Reset() {
+	*x = ClaimRunsResponse{}
+	mi := &file_workers_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimRunsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimRunsResponse) ProtoMessage() {}
+
+func (x *ClaimRunsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimRunsResponse.ProtoReflect.Descriptor instead.
+func (*ClaimRunsResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ClaimRunsResponse) GetEnded() []*Lease {
+	if x != nil {
+		return x.Ended
+	}
+	return nil
+}
+
+func (x *ClaimRunsResponse) GetHeld() []*HeldRun {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+type HeldRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Created       int64                  `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"`
+	Retries       uint32                 `protobuf:"varint,3,opt,name=retries,proto3" json:"retries,omitempty"` // manual ones
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeldRun) Reset() {
+	*x = HeldRun{}
+	mi := &file_workers_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldRun) ProtoMessage() {}
+
+func (x *HeldRun) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldRun.ProtoReflect.Descriptor instead.
+func (*HeldRun) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *HeldRun) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *HeldRun) GetCreated() int64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+func (x *HeldRun) GetRetries() uint32 {
+	if x != nil {
+		return x.Retries
+	}
+	return 0
+}
+
 type SyncSiteRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -717,7 +913,7 @@ type SyncSiteRequest struct {
 
 func (x *SyncSiteRequest) Reset() {
 	*x = SyncSiteRequest{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +925,7 @@ func (x *SyncSiteRequest) String() string {
 func (*SyncSiteRequest) ProtoMessage() {}
 
 func (x *SyncSiteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +938,7 @@ func (x *SyncSiteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSiteRequest.ProtoReflect.Descriptor instead.
 func (*SyncSiteRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncSiteRequest) GetSession() uint64 {
@@ -794,7 +990,7 @@ type SyncSiteResponse struct {
 
 func (x *SyncSiteResponse) Reset() {
 	*x = SyncSiteResponse{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -806,7 +1002,7 @@ func (x *SyncSiteResponse) String() string {
 func (*SyncSiteResponse) ProtoMessage() {}
 
 func (x *SyncSiteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -819,7 +1015,7 @@ func (x *SyncSiteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSiteResponse.ProtoReflect.Descriptor instead.
 func (*SyncSiteResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncSiteResponse) GetResend() bool {
@@ -877,7 +1073,7 @@ type OpenSiteRequest struct {
 
 func (x *OpenSiteRequest) Reset() {
 	*x = OpenSiteRequest{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1085,7 @@ func (x *OpenSiteRequest) String() string {
 func (*OpenSiteRequest) ProtoMessage() {}
 
 func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1098,7 @@ func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSiteRequest.ProtoReflect.Descriptor instead.
 func (*OpenSiteRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OpenSiteRequest) GetWorker() *OpenRequest {
@@ -944,14 +1140,14 @@ type OpenSiteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // the hub's cluster ID
-	Refusal       string                 `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"` // if not empty: "removed", "name_taken", "cloned" or "connected"
+	Refusal       string                 `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"` // if not empty: "removed", "name_taken", "cloned", "superseded" or "connected"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenSiteResponse) Reset() {
 	*x = OpenSiteResponse{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1159,7 @@ func (x *OpenSiteResponse) String() string {
 func (*OpenSiteResponse) ProtoMessage() {}
 
 func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1172,7 @@ func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSiteResponse.ProtoReflect.Descriptor instead.
 func (*OpenSiteResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenSiteResponse) GetSession() uint64 {
@@ -1035,7 +1231,7 @@ type OpenRequest struct {
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1243,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1256,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenRequest) GetName() string {
@@ -1195,7 +1391,7 @@ type ProcessExit struct {
 
 func (x *ProcessExit) Reset() {
 	*x = ProcessExit{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1403,7 @@ func (x *ProcessExit) String() string {
 func (*ProcessExit) ProtoMessage() {}
 
 func (x *ProcessExit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1416,7 @@ func (x *ProcessExit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessExit.ProtoReflect.Descriptor instead.
 func (*ProcessExit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProcessExit) GetCluster() string {
@@ -1308,7 +1504,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1516,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1529,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenResponse) GetSession() uint64 {
@@ -1375,7 +1571,7 @@ type SetDefaultsRequest struct {
 
 func (x *SetDefaultsRequest) Reset() {
 	*x = SetDefaultsRequest{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1583,7 @@ func (x *SetDefaultsRequest) String() string {
 func (*SetDefaultsRequest) ProtoMessage() {}
 
 func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1596,7 @@ func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetDefaultsRequest) GetSession() uint64 {
@@ -1432,7 +1628,7 @@ type SetDefaultsResponse struct {
 
 func (x *SetDefaultsResponse) Reset() {
 	*x = SetDefaultsResponse{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1640,7 @@ func (x *SetDefaultsResponse) String() string {
 func (*SetDefaultsResponse) ProtoMessage() {}
 
 func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1653,7 @@ func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 // DeclareRequest lists everything that an application declares.
@@ -1476,7 +1672,7 @@ type DeclareRequest struct {
 
 func (x *DeclareRequest) Reset() {
 	*x = DeclareRequest{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1684,7 @@ func (x *DeclareRequest) String() string {
 func (*DeclareRequest) ProtoMessage() {}
 
 func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1697,7 @@ func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
 func (*DeclareRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeclareRequest) GetSession() uint64 {
@@ -1565,7 +1761,7 @@ type ScheduleFile struct {
 
 func (x *ScheduleFile) Reset() {
 	*x = ScheduleFile{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1773,7 @@ func (x *ScheduleFile) String() string {
 func (*ScheduleFile) ProtoMessage() {}
 
 func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1786,7 @@ func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
 func (*ScheduleFile) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ScheduleFile) GetName() string {
@@ -1617,7 +1813,7 @@ type ScheduleRecord struct {
 
 func (x *ScheduleRecord) Reset() {
 	*x = ScheduleRecord{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1825,7 @@ func (x *ScheduleRecord) String() string {
 func (*ScheduleRecord) ProtoMessage() {}
 
 func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1838,7 @@ func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
 func (*ScheduleRecord) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ScheduleRecord) GetCommand() []byte {
@@ -1669,7 +1865,7 @@ type DeclareResponse struct {
 
 func (x *DeclareResponse) Reset() {
 	*x = DeclareResponse{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1877,7 @@ func (x *DeclareResponse) String() string {
 func (*DeclareResponse) ProtoMessage() {}
 
 func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1890,7 @@ func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
 func (*DeclareResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeclareResponse) GetWarnings() []string {
@@ -1726,7 +1922,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +1934,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +1947,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -1844,7 +2040,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +2052,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +2065,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -2015,7 +2211,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2027,7 +2223,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2236,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -2077,7 +2273,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2089,7 +2285,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2102,7 +2298,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -2194,7 +2390,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2402,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2415,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -2260,7 +2456,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2468,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2481,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -2363,7 +2559,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2571,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2584,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -2421,7 +2617,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2629,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2642,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 type Attached struct {
@@ -2459,7 +2655,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2667,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2680,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -2511,7 +2707,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2719,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2732,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -2557,7 +2753,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2765,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2778,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -2641,7 +2837,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2849,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2862,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -2812,7 +3008,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +3020,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +3033,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -2861,7 +3057,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2873,7 +3069,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2886,7 +3082,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -2940,7 +3136,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +3148,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3161,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 type Lease struct {
@@ -2978,7 +3174,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3186,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3199,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -3031,7 +3227,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3239,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3252,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -3098,7 +3294,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3306,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3319,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Report) GetRun() []byte {
@@ -3207,7 +3403,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3415,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3428,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -3265,7 +3461,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3277,7 +3473,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3486,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -3312,7 +3508,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3520,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3533,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -3376,7 +3572,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3584,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3597,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 type SayRequest struct {
@@ -3414,7 +3610,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3426,7 +3622,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3439,7 +3635,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -3470,7 +3666,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3482,7 +3678,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3495,7 +3691,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -3546,7 +3742,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3558,7 +3754,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3571,7 +3767,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -3617,7 +3813,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3825,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3838,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{46}
+	return file_workers_proto_rawDescGZIP(), []int{49}
 }
 
 type WaitRequest struct {
@@ -3658,7 +3854,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3670,7 +3866,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3683,7 +3879,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{47}
+	return file_workers_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -3730,7 +3926,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3742,7 +3938,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +3951,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{48}
+	return file_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -3789,7 +3985,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3801,7 +3997,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3814,7 +4010,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{49}
+	return file_workers_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -4001,7 +4197,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4209,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4222,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{50}
+	return file_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -4101,7 +4297,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4113,7 +4309,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4126,7 +4322,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{51}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -4144,7 +4340,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4156,7 +4352,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4169,7 +4365,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{52}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -4188,7 +4384,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4396,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4409,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{53}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -4260,7 +4456,7 @@ type NamedRun struct {
 
 func (x *NamedRun) Reset() {
 	*x = NamedRun{}
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4272,7 +4468,7 @@ func (x *NamedRun) String() string {
 func (*NamedRun) ProtoMessage() {}
 
 func (x *NamedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4285,7 +4481,7 @@ func (x *NamedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
 func (*NamedRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{54}
+	return file_workers_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *NamedRun) GetId() []byte {
@@ -4347,7 +4543,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4359,7 +4555,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4372,7 +4568,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{55}
+	return file_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
@@ -4400,7 +4596,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4608,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4621,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{56}
+	return file_workers_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -4458,7 +4654,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4470,7 +4666,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4679,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{57}
+	return file_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -4504,7 +4700,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4712,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4725,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{58}
+	return file_workers_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *FindRequest) GetTask() string {
@@ -4562,7 +4758,7 @@ type FindResponse struct {
 
 func (x *FindResponse) Reset() {
 	*x = FindResponse{}
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4574,7 +4770,7 @@ func (x *FindResponse) String() string {
 func (*FindResponse) ProtoMessage() {}
 
 func (x *FindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4587,7 +4783,7 @@ func (x *FindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
 func (*FindResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{59}
+	return file_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FindResponse) GetRun() []byte {
@@ -4609,7 +4805,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +4817,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +4830,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{60}
+	return file_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WatchRequest) GetRun() []byte {
@@ -4669,7 +4865,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4681,7 +4877,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4694,7 +4890,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{61}
+	return file_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *WatchResponse) GetNext() *WatchRequest {
@@ -4727,7 +4923,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4739,7 +4935,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4752,7 +4948,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{62}
+	return file_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -4772,7 +4968,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4784,7 +4980,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4797,7 +4993,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{63}
+	return file_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -4822,7 +5018,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4834,7 +5030,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4847,7 +5043,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{64}
+	return file_workers_proto_rawDescGZIP(), []int{67}
 }
 
 type SignalRequest struct {
@@ -4862,7 +5058,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5070,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5083,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{65}
+	return file_workers_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -4931,7 +5127,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4943,7 +5139,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[66]
+	mi := &file_workers_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4956,7 +5152,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{66}
+	return file_workers_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -4997,7 +5193,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5009,7 +5205,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[67]
+	mi := &file_workers_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5022,7 +5218,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{67}
+	return file_workers_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -5048,7 +5244,7 @@ type UpdateResponse struct {
 
 func (x *UpdateResponse) Reset() {
 	*x = UpdateResponse{}
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5256,7 @@ func (x *UpdateResponse) String() string {
 func (*UpdateResponse) ProtoMessage() {}
 
 func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[68]
+	mi := &file_workers_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5269,7 @@ func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
 func (*UpdateResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{68}
+	return file_workers_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *UpdateResponse) GetRun() []byte {
@@ -5094,7 +5290,7 @@ type AwaitReplyRequest struct {
 
 func (x *AwaitReplyRequest) Reset() {
 	*x = AwaitReplyRequest{}
-	mi := &file_workers_proto_msgTypes[69]
+	mi := &file_workers_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5106,7 +5302,7 @@ func (x *AwaitReplyRequest) String() string {
 func (*AwaitReplyRequest) ProtoMessage() {}
 
 func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[69]
+	mi := &file_workers_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5119,7 +5315,7 @@ func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{69}
+	return file_workers_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AwaitReplyRequest) GetRun() []byte {
@@ -5152,7 +5348,7 @@ type AwaitReplyResponse struct {
 
 func (x *AwaitReplyResponse) Reset() {
 	*x = AwaitReplyResponse{}
-	mi := &file_workers_proto_msgTypes[70]
+	mi := &file_workers_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5164,7 +5360,7 @@ func (x *AwaitReplyResponse) String() string {
 func (*AwaitReplyResponse) ProtoMessage() {}
 
 func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[70]
+	mi := &file_workers_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5177,7 +5373,7 @@ func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{70}
+	return file_workers_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *AwaitReplyResponse) GetReply() []byte {
@@ -5199,7 +5395,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[71]
+	mi := &file_workers_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5211,7 +5407,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[71]
+	mi := &file_workers_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5224,7 +5420,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{71}
+	return file_workers_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -5265,7 +5461,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[72]
+	mi := &file_workers_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5277,7 +5473,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[72]
+	mi := &file_workers_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5290,7 +5486,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{72}
+	return file_workers_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -5314,7 +5510,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[73]
+	mi := &file_workers_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5326,7 +5522,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[73]
+	mi := &file_workers_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5339,7 +5535,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{73}
+	return file_workers_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Fault) GetName() string {
@@ -5389,7 +5585,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[74]
+	mi := &file_workers_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5401,7 +5597,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[74]
+	mi := &file_workers_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5414,7 +5610,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{74}
+	return file_workers_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -5447,7 +5643,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[75]
+	mi := &file_workers_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5459,7 +5655,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[75]
+	mi := &file_workers_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5472,7 +5668,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{75}
+	return file_workers_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -5490,7 +5686,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[76]
+	mi := &file_workers_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5502,7 +5698,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[76]
+	mi := &file_workers_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5515,7 +5711,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{76}
+	return file_workers_proto_rawDescGZIP(), []int{79}
 }
 
 type EditSchedulesRequest struct {
@@ -5528,7 +5724,7 @@ type EditSchedulesRequest struct {
 
 func (x *EditSchedulesRequest) Reset() {
 	*x = EditSchedulesRequest{}
-	mi := &file_workers_proto_msgTypes[77]
+	mi := &file_workers_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5540,7 +5736,7 @@ func (x *EditSchedulesRequest) String() string {
 func (*EditSchedulesRequest) ProtoMessage() {}
 
 func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[77]
+	mi := &file_workers_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5553,7 +5749,7 @@ func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*EditSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{77}
+	return file_workers_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *EditSchedulesRequest) GetAction() string {
@@ -5583,7 +5779,7 @@ type ScheduleEdit struct {
 
 func (x *ScheduleEdit) Reset() {
 	*x = ScheduleEdit{}
-	mi := &file_workers_proto_msgTypes[78]
+	mi := &file_workers_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5595,7 +5791,7 @@ func (x *ScheduleEdit) String() string {
 func (*ScheduleEdit) ProtoMessage() {}
 
 func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[78]
+	mi := &file_workers_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5608,7 +5804,7 @@ func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleEdit.ProtoReflect.Descriptor instead.
 func (*ScheduleEdit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{78}
+	return file_workers_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ScheduleEdit) GetId() string {
@@ -5655,7 +5851,7 @@ type EditSchedulesResponse struct {
 
 func (x *EditSchedulesResponse) Reset() {
 	*x = EditSchedulesResponse{}
-	mi := &file_workers_proto_msgTypes[79]
+	mi := &file_workers_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5667,7 +5863,7 @@ func (x *EditSchedulesResponse) String() string {
 func (*EditSchedulesResponse) ProtoMessage() {}
 
 func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[79]
+	mi := &file_workers_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5680,7 +5876,7 @@ func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*EditSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{79}
+	return file_workers_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
@@ -5703,7 +5899,7 @@ type ScheduleResult struct {
 
 func (x *ScheduleResult) Reset() {
 	*x = ScheduleResult{}
-	mi := &file_workers_proto_msgTypes[80]
+	mi := &file_workers_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5715,7 +5911,7 @@ func (x *ScheduleResult) String() string {
 func (*ScheduleResult) ProtoMessage() {}
 
 func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[80]
+	mi := &file_workers_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5728,7 +5924,7 @@ func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleResult.ProtoReflect.Descriptor instead.
 func (*ScheduleResult) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{80}
+	return file_workers_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ScheduleResult) GetOutcome() string {
@@ -5787,7 +5983,7 @@ type ReadSchedulesRequest struct {
 
 func (x *ReadSchedulesRequest) Reset() {
 	*x = ReadSchedulesRequest{}
-	mi := &file_workers_proto_msgTypes[81]
+	mi := &file_workers_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5799,7 +5995,7 @@ func (x *ReadSchedulesRequest) String() string {
 func (*ReadSchedulesRequest) ProtoMessage() {}
 
 func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[81]
+	mi := &file_workers_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5812,7 +6008,7 @@ func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{81}
+	return file_workers_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ReadSchedulesRequest) GetId() string {
@@ -5909,7 +6105,7 @@ type ReadSchedulesResponse struct {
 
 func (x *ReadSchedulesResponse) Reset() {
 	*x = ReadSchedulesResponse{}
-	mi := &file_workers_proto_msgTypes[82]
+	mi := &file_workers_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5921,7 +6117,7 @@ func (x *ReadSchedulesResponse) String() string {
 func (*ReadSchedulesResponse) ProtoMessage() {}
 
 func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[82]
+	mi := &file_workers_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5934,7 +6130,7 @@ func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{82}
+	return file_workers_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ReadSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -5969,7 +6165,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_workers_proto_msgTypes[83]
+	mi := &file_workers_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5981,7 +6177,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[83]
+	mi := &file_workers_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5994,7 +6190,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{83}
+	return file_workers_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ScheduleInfo) GetId() string {
@@ -6102,7 +6298,21 @@ const file_workers_proto_rawDesc = "" +
 	"\acontrol\x18\x02 \x01(\fR\acontrol\x12\x12\n" +
 	"\x04data\x18\x03 \x01(\fR\x04data\"(\n" +
 	"\x10ExchangeResponse\x12\x14\n" +
-	"\x05reply\x18\x01 \x01(\fR\x05reply\"\xa3\x01\n" +
+	"\x05reply\x18\x01 \x01(\fR\x05reply\"\xb6\x01\n" +
+	"\x10ClaimRunsRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12,\n" +
+	"\x06leases\x18\x03 \x03(\v2\x14.escapement.v1.LeaseR\x06leases\x12\x12\n" +
+	"\x04list\x18\x04 \x01(\bR\x04list\x12\x14\n" +
+	"\x05after\x18\x05 \x01(\fR\x05after\x12\x16\n" +
+	"\x06copies\x18\x06 \x03(\fR\x06copies\"k\n" +
+	"\x11ClaimRunsResponse\x12*\n" +
+	"\x05ended\x18\x01 \x03(\v2\x14.escapement.v1.LeaseR\x05ended\x12*\n" +
+	"\x04held\x18\x02 \x03(\v2\x16.escapement.v1.HeldRunR\x04held\"O\n" +
+	"\aHeldRun\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x18\n" +
+	"\acreated\x18\x02 \x01(\x03R\acreated\x12\x18\n" +
+	"\aretries\x18\x03 \x01(\rR\aretries\"\xa3\x01\n" +
 	"\x0fSyncSiteRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x16\n" +
@@ -6594,7 +6804,10 @@ const file_workers_proto_rawDesc = "" +
 	"AwaitReply\x12 .escapement.v1.AwaitReplyRequest\x1a!.escapement.v1.AwaitReplyResponse2\xa1\x01\n" +
 	"\x05Sites\x12K\n" +
 	"\bOpenSite\x12\x1e.escapement.v1.OpenSiteRequest\x1a\x1f.escapement.v1.OpenSiteResponse\x12K\n" +
-	"\bSyncSite\x12\x1e.escapement.v1.SyncSiteRequest\x1a\x1f.escapement.v1.SyncSiteResponse2X\n" +
+	"\bSyncSite\x12\x1e.escapement.v1.SyncSiteRequest\x1a\x1f.escapement.v1.SyncSiteResponse2\\\n" +
+	"\n" +
+	"SiteClaims\x12N\n" +
+	"\tClaimRuns\x12\x1f.escapement.v1.ClaimRunsRequest\x1a .escapement.v1.ClaimRunsResponse2X\n" +
 	"\tSiteCalls\x12K\n" +
 	"\bExchange\x12\x1e.escapement.v1.ExchangeRequest\x1a\x1f.escapement.v1.ExchangeResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
@@ -6611,7 +6824,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),              // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),                // 1: escapement.v1.Ended.Why
@@ -6624,201 +6837,209 @@ var file_workers_proto_goTypes = []any{
 	(*SiteCall)(nil),              // 8: escapement.v1.SiteCall
 	(*ExchangeRequest)(nil),       // 9: escapement.v1.ExchangeRequest
 	(*ExchangeResponse)(nil),      // 10: escapement.v1.ExchangeResponse
-	(*SyncSiteRequest)(nil),       // 11: escapement.v1.SyncSiteRequest
-	(*SyncSiteResponse)(nil),      // 12: escapement.v1.SyncSiteResponse
-	(*OpenSiteRequest)(nil),       // 13: escapement.v1.OpenSiteRequest
-	(*OpenSiteResponse)(nil),      // 14: escapement.v1.OpenSiteResponse
-	(*OpenRequest)(nil),           // 15: escapement.v1.OpenRequest
-	(*ProcessExit)(nil),           // 16: escapement.v1.ProcessExit
-	(*OpenResponse)(nil),          // 17: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),    // 18: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil),   // 19: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),        // 20: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),          // 21: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),        // 22: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),       // 23: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),            // 24: escapement.v1.FromWorker
-	(*FromLeader)(nil),            // 25: escapement.v1.FromLeader
-	(*Fragment)(nil),              // 26: escapement.v1.Fragment
-	(*Attach)(nil),                // 27: escapement.v1.Attach
-	(*Credit)(nil),                // 28: escapement.v1.Credit
-	(*Ping)(nil),                  // 29: escapement.v1.Ping
-	(*Said)(nil),                  // 30: escapement.v1.Said
-	(*Retire)(nil),                // 31: escapement.v1.Retire
-	(*Attached)(nil),              // 32: escapement.v1.Attached
-	(*Refused)(nil),               // 33: escapement.v1.Refused
-	(*Assign)(nil),                // 34: escapement.v1.Assign
-	(*Assignment)(nil),            // 35: escapement.v1.Assignment
-	(*Cancel)(nil),                // 36: escapement.v1.Cancel
-	(*Pong)(nil),                  // 37: escapement.v1.Pong
-	(*Retired)(nil),               // 38: escapement.v1.Retired
-	(*Lease)(nil),                 // 39: escapement.v1.Lease
-	(*Ended)(nil),                 // 40: escapement.v1.Ended
-	(*Report)(nil),                // 41: escapement.v1.Report
-	(*ReportRequest)(nil),         // 42: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),        // 43: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),     // 44: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),    // 45: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),            // 46: escapement.v1.SayRequest
-	(*Speech)(nil),                // 47: escapement.v1.Speech
-	(*Line)(nil),                  // 48: escapement.v1.Line
-	(*SayResponse)(nil),           // 49: escapement.v1.SayResponse
-	(*WaitRequest)(nil),           // 50: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),          // 51: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),          // 52: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),         // 53: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),          // 54: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),         // 55: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),        // 56: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),              // 57: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),       // 58: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),            // 59: escapement.v1.RunRequest
-	(*RunResponse)(nil),           // 60: escapement.v1.RunResponse
-	(*FindRequest)(nil),           // 61: escapement.v1.FindRequest
-	(*FindResponse)(nil),          // 62: escapement.v1.FindResponse
-	(*WatchRequest)(nil),          // 63: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),         // 64: escapement.v1.WatchResponse
-	(*ListRequest)(nil),           // 65: escapement.v1.ListRequest
-	(*ListResponse)(nil),          // 66: escapement.v1.ListResponse
-	(*CancelResponse)(nil),        // 67: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),         // 68: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),        // 69: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),        // 70: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),        // 71: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),     // 72: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),    // 73: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),           // 74: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),          // 75: escapement.v1.LogsResponse
-	(*Fault)(nil),                 // 76: escapement.v1.Fault
-	(*ExistingRun)(nil),           // 77: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),     // 78: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),    // 79: escapement.v1.RescheduleResponse
-	(*EditSchedulesRequest)(nil),  // 80: escapement.v1.EditSchedulesRequest
-	(*ScheduleEdit)(nil),          // 81: escapement.v1.ScheduleEdit
-	(*EditSchedulesResponse)(nil), // 82: escapement.v1.EditSchedulesResponse
-	(*ScheduleResult)(nil),        // 83: escapement.v1.ScheduleResult
-	(*ReadSchedulesRequest)(nil),  // 84: escapement.v1.ReadSchedulesRequest
-	(*ReadSchedulesResponse)(nil), // 85: escapement.v1.ReadSchedulesResponse
-	(*ScheduleInfo)(nil),          // 86: escapement.v1.ScheduleInfo
-	nil,                           // 87: escapement.v1.OpenRequest.LabelsEntry
-	nil,                           // 88: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                           // 89: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                           // 90: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                           // 91: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                           // 92: escapement.v1.Assignment.MetaEntry
-	nil,                           // 93: escapement.v1.Assignment.UsesEntry
+	(*ClaimRunsRequest)(nil),      // 11: escapement.v1.ClaimRunsRequest
+	(*ClaimRunsResponse)(nil),     // 12: escapement.v1.ClaimRunsResponse
+	(*HeldRun)(nil),               // 13: escapement.v1.HeldRun
+	(*SyncSiteRequest)(nil),       // 14: escapement.v1.SyncSiteRequest
+	(*SyncSiteResponse)(nil),      // 15: escapement.v1.SyncSiteResponse
+	(*OpenSiteRequest)(nil),       // 16: escapement.v1.OpenSiteRequest
+	(*OpenSiteResponse)(nil),      // 17: escapement.v1.OpenSiteResponse
+	(*OpenRequest)(nil),           // 18: escapement.v1.OpenRequest
+	(*ProcessExit)(nil),           // 19: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),          // 20: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),    // 21: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil),   // 22: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),        // 23: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),          // 24: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),        // 25: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),       // 26: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),            // 27: escapement.v1.FromWorker
+	(*FromLeader)(nil),            // 28: escapement.v1.FromLeader
+	(*Fragment)(nil),              // 29: escapement.v1.Fragment
+	(*Attach)(nil),                // 30: escapement.v1.Attach
+	(*Credit)(nil),                // 31: escapement.v1.Credit
+	(*Ping)(nil),                  // 32: escapement.v1.Ping
+	(*Said)(nil),                  // 33: escapement.v1.Said
+	(*Retire)(nil),                // 34: escapement.v1.Retire
+	(*Attached)(nil),              // 35: escapement.v1.Attached
+	(*Refused)(nil),               // 36: escapement.v1.Refused
+	(*Assign)(nil),                // 37: escapement.v1.Assign
+	(*Assignment)(nil),            // 38: escapement.v1.Assignment
+	(*Cancel)(nil),                // 39: escapement.v1.Cancel
+	(*Pong)(nil),                  // 40: escapement.v1.Pong
+	(*Retired)(nil),               // 41: escapement.v1.Retired
+	(*Lease)(nil),                 // 42: escapement.v1.Lease
+	(*Ended)(nil),                 // 43: escapement.v1.Ended
+	(*Report)(nil),                // 44: escapement.v1.Report
+	(*ReportRequest)(nil),         // 45: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),        // 46: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),     // 47: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),    // 48: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),            // 49: escapement.v1.SayRequest
+	(*Speech)(nil),                // 50: escapement.v1.Speech
+	(*Line)(nil),                  // 51: escapement.v1.Line
+	(*SayResponse)(nil),           // 52: escapement.v1.SayResponse
+	(*WaitRequest)(nil),           // 53: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),          // 54: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),          // 55: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),         // 56: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),          // 57: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),         // 58: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),        // 59: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),              // 60: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),       // 61: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),            // 62: escapement.v1.RunRequest
+	(*RunResponse)(nil),           // 63: escapement.v1.RunResponse
+	(*FindRequest)(nil),           // 64: escapement.v1.FindRequest
+	(*FindResponse)(nil),          // 65: escapement.v1.FindResponse
+	(*WatchRequest)(nil),          // 66: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),         // 67: escapement.v1.WatchResponse
+	(*ListRequest)(nil),           // 68: escapement.v1.ListRequest
+	(*ListResponse)(nil),          // 69: escapement.v1.ListResponse
+	(*CancelResponse)(nil),        // 70: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),         // 71: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),        // 72: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),        // 73: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),        // 74: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),     // 75: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),    // 76: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),           // 77: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),          // 78: escapement.v1.LogsResponse
+	(*Fault)(nil),                 // 79: escapement.v1.Fault
+	(*ExistingRun)(nil),           // 80: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),     // 81: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),    // 82: escapement.v1.RescheduleResponse
+	(*EditSchedulesRequest)(nil),  // 83: escapement.v1.EditSchedulesRequest
+	(*ScheduleEdit)(nil),          // 84: escapement.v1.ScheduleEdit
+	(*EditSchedulesResponse)(nil), // 85: escapement.v1.EditSchedulesResponse
+	(*ScheduleResult)(nil),        // 86: escapement.v1.ScheduleResult
+	(*ReadSchedulesRequest)(nil),  // 87: escapement.v1.ReadSchedulesRequest
+	(*ReadSchedulesResponse)(nil), // 88: escapement.v1.ReadSchedulesResponse
+	(*ScheduleInfo)(nil),          // 89: escapement.v1.ScheduleInfo
+	nil,                           // 90: escapement.v1.OpenRequest.LabelsEntry
+	nil,                           // 91: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                           // 92: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                           // 93: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                           // 94: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                           // 95: escapement.v1.Assignment.MetaEntry
+	nil,                           // 96: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
 	8,  // 1: escapement.v1.ExchangeRequest.call:type_name -> escapement.v1.SiteCall
-	15, // 2: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	87, // 3: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	88, // 4: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	89, // 5: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	16, // 6: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	90, // 7: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	21, // 8: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	22, // 9: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	91, // 10: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	27, // 11: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	28, // 12: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	29, // 13: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	31, // 14: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	32, // 15: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	33, // 16: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	34, // 17: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	36, // 18: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	37, // 19: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	38, // 20: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	26, // 21: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	8,  // 22: escapement.v1.FromLeader.site_call:type_name -> escapement.v1.SiteCall
-	28, // 23: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	39, // 24: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	30, // 25: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	40, // 26: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 27: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	35, // 28: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	92, // 29: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	93, // 30: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	40, // 31: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 32: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 33: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	41, // 34: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	47, // 35: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	48, // 36: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	57, // 37: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	77, // 38: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	63, // 39: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
-	69, // 40: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	47, // 41: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	81, // 42: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
-	22, // 43: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
-	83, // 44: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
-	76, // 45: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
-	86, // 46: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
-	15, // 47: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	24, // 48: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	42, // 49: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	44, // 50: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	46, // 51: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	50, // 52: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	52, // 53: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	54, // 54: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	18, // 55: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	20, // 56: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	56, // 57: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	59, // 58: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	59, // 59: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	65, // 60: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	59, // 61: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	68, // 62: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	74, // 63: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	80, // 64: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
-	84, // 65: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
-	78, // 66: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 67: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 68: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	61, // 69: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	63, // 70: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	68, // 71: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	72, // 72: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	13, // 73: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	11, // 74: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
-	9,  // 75: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
-	17, // 76: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	25, // 77: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	43, // 78: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	45, // 79: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	49, // 80: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	51, // 81: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	53, // 82: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	55, // 83: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	19, // 84: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	23, // 85: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	58, // 86: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	60, // 87: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	60, // 88: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	66, // 89: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	67, // 90: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	70, // 91: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	75, // 92: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	82, // 93: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
-	85, // 94: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
-	79, // 95: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 96: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 97: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	62, // 98: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	64, // 99: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	71, // 100: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	73, // 101: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	14, // 102: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	12, // 103: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
-	10, // 104: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
-	76, // [76:105] is the sub-list for method output_type
-	47, // [47:76] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	42, // 2: escapement.v1.ClaimRunsRequest.leases:type_name -> escapement.v1.Lease
+	42, // 3: escapement.v1.ClaimRunsResponse.ended:type_name -> escapement.v1.Lease
+	13, // 4: escapement.v1.ClaimRunsResponse.held:type_name -> escapement.v1.HeldRun
+	18, // 5: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
+	90, // 6: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	91, // 7: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	92, // 8: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	19, // 9: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
+	93, // 10: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	24, // 11: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	25, // 12: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	94, // 13: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	30, // 14: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	31, // 15: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	32, // 16: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	34, // 17: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	35, // 18: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	36, // 19: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	37, // 20: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	39, // 21: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	40, // 22: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	41, // 23: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	29, // 24: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	8,  // 25: escapement.v1.FromLeader.site_call:type_name -> escapement.v1.SiteCall
+	31, // 26: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	42, // 27: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	33, // 28: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	43, // 29: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 30: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	38, // 31: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	95, // 32: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	96, // 33: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	43, // 34: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 35: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 36: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	44, // 37: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	50, // 38: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	51, // 39: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	60, // 40: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	80, // 41: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	66, // 42: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	72, // 43: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	50, // 44: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	84, // 45: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
+	25, // 46: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
+	86, // 47: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
+	79, // 48: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
+	89, // 49: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
+	18, // 50: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	27, // 51: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	45, // 52: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	47, // 53: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	49, // 54: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	53, // 55: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	55, // 56: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	57, // 57: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	21, // 58: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	23, // 59: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	59, // 60: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	62, // 61: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	62, // 62: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	68, // 63: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	62, // 64: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	71, // 65: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	77, // 66: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	83, // 67: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
+	87, // 68: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
+	81, // 69: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 70: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 71: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	64, // 72: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	66, // 73: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	71, // 74: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	75, // 75: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	16, // 76: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	14, // 77: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	11, // 78: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
+	9,  // 79: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
+	20, // 80: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	28, // 81: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	46, // 82: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	48, // 83: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	52, // 84: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	54, // 85: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	56, // 86: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	58, // 87: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	22, // 88: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	26, // 89: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	61, // 90: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	63, // 91: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	63, // 92: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	69, // 93: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	70, // 94: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	73, // 95: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	78, // 96: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	85, // 97: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
+	88, // 98: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
+	82, // 99: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 100: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 101: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	65, // 102: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	67, // 103: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	74, // 104: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	76, // 105: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	17, // 106: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	15, // 107: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	12, // 108: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
+	10, // 109: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
+	80, // [80:110] is the sub-list for method output_type
+	50, // [50:80] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -6826,13 +7047,13 @@ func file_workers_proto_init() {
 	if File_workers_proto != nil {
 		return
 	}
-	file_workers_proto_msgTypes[21].OneofWrappers = []any{
+	file_workers_proto_msgTypes[24].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_workers_proto_msgTypes[22].OneofWrappers = []any{
+	file_workers_proto_msgTypes[25].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -6842,7 +7063,7 @@ func file_workers_proto_init() {
 		(*FromLeader_Fragment)(nil),
 		(*FromLeader_SiteCall)(nil),
 	}
-	file_workers_proto_msgTypes[49].OneofWrappers = []any{
+	file_workers_proto_msgTypes[52].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -6859,9 +7080,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   91,
+			NumMessages:   94,
 			NumExtensions: 0,
-			NumServices:   10,
+			NumServices:   11,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

@@ -1827,6 +1827,116 @@ var Sites_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
+	SiteClaims_ClaimRuns_FullMethodName = "/escapement.v1.SiteClaims/ClaimRuns"
+)
+
+// SiteClaimsClient is the client API for SiteClaims service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// SiteClaims keeps a restore of a site or hub from repeating runs. Go library only.
+type SiteClaimsClient interface {
+	// ClaimRuns records which at-most-once runs a site has. It is authorized as Work, and does
+	// nothing below format level 6.
+	ClaimRuns(ctx context.Context, in *ClaimRunsRequest, opts ...grpc.CallOption) (*ClaimRunsResponse, error)
+}
+
+type siteClaimsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewSiteClaimsClient(cc grpc.ClientConnInterface) SiteClaimsClient {
+	return &siteClaimsClient{cc}
+}
+
+func (c *siteClaimsClient) ClaimRuns(ctx context.Context, in *ClaimRunsRequest, opts ...grpc.CallOption) (*ClaimRunsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ClaimRunsResponse)
+	err := c.cc.Invoke(ctx, SiteClaims_ClaimRuns_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// SiteClaimsServer is the server API for SiteClaims service.
+// All implementations must embed UnimplementedSiteClaimsServer
+// for forward compatibility.
+//
+// SiteClaims keeps a restore of a site or hub from repeating runs. Go library only.
+type SiteClaimsServer interface {
+	// ClaimRuns records which at-most-once runs a site has. It is authorized as Work, and does
+	// nothing below format level 6.
+	ClaimRuns(context.Context, *ClaimRunsRequest) (*ClaimRunsResponse, error)
+	mustEmbedUnimplementedSiteClaimsServer()
+}
+
+// UnimplementedSiteClaimsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedSiteClaimsServer struct{}
+
+func (UnimplementedSiteClaimsServer) ClaimRuns(context.Context, *ClaimRunsRequest) (*ClaimRunsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ClaimRuns not implemented")
+}
+func (UnimplementedSiteClaimsServer) mustEmbedUnimplementedSiteClaimsServer() {}
+func (UnimplementedSiteClaimsServer) testEmbeddedByValue()                    {}
+
+// UnsafeSiteClaimsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to SiteClaimsServer will
+// result in compilation errors.
+type UnsafeSiteClaimsServer interface {
+	mustEmbedUnimplementedSiteClaimsServer()
+}
+
+func RegisterSiteClaimsServer(s grpc.ServiceRegistrar, srv SiteClaimsServer) {
+	// If the following call panics, it indicates UnimplementedSiteClaimsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&SiteClaims_ServiceDesc, srv)
+}
+
+func _SiteClaims_ClaimRuns_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ClaimRunsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SiteClaimsServer).ClaimRuns(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SiteClaims_ClaimRuns_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SiteClaimsServer).ClaimRuns(ctx, req.(*ClaimRunsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// SiteClaims_ServiceDesc is the grpc.ServiceDesc for SiteClaims service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var SiteClaims_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.SiteClaims",
+	HandlerType: (*SiteClaimsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ClaimRuns",
+			Handler:    _SiteClaims_ClaimRuns_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}
+
+const (
 	SiteCalls_Exchange_FullMethodName = "/escapement.v1.SiteCalls/Exchange"
 )
 
