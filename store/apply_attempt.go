@@ -48,6 +48,12 @@ func (h *attemptCommandHandler) lease(l *Lease) Result {
 	return res
 }
 
+// fits reports whether a worker meets r's requirements, or is a node that only coordinates r.
+func (h *attemptCommandHandler) fits(ses *Session, r *Run) bool {
+	coordinates := !ses.Worker && format.SiteBroadcasts.Open(h) && r.Spec.BroadcastsToSites()
+	return coordinates || h.queues.resources.fits(ses, r)
+}
+
 // leaseRun leases a run to a worker's session with a new fencing token, if it may start.
 func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	r := h.runs.LiveRun(id)
@@ -69,7 +75,7 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 		return CodeFull
 	case len(r.Spec.Uses) > 0 && !h.queues.withinResourceQuota(r.Spec):
 		return CodeFull
-	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !h.queues.resources.fits(&h.sessions.byID[session].Session, r):
+	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !h.fits(&h.sessions.byID[session].Session, r):
 		return CodeFull
 	}
 

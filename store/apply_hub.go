@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // removedSiteSpace is the [Record] namespace of removed sites, by cluster ID and name.
@@ -167,6 +169,9 @@ func (t *sessionTable) Site(name string) (Session, bool) {
 	return Session{}, false
 }
 
+// HasSites reports whether any site is registered with this cluster.
+func (t *sessionTable) HasSites() bool { return len(t.sites) > 0 }
+
 // GoesToSite reports whether spec requires a site that has attached to this cluster. In a
 // cluster without such a site, [SiteLabel] is an ordinary label.
 func (t *sessionTable) GoesToSite(spec *Spec) bool {
@@ -176,11 +181,13 @@ func (t *sessionTable) GoesToSite(spec *Spec) bool {
 }
 
 // SiteConflict names an option of r that does not work through a site, or returns "".
-func (r *Run) SiteConflict() string {
+func (r *Run) SiteConflict() string { return r.siteConflict(false) }
+
+func (r *Run) siteConflict(canBroadcast bool) string {
 	switch st := r.Steps(); {
 	case r.Spec.Preemptible:
 		return "Preemptible"
-	case r.Spec.broadcasts():
+	case r.Spec.broadcasts() && !canBroadcast:
 		return "Broadcast"
 	case r.Spec.PauseOnFailure > 0:
 		return "PauseOnFailure"
@@ -199,7 +206,7 @@ const signalsAndUpdates = "a signal or update"
 // checkSiteOptions rejects the options of a run or step that its site could not honor.
 func (t *sessionTable) checkSiteOptions(spec *Spec, step *Step) Result {
 	if t.GoesToSite(spec) {
-		if option := (&Run{Spec: spec, Step: step}).SiteConflict(); option != "" {
+		if option := (&Run{Spec: spec, Step: step}).siteConflict(format.SiteBroadcasts.Open(t)); option != "" {
 			return unsupportedAtSite(option)
 		}
 	}

@@ -17,6 +17,7 @@ func format6Records() map[string]record {
 	records["guarded-command"] = &store.Command{
 		Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "digest"}, Guard: &store.ScheduleGuard{ID: "digest", Version: 2},
 	}
+	records["site-defaults"] = &store.TaskDefaults{Task: "t", Spec: &store.Spec{Task: "t", SiteDefaults: 1 << 4}}
 	records["schedule-purge"] = &store.Purge{Schedules: true}
 
 	meta := records["meta"].(*store.Meta)

@@ -83,6 +83,10 @@ type Spec struct {
 
 	Zone string `json:"-"` // time zone for reporting nominal times; "" is UTC
 
+	// SiteDefaults has a bit for each option that the executing site supplies, in the order
+	// of the run option table. Their values above apply only at the hub. Level 6.
+	SiteDefaults uint64 `json:"-"`
+
 	raw []byte
 }
 
@@ -114,6 +118,7 @@ type encodedRunSpec struct {
 	Labels           []Pair   `msg:"l,omitempty"`
 	Uses             []Use    `msg:"us,omitempty"`
 	Zone             string   `msg:"z,omitempty"`
+	SiteDefaults     uint64   `msg:"sd,omitempty"`
 	raw              []byte
 }
 
@@ -134,12 +139,17 @@ var specFeatures = []struct {
 	{"StrictRetry", format.StrictRetry.Level(), "sr", func(s *Spec) bool { return s.StrictRetry }},
 	{"SharedTrace", format.SharedTrace.Level(), "sh", func(s *Spec) bool { return s.SharedTrace }},
 	{"HeartbeatTimeout", format.HeartbeatTimeout.Level(), "hb", func(s *Spec) bool { return s.HeartbeatTimeout != 0 }},
+	{"using a site's defaults", format.SiteDefaults.Level(), "sd", func(s *Spec) bool { return s.SiteDefaults != 0 }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 
 func (s *Spec) broadcasts() bool {
 	return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
 }
+
+// BroadcastsToSites reports whether s is a broadcast that requires [SiteLabel]. From level 6,
+// a node can coordinate it without having its handler, labels or resources.
+func (s *Spec) BroadcastsToSites() bool { return s.broadcasts() && requiresSite(s.Labels) }
 
 // Pair is a key-value pair, such as a label or a metadata entry. Wherever the
 // order of a []Pair could affect a result, the slice is sorted by key.

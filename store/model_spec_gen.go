@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(26)
-	var zb0001Mask uint32 /* 26 bits */
+	zb0001Len := uint32(27)
+	var zb0001Mask uint32 /* 27 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -349,6 +349,10 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Zone == "" {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
+	}
+	if z.SiteDefaults == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -493,6 +497,11 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
+		}
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+			// string "sd"
+			o = append(o, 0xa2, 0x73, 0x64)
+			o = msgp.AppendUint64(o, z.SiteDefaults)
 		}
 		// string "raw"
 		o = append(o, 0xa3, 0x72, 0x61, 0x77)
@@ -757,6 +766,12 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Zone")
 				return
 			}
+		case "sd":
+			z.SiteDefaults, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SiteDefaults")
+				return
+			}
 		case "raw":
 			z.raw, bts, err = msgp.ReadBytesBytes(bts, z.raw)
 			if err != nil {
@@ -785,6 +800,6 @@ func (z *encodedRunSpec) Msgsize() (s int) {
 	for za0002 := range z.Uses {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Uses[za0002].Name) + 2 + msgp.Uint32Size
 	}
-	s += 2 + msgp.StringPrefixSize + len(z.Zone) + 4 + msgp.BytesPrefixSize + len(z.raw)
+	s += 2 + msgp.StringPrefixSize + len(z.Zone) + 3 + msgp.Uint64Size + 4 + msgp.BytesPrefixSize + len(z.raw)
 	return
 }

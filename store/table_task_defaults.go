@@ -9,6 +9,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // taskDefaultsTable selects each task's defaults among those that sessions register.
@@ -51,12 +53,26 @@ func (t *taskDefaultsTable) register(ses *Session, c *SetDefaults) {
 		encoded := msgp.AppendUint64(msgp.AppendString(mustEncode(d.MarshalMsg(nil)), ses.App), ses.Gen)
 		ids[i] = xxhash.Sum64(encoded)
 		if t.holders[ids[i]]++; t.holders[ids[i]] == 1 {
-			t.add(TaskVersion{ID: ids[i], Defaults: d, App: ses.App, Gen: ses.Gen, Since: t.meta.Elapsed}, c.Started)
+			t.add(TaskVersion{ID: ids[i], Defaults: d, App: ses.App, Gen: ses.Gen, Since: t.meta.Elapsed}, c.Started && t.mayReplace(ses, d.Task))
 		}
 	}
 	t.release(ses)
 	slices.Sort(ids)
 	ses.Defaults = ids
+}
+
+// mayReplace reports whether a new version from ses can replace the one in force at once.
+// Sites differ on purpose, so a site's edit waits until no other session has that one.
+func (t *taskDefaultsTable) mayReplace(ses *Session, task string) bool {
+	all := afterTakeover(t.byTask[task], t.meta.Elapsed)
+	if ses.Site == nil || !format.SiteDefaults.Open(t) || len(all) == 0 {
+		return true
+	}
+	others := t.holders[all[0].ID]
+	if slices.Contains(ses.Defaults, all[0].ID) {
+		others--
+	}
+	return others == 0
 }
 
 // add ranks a version that has gained its first session.
@@ -172,6 +188,17 @@ func (t *taskDefaultsTable) TaskDefaults(task string, now int64) *TaskDefaults {
 		return nil
 	}
 	return &all[0].Defaults
+}
+
+// SessionDefaults returns the defaults that ses has registered for a task, or nil.
+func (t *taskDefaultsTable) SessionDefaults(ses *Session, task string) *TaskDefaults {
+	all := t.byTask[task]
+	for i := range all {
+		if _, holds := slices.BinarySearch(ses.Defaults, all[i].ID); holds {
+			return &all[i].Defaults
+		}
+	}
+	return nil
 }
 
 // TasksWithDefaults yields the tasks that have registered defaults, in no order.

@@ -259,6 +259,13 @@ const TypedErrors Gate = 3
 // means that all nodes merge retry fields one by one. Before, a node could not read such steps.
 const OptionTable Gate = 6
 
+// SiteDefaults records which options of a run its site supplies, and keeps a site's edit from
+// replacing defaults that others use. Before, the last edit applied to every site.
+const SiteDefaults Gate = 6
+
+// SiteBroadcasts lets a node coordinate a broadcast to sites. Before, that was rejected.
+const SiteBroadcasts Gate = 6
+
 // HeartbeatTimeout allows the run option of that name, with which a worker fails an
 // attempt that reports no progress. Before, only a fixed timeout could end a hung attempt.
 const HeartbeatTimeout Gate = 3
@@ -282,6 +289,9 @@ const RunGeneration Gate = 6
 // SignalSender lets a workflow remember the idempotency keys of the signals that it sends.
 // Before, only the recipient did, and many senders could make it forget one.
 const SignalSender Gate = 3
+
+// StepsTask names the built-in task that every node handles, and that only declares steps.
+const StepsTask = "schedule.steps"
 
 // SiteRecordSpace is the namespace of the few records that a site needs to connect to its
 // hub. From the level of [Sites], they can be written even if the record table is full.
