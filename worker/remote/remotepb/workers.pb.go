@@ -2831,6 +2831,7 @@ type Assignment struct {
 	// For a scheduled run that is run again: the schedule whose input it has. A worker that
 	// declared that input can restore its types.
 	InputSchedule string `protobuf:"bytes,25,opt,name=input_schedule,json=inputSchedule,proto3" json:"input_schedule,omitempty"`
+	SharedTrace   bool   `protobuf:"varint,26,opt,name=shared_trace,json=sharedTrace,proto3" json:"shared_trace,omitempty"` // the attempt's span is a child of traceparent, instead of linking to it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2996,6 +2997,13 @@ func (x *Assignment) GetInputSchedule() string {
 		return x.InputSchedule
 	}
 	return ""
+}
+
+func (x *Assignment) GetSharedTrace() bool {
+	if x != nil {
+		return x.SharedTrace
+	}
+	return false
 }
 
 // Cancel revokes leases. Stop the handlers, and report every attempt that is not LOST.
@@ -6481,7 +6489,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\xe5\x05\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\x88\x06\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -6507,7 +6515,8 @@ const file_workers_proto_rawDesc = "" +
 	"\n" +
 	"input_from\x18\x11 \x01(\fR\tinputFrom\x12+\n" +
 	"\x11heartbeat_timeout\x18\x12 \x01(\x03R\x10heartbeatTimeout\x12%\n" +
-	"\x0einput_schedule\x18\x19 \x01(\tR\rinputSchedule\x1a7\n" +
+	"\x0einput_schedule\x18\x19 \x01(\tR\rinputSchedule\x12!\n" +
+	"\fshared_trace\x18\x1a \x01(\bR\vsharedTrace\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
