@@ -36,7 +36,7 @@ pip_install() { "$venv/bin/pip" install --no-compile "$@"; }
 test_with() {
   local prefix=$cache/python$1
   [ -x "$prefix/bin/pip" ] || micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "python=$1" pip
-  "$prefix/bin/pip" install --no-compile --root-user-action ignore "${@:2}" grpcio protobuf hypothesis pydantic pytest trustme
+  "$prefix/bin/pip" install --no-compile --root-user-action ignore "${@:2}" grpcio protobuf hypothesis opentelemetry-sdk pydantic pytest trustme
   "$prefix/bin/pip" install --no-compile --root-user-action ignore --no-deps --force-reinstall "$cache"/wheel/*.whl
   "$prefix/bin/python" "${pytest[@]}"
 }
@@ -51,7 +51,7 @@ fi
 
 echo 'lint'
 typed=(python/src bench/peers/python bench/schedulesync examples/remote/worker.py scripts/schemathesis/hooks.py scripts/compat/python_api.py scripts/kubernetes-scenarios)
-tests=(python/tests internal/test/conformance/testdata scripts/guide-check)
+tests=(python/tests cmd/escapement/testdata internal/test/conformance/testdata scripts/guide-check)
 "$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
 "$venv/bin/ruff" format --config python/pyproject.toml --diff python bench/peers/python bench/schedulesync examples/remote scripts/compat scripts/kubernetes-scenarios scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"

@@ -10,10 +10,14 @@ import threading
 import traceback
 import uuid
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from . import _pb as pb
 from ._blocking import now
 from ._errors import PermanentError, Stopped
+
+if TYPE_CHECKING:
+    from opentelemetry.trace import Span
 
 _MAX_ERROR = 8 << 10  # characters
 _MAX_NOTE = 1 << 10  # bytes
@@ -105,6 +109,9 @@ class Attempt:
         self.last_beat = math.inf
         self.stalled_at = math.inf
         """When the heartbeat timeout was found to have passed."""
+        self.span: Span | None = None
+        self.traceparent = assignment.traceparent if assignment.shared_trace else ""
+        """The parent of the handler's spans."""
 
         self._lock = threading.Lock()
         self.reason: Reason | None = None

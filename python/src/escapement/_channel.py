@@ -8,7 +8,7 @@ A message is a tuple that begins with its kind:
     pickles, handlers by task         -->
                                       <--    ready; or failed, reason
 
-    run, assignment, units, input, checkpoint -->
+    run, assignment, units, input, checkpoint, traceparent -->
     stop, Reason                      -->
                                       <--    log, level, text
                                       <--    record, attributes of a LogRecord

@@ -179,8 +179,9 @@ class _Server:
         match message:
             case ("load" | "pickles", _):
                 self._inbox.put(message)
-            case ("run", assignment, units, plain, saved):
+            case ("run", assignment, units, plain, saved, traceparent):
                 attempt = _RemoteAttempt(self, pb.Assignment.FromString(assignment), units, saved)
+                attempt.traceparent = traceparent
                 self._attempt, self._idle = attempt, False
                 self._inbox.put((attempt, plain))
             case ("stop", reason) if attempt:

@@ -262,7 +262,8 @@ class _Child:
             enforce()
 
         assignment, told = attempt.assignment.SerializeToString(), None
-        self.channel.send(("run", assignment, attempt.units, plain, checkpoints.saved), check)
+        run = ("run", assignment, attempt.units, plain, checkpoints.saved, attempt.traceparent)
+        self.channel.send(run, check)
         while True:
             match self._receive():
                 case ("done", outcome, interrupted, stop):

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 import grpc
 
-from . import _child, _options, _payload, _run, _trailer, _types
+from . import _child, _options, _payload, _run, _tracing, _trailer, _types
 from . import _pb as pb
 from ._blocking import Check, cancelable, now, until
 from ._connection import Call, Connection, M, logger
@@ -329,7 +329,9 @@ class Client:
             return pb.EnqueueResponse()
         for run, plain in zip(runs, inputs, strict=True):
             run.input = _payload.seal(self._codec, plain)
-        request = pb.EnqueueRequest(runs=runs)
+        execution = CURRENT.get(None)
+        parent = _tracing.current_traceparent() or (execution.traceparent if execution else "")
+        request = pb.EnqueueRequest(runs=runs, traceparent=parent)
         if len(runs) > 1 and (size := request.ByteSize()) > _MAX_BATCH:
             message = f"{len(runs)} runs take {size} bytes, but a call is limited to {_MAX_BATCH}"
             raise Error(f"{message}: enqueue fewer at a time", "payload_too_large")

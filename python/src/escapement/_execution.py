@@ -84,6 +84,11 @@ class Execution:
         """Writes INFO and above to the run's log, and also logs to "escapement.run"."""
         return RunLogger(self._log, {"run_id": self.id, "task": self.task, "attempt": self.attempt})
 
+    @property
+    def traceparent(self) -> str:
+        """The attempt's W3C trace context, or "". Pass it to a subprocess as TRACEPARENT."""
+        return self._attempt.traceparent
+
     def units(self, resource: str) -> list[int]:
         """Return the numbers of the units, such as GPUs, that only this attempt may use.
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import logging
 import time
+from typing import TYPE_CHECKING
 
-from . import _payload, _trailer
+from . import _payload, _tracing, _trailer
 from . import _pb as pb
 from ._attempt import Attempt, Failure, Outcome, Unreadable, Unstarted
 from ._blocking import Check
@@ -18,6 +19,9 @@ from ._invoker import Invoker
 from ._logs import Log
 from ._schedules import Schedules
 
+if TYPE_CHECKING:
+    from opentelemetry.trace import Tracer
+
 
 class Executor:
     """Executes attempts. It applies the codec, so that child processes need none."""
@@ -29,10 +33,11 @@ class Executor:
         connection: Connection,
         codec: _payload.Codec | None,
         schedules: Schedules,
+        tracer: Tracer | None = None,
     ) -> None:
         self._invoker, self._children = invoker, children
         self._connection, self._codec = connection, codec
-        self._schedules = schedules
+        self._schedules, self._tracer = schedules, tracer
         self.max_payload = 0
         self.clock_offset = 0
         """The leader's wall clock minus ours, in nanoseconds."""
@@ -48,6 +53,8 @@ class Executor:
 
     def execute(self, attempt: Attempt, log: Log, begin: Check) -> pb.Report | None:
         """Execute an attempt. begin is called just before the handler, and may refuse."""
+        if self._tracer:
+            attempt.span = _tracing.start_span(self._tracer, attempt)
         outcome = self._invoke(attempt, log, begin)
         if isinstance(outcome, bytes) and outcome:
             outcome = self._seal(outcome)
@@ -59,7 +66,11 @@ class Executor:
         return report
 
     def conclude(self, attempt: Attempt, outcome: Outcome) -> pb.Report | None:
-        return attempt.report(outcome, time.time_ns() + self.clock_offset)
+        report = attempt.report(outcome, time.time_ns() + self.clock_offset)
+        span, attempt.span = attempt.span, None  # an abandoned attempt is concluded twice
+        if span:
+            _tracing.end_span(span, report, outcome)
+        return report
 
     def _invoke(self, attempt: Attempt, log: Log, begin: Check) -> Outcome:
         a = attempt.assignment

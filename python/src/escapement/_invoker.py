@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from . import _fork, _payload, _types
+from . import _fork, _payload, _tracing, _types
 from ._attempt import Attempt, Failure, Outcome, Unreadable, Unstarted
 from ._blocking import Check
 from ._errors import PermanentError
@@ -53,6 +53,7 @@ class Invoker:
     def _call(self, attempt: Attempt, execution: Execution, value: Any, begin: Check) -> Any:
         handler = self._handlers[execution.task]
         CURRENT.set(execution)
+        _tracing.activate(attempt)
 
         if execution.task in self.async_tasks:
 

@@ -26,6 +26,7 @@ from . import (
     _options,
     _program,
     _signals,
+    _tracing,
     _types,
 )
 from . import _pb as pb
@@ -50,6 +51,7 @@ from ._session import Session
 from ._spool import Spool
 
 if TYPE_CHECKING:
+    from opentelemetry.trace import TracerProvider
     from typing_extensions import Unpack
 
 H = TypeVar("H", bound=Handler)
@@ -87,6 +89,7 @@ class Worker:
         app: The application's name.
         generation: The application's release. The highest one's task defaults apply.
         prune: Delete the schedules and queue settings of app that this worker does not declare.
+        tracer_provider: An OpenTelemetry provider that records a span for each attempt.
     """
 
     def __init__(
@@ -109,6 +112,7 @@ class Worker:
         app: str = "",
         generation: int = 0,
         prune: bool = False,
+        tracer_provider: TracerProvider | None = None,
     ) -> None:
         self._connection = Connection(addresses, token, tls)
         self._codec = codec
@@ -133,6 +137,7 @@ class Worker:
         self._drain_timeout = _options.seconds("drain_timeout", drain_timeout)
         self._app, self._generation = app, generation
         self._schedules = Schedules(self._connection, app, prune)
+        self._tracer = tracer_provider.get_tracer(_tracing.SCOPE) if tracer_provider else None
 
         self._handlers: dict[str, Handler] = {}
         self._isolated: dict[str, _program.Registration] = {}
@@ -286,8 +291,9 @@ class Worker:
         connection, supervisor = self._connection, Supervisor()
         logs, reporter = LogSender(connection), Reporter(connection, self._spool)
         children = Children(self._name, self._isolated, self.stop)
+        invoker = Invoker(self._handlers, loop)
         executor = Executor(
-            Invoker(self._handlers, loop), children, connection, self._codec, self._schedules
+            invoker, children, connection, self._codec, self._schedules, self._tracer
         )
         pool = Pool(
             executor,
