@@ -136,6 +136,9 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		return componentsOf(s).reconciler.Start(ctx)
 	}
 	p.Redeclare = func() { componentsOf(s).reconciler.Reload() }
+	p.DescribeInput = func(task string, input []byte) (string, bool) {
+		return componentsOf(s).reconciler.DescribeInput(task, input)
+	}
 	p.Undeclared = func() []health.Problem { return componentsOf(s).reconciler.Problems() }
 
 	if c.router != nil {
@@ -151,6 +154,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 	p.Defaults = make(map[string]*store.TaskDefaults, len(c.taskDefaults))
 	for task, base := range c.taskDefaults {
 		p.Defaults[task] = base.asDefaults()
+		p.Defaults[task].Command = c.inputs[task].command
 		if name := base.spec.Queue; name != DefaultQueue {
 			p.HandlerQueues = append(p.HandlerQueues, name)
 		}

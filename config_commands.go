@@ -1,9 +1,11 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/escapement-go/scheduler/internal/taskinfo"
+	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -23,5 +25,17 @@ func withCommands(commands *taskinfo.Catalog) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.Commands = commands
 		record.applyScheduler(c)
+	})
+}
+
+// describeCommand returns an option that applies handler, and then lets describe complete
+// the description of its task.
+func describeCommand(handler Option, task string, describe func(*store.CommandInfo)) Option {
+	return declaration(func(c *schedulerConfig) {
+		handler.applyScheduler(c)
+		in := c.inputs[task]
+		in.command = new(*cmp.Or(in.command, new(store.CommandInfo)))
+		describe(in.command)
+		c.inputs[task] = in
 	})
 }

@@ -28,11 +28,12 @@ type inputChecker struct {
 	decodes       func(input []byte) error
 	unknownFields func(input []byte) []string
 	checkResult   func(result []byte) error
+	command       *store.CommandInfo // nil unless the handler is from worker/exec
 }
 
 func newInputChecker[In, Out any]() inputChecker {
 	decodes := func(input []byte) error { return json.Unmarshal(input, new(In)) }
-	return inputChecker{reflect.TypeFor[In](), decodes, fastjson.Unknown[In], checkResult[Out]}
+	return inputChecker{reflect.TypeFor[In](), decodes, fastjson.Unknown[In], checkResult[Out], nil}
 }
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {

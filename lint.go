@@ -24,6 +24,7 @@ const (
 	RuleSilenced  = forecast.RuleSilenced  // a stuck run causes ticks to be skipped
 	RuleCalendar  = forecast.RuleCalendar  // an iCalendar file probably excludes the wrong days
 	RuleForgotten = forecast.RuleForgotten // the application no longer declares the schedule, queue or tenant
+	RuleInput     = forecast.RuleInput     // the handler would reject the input, or ignore some of it
 )
 
 // A Severity ranks a [Finding].
@@ -62,7 +63,9 @@ func (f Finding) String() string {
 //   - minutes in the next week in which many schedules fire
 //   - runs that outlast the tick interval, based on jitter and the last 10,000 runs
 //   - catch-up policies that would start a burst of runs after a one-day outage
-//   - inputs that this node's handler cannot decode, or that have fields it ignores
+//   - inputs that this node's handler, or else the leader's, cannot decode, or that have
+//     fields it ignores
+//   - missing, unknown or invalid parameters of commands
 //   - queue and tenant settings that are no longer declared, and limits of a queue that
 //     defeat each other
 //
@@ -83,6 +86,21 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 		return nil, err
 	}
 	return s.lint(ctx, p, started)
+}
+
+// LintSchedules is like [Scheduler.Lint] on a started scheduler, but examines only the
+// schedules with the given IDs, or all without any. Its cost does not depend on the others,
+// which do not count toward [RuleHotMinute]. Unknown IDs are ignored.
+func (s *Scheduler) LintSchedules(ctx context.Context, ids ...string) (found []Finding, err error) {
+	defer annotate(&err, "lint")
+	if err := s.awaitReadable(ctx); err != nil {
+		return nil, err
+	}
+	p, started, err := planDryRun(ctx, s, nil)
+	if err != nil {
+		return nil, err
+	}
+	return s.lint(ctx, p, started, ids...)
 }
 
 // PreviewSchedule is a dry run of [Scheduler.DefineSchedule]. It returns the resulting

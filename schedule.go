@@ -232,7 +232,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 				return nil
 			}
 			in := c.inputs[name]
-			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, UnknownFields: in.unknownFields, InputType: in.inputType}
+			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, UnknownFields: in.unknownFields, InputType: in.inputType, Command: in.command}
 		},
 		HasTask: func(task string) bool {
 			return c.handlerSource(task).Handlers[task] != nil || slices.Contains(c.Tasks, task)

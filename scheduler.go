@@ -345,6 +345,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	HandlerFeed:   withHandlerFeed,
 	Override:      withOverrides,
 	Commands:      withCommands,
+	CommandInfo:   describeCommand,
 	InvalidOption: errorOption,
 	Stub:          withStub,
 	EnqueueOnly:   enqueueOnly,

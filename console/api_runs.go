@@ -190,6 +190,10 @@ type Task struct {
 	Took50    string   `json:"took_p50,omitempty"`
 	Took99    string   `json:"took_p99,omitempty"`
 
+	// Set for commands.
+	Description string            `json:"description,omitempty"` // requires read_input and an unrestricted scope
+	Params      map[string]string `json:"params,omitempty"`      // the pattern that each value in the input's params must match
+
 	// The task's defaults, set once a node or worker with its handler has registered them.
 	Queue    string `json:"queue,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`

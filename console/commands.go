@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
@@ -25,14 +26,18 @@ func (h *runHTTPHandler) command(q *apiRequest, in runPathParams) (taskCommand, 
 	return commandOfRun(q.ctx(), h.sched, &in.run)
 }
 
-// taskCommand returns the command that this node has for a task, or else the one that
-// a worker used for a recent run.
+// taskCommand returns the command that this node or the leader has for a task, or else the
+// one that a worker used for a recent run.
 func (h *runHTTPHandler) taskCommand(q *apiRequest, in taskPathParams) (taskCommand, error) {
 	if !q.scope.unrestricted() { // a task belongs to no tenant or queue
 		return taskCommand{}, scheduler.ErrNotFound
 	}
 	if c := localCommand(h.sched, in.Name); c.Command != "" {
 		return c, nil
+	}
+	report := internals.Node(h.sched).QueryLeader(q.ctx(), node.TaskQuery{Task: in.Name})
+	if report != nil && report.CommandLine != "" {
+		return taskCommand{report.CommandLine, report.Description}, nil
 	}
 
 	f := scheduler.RunFilter{Tasks: []string{in.Name}, States: []scheduler.RunState{scheduler.Running, scheduler.Succeeded, scheduler.Failed}, Limit: 1}

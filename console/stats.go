@@ -9,6 +9,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -165,6 +166,7 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, in tasksQuery) (Tasks, error) {
 		t := byName[name]
 		if d := n.Replica.TaskDefaults(name); d != nil {
 			t.setDefaults(d, q.scope)
+			t.setCommand(q, d.Command)
 		}
 		out.Tasks = append(out.Tasks, *t)
 	}
@@ -180,5 +182,15 @@ func (t *Task) setDefaults(d *store.TaskDefaults, scope Scope) {
 	t.Queue, t.Tenant, t.Attempts, t.Defaults = spec.Queue, spec.Tenant, int(spec.Retry.Attempts), runspec.DescribeDefaults(d)
 	if spec.Timeout > 0 {
 		t.Timeout = time.Duration(spec.Timeout).String()
+	}
+}
+
+func (t *Task) setCommand(q *apiRequest, c *store.CommandInfo) {
+	if c == nil {
+		return
+	}
+	t.Params = taskinfo.Patterns(c)
+	if q.scope.unrestricted() && q.authorize(ReadInput, Target{Task: t.Task}) == nil {
+		t.Description = c.Description
 	}
 }

@@ -152,7 +152,7 @@ func (s *State) execute(c *Command) Result {
 	case KindAcceptRuns:
 		return s.acceptRuns(c.Accept)
 	case KindSetDefaults:
-		return s.sessionTable.setDefaults(c.Defaults)
+		return s.applyDefaults(c.Defaults)
 	case KindEndSession:
 		return s.sessionTable.end(c.End)
 	case KindLoseSession:

@@ -127,6 +127,12 @@ var features = append([]versionGatedFeature{
 		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil
 	}},
 	{"changing the tasks of a running process", format.SessionUpdates.Level(), func(c *Command) bool { return c.Defaults != nil && c.Defaults.Update != nil }},
+	{"describing commands", format.CommandInfo.Level(), func(c *Command) bool {
+		return c.Defaults.describesCommands() || c.Open != nil && c.Open.Defaults.describesCommands()
+	}},
+	{"auditing a reload", format.CommandInfo.Level(), func(c *Command) bool {
+		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
+	}},
 	{"restoring a renamed schedule", format.ReturningSchedules.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.SkipGap }},
 	{"adding slots to a running process", format.SessionSlots.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Slots != 0

@@ -14,6 +14,10 @@ func format6Records() map[string]record {
 	records["copied-run"] = &store.RunMore{InputSchedule: "s"}
 	records["run"].(*store.Run).Gen = 3
 
+	records["reloaded-commands"] = &store.SetDefaults{
+		Tasks:  []store.TaskDefaults{{Task: "t", Command: &store.CommandInfo{Description: "d", Params: []store.Pair{{Key: "p", Value: "a|b"}}}}},
+		Update: &store.SessionUpdate{Reload: "changed t"},
+	}
 	records["guarded-command"] = &store.Command{
 		Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "digest"}, Guard: &store.ScheduleGuard{ID: "digest", Version: 2},
 	}

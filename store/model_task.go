@@ -12,6 +12,15 @@ type TaskDefaults struct {
 
 	// Debounce has no Key if it only supplies MaxDelay to debounced calls.
 	Debounce *Debounce `msg:"db,omitempty"`
+
+	Command *CommandInfo `msg:"c,omitempty"` // nil for other tasks; level 6
+}
+
+// CommandInfo describes a task that runs a program or sends an HTTP request, so that nodes
+// without its handler can list it and check its input.
+type CommandInfo struct {
+	Description string `msg:"d,omitempty"` // with secrets masked
+	Params      []Pair `msg:"p,omitempty"` // the pattern of each parameter, sorted by name
 }
 
 // Empty reports whether d sets no option.
@@ -38,6 +47,7 @@ type SessionUpdate struct {
 	Uses    []string `msg:"q,omitempty"`
 	Warning string   `msg:"w,omitempty"` // see [Session]
 	Slots   uint32   `msg:"c,omitempty"` // 0 keeps the current number; level 5
+	Reload  string   `msg:"r,omitempty"` // an edit of the commands file, for the audit log; level 6
 }
 
 // TaskDefaultsSpace is the [Record] namespace of task defaults. The record's key is the

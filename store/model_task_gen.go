@@ -7,11 +7,116 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
+func (z *CommandInfo) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Description == "" {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Params == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendString(o, z.Description)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Params)))
+			for za0001 := range z.Params {
+				o, err = z.Params[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Params", za0001)
+					return
+				}
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *CommandInfo) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "d":
+			z.Description, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Description")
+				return
+			}
+		case "p":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Params")
+				return
+			}
+			if cap(z.Params) >= int(zb0002) {
+				z.Params = (z.Params)[:zb0002]
+			} else {
+				z.Params = make([]Pair, zb0002)
+			}
+			for za0001 := range z.Params {
+				bts, err = z.Params[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Params", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *CommandInfo) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Description) + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Params {
+		s += z.Params[za0001].Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -32,6 +137,10 @@ func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Slots == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Reload == "" {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -71,6 +180,11 @@ func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			o = msgp.AppendUint32(o, z.Slots)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendString(o, z.Reload)
 		}
 	}
 	return
@@ -163,6 +277,12 @@ func (z *SessionUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Slots")
 				return
 			}
+		case "r":
+			z.Reload, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Reload")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -189,7 +309,7 @@ func (z *SessionUpdate) Msgsize() (s int) {
 	for za0003 := range z.Uses {
 		s += msgp.StringPrefixSize + len(z.Uses[za0003])
 	}
-	s += 2 + msgp.StringPrefixSize + len(z.Warning) + 2 + msgp.Uint32Size
+	s += 2 + msgp.StringPrefixSize + len(z.Warning) + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Reload)
 	return
 }
 
@@ -351,8 +471,8 @@ func (z *SetDefaults) Msgsize() (s int) {
 func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Spec == nil {
 		zb0001Len--
@@ -373,6 +493,10 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Debounce == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Command == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -434,6 +558,49 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 				if err != nil {
 					err = msgp.WrapError(err, "Debounce")
 					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			if z.Command == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0002Len := uint32(2)
+				var zb0002Mask uint8 /* 2 bits */
+				_ = zb0002Mask
+				if z.Command.Description == "" {
+					zb0002Len--
+					zb0002Mask |= 0x1
+				}
+				if z.Command.Params == nil {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					if (zb0002Mask & 0x1) == 0 { // if not omitted
+						// string "d"
+						o = append(o, 0xa1, 0x64)
+						o = msgp.AppendString(o, z.Command.Description)
+					}
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "p"
+						o = append(o, 0xa1, 0x70)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Command.Params)))
+						for za0002 := range z.Command.Params {
+							o, err = z.Command.Params[za0002].MarshalMsg(o)
+							if err != nil {
+								err = msgp.WrapError(err, "Command", "Params", za0002)
+								return
+							}
+						}
+					}
 				}
 			}
 		}
@@ -536,6 +703,65 @@ func (z *TaskDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "c":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Command = nil
+			} else {
+				if z.Command == nil {
+					z.Command = new(CommandInfo)
+				}
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Command")
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Command")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "d":
+						z.Command.Description, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Command", "Description")
+							return
+						}
+					case "p":
+						var zb0004 uint32
+						zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Command", "Params")
+							return
+						}
+						if cap(z.Command.Params) >= int(zb0004) {
+							z.Command.Params = (z.Command.Params)[:zb0004]
+						} else {
+							z.Command.Params = make([]Pair, zb0004)
+						}
+						for za0002 := range z.Command.Params {
+							bts, err = z.Command.Params[za0002].UnmarshalMsg(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Command", "Params", za0002)
+								return
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Command")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -565,6 +791,15 @@ func (z *TaskDefaults) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Debounce.Msgsize()
+	}
+	s += 2
+	if z.Command == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Command.Description) + 2 + msgp.ArrayHeaderSize
+		for za0002 := range z.Command.Params {
+			s += z.Command.Params[za0002].Msgsize()
+		}
 	}
 	return
 }

@@ -50,6 +50,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// ignores some of its fields. The text is empty if it does neither.
 	DescribeInput func(s Scheduler, task string, input []byte) (text string, rejected bool)
 
+	// CommandInfo extends the option that registers a command's handler with its description.
+	CommandInfo func(handler Option, task string, describe func(*store.CommandInfo)) Option
+
 	// Replay turns an exported recording into a read-only scheduler, and returns
 	// the decisions that opts changed.
 	Replay func(ctx context.Context, recording io.Reader, opts []Option) (Scheduler, []node.ReplayMismatch, error)

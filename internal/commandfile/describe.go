@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 )
 
@@ -30,6 +32,17 @@ func (f *File) Describe(getenv func(string) string) map[string]Summary {
 		}
 	}
 	return summaries
+}
+
+// Definitions returns each command by task, in a form that ignores its position in the
+// file. Secrets are not masked.
+func (f *File) Definitions() map[string]string {
+	definitions := make(map[string]string, len(f.Commands))
+	for _, c := range f.Commands {
+		text, _ := yaml.Marshal(c) // it was parsed from YAML
+		definitions[string(c.Task)] = string(text)
+	}
+	return definitions
 }
 
 // minSecretBytes is the length of the shortest value to mask. Shorter ones match by chance.

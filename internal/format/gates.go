@@ -240,6 +240,10 @@ const ReturningSchedules Gate = 5
 // purge erase the versions of deleted schedules. Before, only retention removed those.
 const ManagedSchedules Gate = 6
 
+// CommandInfo stores the descriptions and parameters of commands with their defaults, and
+// reloads in the audit log. Before, only the process with the handler had them.
+const CommandInfo Gate = 6
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

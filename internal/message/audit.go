@@ -14,6 +14,7 @@ const (
 	AuditUpdate           = "update"
 	AuditRunSchedule      = "run schedule"
 	AuditSetSchedule      = "set schedule"
+	AuditReloadCommands   = "reload commands"
 	AuditPauseSchedule    = "pause schedule"
 	AuditResumeSchedule   = "resume schedule"
 	AuditDeleteSchedule   = "delete schedule"

@@ -7,6 +7,7 @@ const (
 	SignalNotAwaited   = "the run is not waiting for signal %q, which stays unread until it does"
 	SignalNotAwaitedBy = "the run is waiting for %s, so signal %q stays unread"
 	InputRejected      = "the handler of task %q cannot decode the input: %s"
+	InputParamsInvalid = "the command of task %q rejects the input: %s"
 	InputFieldsIgnored = "the handler of task %q ignores these input fields: %s"
 )
 

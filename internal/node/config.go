@@ -54,6 +54,9 @@ type Config struct {
 	Feed      *HandlerFeed
 	Redeclare func()
 
+	// DescribeInput checks an input for another node; see [TaskQuery]. It may be nil.
+	DescribeInput func(task string, input []byte) (text string, rejected bool)
+
 	Slots        int           // concurrent handlers; 0 disables the worker
 	Labels       []store.Pair  // worker labels, sorted
 	Resources    []store.Use   // worker resources, sorted

@@ -27,6 +27,8 @@ type HandlerSet struct {
 	Digest   string // of the file that declares them; empty without one
 	Slots    int    // that they need; a process with fewer grows, but none shrinks
 	Source   any    // the root package's configuration of these handlers
+
+	Definitions map[string]string // by task; only compared, to find what a reload changed
 }
 
 // A HandlerFeed replaces handlers of one running node or remote worker, other than those
@@ -191,7 +193,7 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 	f, ticker := c.Feed, time.NewTicker(feedRetryInterval)
 	defer ticker.Stop()
 
-	declared := f.initial
+	declared, audited := f.initial, f.initial
 	var applied *HandlerSet
 	var growth sessionRegistration // separate, because it needs a later format level
 	registration := sessionRegistration{last: c.withHandlers(f.initial).sessionChange()}
@@ -208,6 +210,11 @@ func (c *Config) FollowFeed(ctx context.Context, t FeedTarget) {
 			change.Update.Warning = worker.CutError(strings.Join(health.Reasons(*f.problems.Load()), "; "))
 		}
 		err := registration.sync(ctx, &t, change)
+		if err == nil && set != audited {
+			if err := t.auditReload(ctx, *change, audited, set); err == nil { // a failure delays nothing else
+				audited = set
+			}
+		}
 		slots := min(max(set.Slots, f.Slots()), MaxSlots)
 		if err == nil && c.hasWorker() && slots > max(c.Slots, f.initial.Slots) {
 			err = growth.sync(ctx, &t, withSlots(change, slots))

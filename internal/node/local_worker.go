@@ -62,6 +62,7 @@ func (w *localWorker) openSession(ctx context.Context) error {
 	if !stores {
 		w.unregistered, open.Defaults = open.Defaults, nil
 	}
+	open.Defaults = w.replica.StorableDefaults(ctx, open.Defaults)
 	exit, clusterID := w.cfg.Recorder.Previous()
 	open.Exit, err = storableExit(ctx, w.replica, exit, clusterID)
 	if err != nil {

@@ -33,6 +33,7 @@ type peerRequest struct {
 	Workers        bool                 `json:"workers,omitempty"` // attached workers
 	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
+	Task           *TaskQuery           `json:"task,omitempty"`
 	Trouble        bool                 `json:"trouble,omitempty"` // schedules and tasks in trouble
 
 	Broadcast    *store.RunID               `json:"broadcast,omitempty"`     // workers that match this broadcast
@@ -68,6 +69,7 @@ type peerResponse struct {
 	Workers        map[uint64]dispatch.WorkerStatus  `json:"workers,omitempty"` // by session
 	Log            runlog.Page                       `json:"log,omitzero"`
 	Health         MemberHealth                      `json:"health,omitzero"`
+	Task           *TaskReport                       `json:"task,omitempty"`
 	Trouble        []health.Problem                  `json:"trouble,omitempty"`
 
 	Broadcast    []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
@@ -99,6 +101,7 @@ type peerServer struct {
 	trouble   *troubleMonitor
 	sites     *SiteMonitor
 	health    func() MemberHealth
+	task      func(*TaskQuery) *TaskReport
 
 	diagnostics *diagnosticsCollector
 }
@@ -159,6 +162,9 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Purge {
 		res.Purge = p.storage.PurgeStatus()
+	}
+	if req.Task != nil {
+		res.Task = p.task(req.Task)
 	}
 	if req.Health {
 		res.Health = p.health()

@@ -47,6 +47,7 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 	} else if !stores {
 		open.Defaults = nil
 	}
+	open.Defaults = s.replica.StorableDefaults(ctx, open.Defaults)
 	for {
 		if err := s.replica.Read(replica.Linearizable(ctx)); err != nil {
 			return 0, false, err

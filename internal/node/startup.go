@@ -99,7 +99,7 @@ func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		diagnostics: n.diagnostics,
 		replica:     n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.LocalHealth, upcoming: n.Peers.upcoming, trouble: n.trouble, sites: n.Sites, deadlocks: n.Runs.deadlocks, storage: n.Storage,
+		health: n.LocalHealth, task: n.reportTask, upcoming: n.Peers.upcoming, trouble: n.trouble, sites: n.Sites, deadlocks: n.Runs.deadlocks, storage: n.Storage,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.ID(),

@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/settle"
+	"github.com/escapement-go/scheduler/store"
 )
 
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
@@ -293,11 +294,17 @@ func Handlers(file *commandfile.File, getenv func(string) string) ([]scheduler.O
 	if err != nil {
 		return nil, nil, err
 	}
+	summaries := file.Describe(getenv)
+	for i, c := range file.Commands {
+		task := string(c.Task)
+		opts[i] = root.CommandInfo(opts[i], task, func(info *store.CommandInfo) { info.Description = fmt.Sprintf("%.1000s", summaries[task].Description) })
+	}
+
 	set, err := root.HandlerSet(opts)
 	if err != nil {
 		return nil, nil, errors.New(Reword(err))
 	}
-	set.Prune = file.Prune
+	set.Prune, set.Definitions = file.Prune, file.Definitions()
 	return opts, set, nil
 }
 

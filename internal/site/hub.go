@@ -102,6 +102,7 @@ func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
 	q.Worker = true
 	q.Labels = runspec.ReplaceLabel(q.Labels, store.SiteLabel, q.Node)
 	h.keepDefaultLabels(q.Defaults)
+	q.Defaults = h.node.Replica.StorableDefaults(ctx, q.Defaults)
 	res, err := h.node.Replica.Raft().Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: &q.OpenSession})
 	if err != nil {
 		return 0, nodeerr.CallError(err)

@@ -327,6 +327,9 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 			if format.SessionSlots.Open(s) {
 				set.Update.Slots = uint32(s.Meta().Index % 4)
 			}
+			if format.CommandInfo.Open(s) {
+				set.Tasks[0].Command, set.Update.Reload = &store.CommandInfo{Description: "a command"}, "changed "+spec.Task
+			}
 		}
 		return store.Command{Kind: store.KindSetDefaults, Defaults: set}
 	}

@@ -55,7 +55,7 @@ func WithContainer(task scheduler.Task[Args, Exit], in Container, p Program) sch
 		return root.InvalidOption(err)
 	}
 	c := &containerRunner{Program: declared, container: in}
-	return scheduler.WithHandler(task, c.run)
+	return c.Params.register(task.Name(), scheduler.WithHandler(task, c.run))
 }
 
 type containerRunner struct {

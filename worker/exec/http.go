@@ -92,7 +92,7 @@ func WithHTTP(task scheduler.Task[Request, Response], e Endpoint) scheduler.Opti
 	if err := invalid(task.Name(), err); err != nil {
 		return root.InvalidOption(err)
 	}
-	return scheduler.WithHandler(task, c.run)
+	return c.Params.register(task.Name(), scheduler.WithHandler(task, c.run))
 }
 
 type httpRunner struct {

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // Params maps each parameter name to a pattern that its entire value must match.
@@ -81,23 +83,25 @@ func (p Params) checkPlaceholders(text string) error {
 	return nil
 }
 
+// patterns returns the declared pattern of each parameter. p must be compiled.
+func (p Params) patterns() map[string]string {
+	patterns := make(map[string]string, len(p))
+	for name, anchored := range p {
+		patterns[name] = unanchored(anchored)
+	}
+	return patterns
+}
+
 // check validates a caller's parameter values. Errors never include the values.
 func (p Params) check(values map[string]string) error {
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if p[name] == nil {
-			return fmt.Errorf("unknown parameter %q, expected %q", name, slices.Sorted(maps.Keys(p)))
+	return taskinfo.CheckParams(p.patterns(), values)
+}
+
+// register adds p, which must be compiled, to the option that registers a task's handler.
+func (p Params) register(task string, handler scheduler.Option) scheduler.Option {
+	return root.CommandInfo(handler, task, func(c *store.CommandInfo) {
+		for _, name := range slices.Sorted(maps.Keys(p)) {
+			c.Params = append(c.Params, store.Pair{Key: name, Value: unanchored(p[name])})
 		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(p)) {
-		value, ok := values[name]
-		switch {
-		case !ok:
-			return fmt.Errorf("parameter %q is missing", name)
-		case strings.ContainsRune(value, 0):
-			return fmt.Errorf("parameter %q contains a NUL byte", name)
-		case !p[name].MatchString(value):
-			return fmt.Errorf("parameter %q does not match %s", name, unanchored(p[name]))
-		}
-	}
-	return nil
+	})
 }

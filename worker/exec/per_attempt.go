@@ -18,16 +18,18 @@ var _ = bridge.Register(bridge.Commands[scheduler.Task[Args, Exit], Program, sch
 })
 
 func withCommandPerAttempt(task scheduler.Task[Args, Exit], program func() Program) scheduler.Option {
-	if _, err := program().compile(); err != nil {
+	declared, err := program().compile()
+	if err != nil {
 		return root.InvalidOption(invalid(task.Name(), err))
 	}
-	return scheduler.WithHandler(task, func(ctx context.Context, in Args) (Exit, error) {
+	handler := scheduler.WithHandler(task, func(ctx context.Context, in Args) (Exit, error) {
 		c, err := newCommandRunner(program())
 		if err != nil {
 			return Exit{}, fmt.Errorf("cannot start the command: %v", err) // a retry may find it
 		}
 		return c.run(ctx, in)
 	})
+	return declared.Params.register(task.Name(), handler)
 }
 
 func newCommandRunner(p Program) (*commandRunner, error) {

@@ -100,7 +100,7 @@ func WithCommand(task scheduler.Task[Args, Exit], p Program) scheduler.Option {
 	if err != nil {
 		return root.InvalidOption(invalid(task.Name(), err))
 	}
-	return scheduler.WithHandler(task, c.run)
+	return c.Params.register(task.Name(), scheduler.WithHandler(task, c.run))
 }
 
 // root gives access to internals of package scheduler.

@@ -66,5 +66,6 @@ func readUpdate(records []byte) (*store.SessionUpdate, error) {
 	}
 	u.Slots = min(u.Slots, node.MaxSlots)
 	u.Warning = worker.CutError(u.Warning)
+	u.Reload = worker.CutError(u.Reload)
 	return u, err
 }

@@ -185,11 +185,29 @@ func (r *Replica) CanStoreDefaults(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
+// StorableDefaults returns c, without its descriptions of commands if some node cannot
+// store them yet. c may be nil.
+func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *store.SetDefaults {
+	if c == nil || !slices.ContainsFunc(c.Tasks, func(d store.TaskDefaults) bool { return d.Command != nil }) {
+		return c
+	}
+	if err := r.RequireLevel(ctx, format.CommandInfo.Level(), ""); !errors.Is(err, store.ErrFormatLevel) {
+		return c // the write reports any other error
+	}
+
+	plain := *c
+	plain.Tasks = slices.Clone(c.Tasks)
+	for i := range plain.Tasks {
+		plain.Tasks[i].Command = nil
+	}
+	return &plain
+}
+
 // SetDefaults registers the task defaults of an open session.
 //
 // Errors: [store.LevelError]; [store.ErrNotFound] if the session has ended.
 func (r *Replica) SetDefaults(ctx context.Context, c *store.SetDefaults) error {
-	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindSetDefaults, Defaults: c})
+	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindSetDefaults, Defaults: r.StorableDefaults(ctx, c)})
 	if err != nil {
 		return nodeerr.CallError(err)
 	}

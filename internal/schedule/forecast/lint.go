@@ -27,6 +27,7 @@ const (
 	RuleSilenced  cron.Rule = "silenced"
 	RuleCalendar  cron.Rule = "calendar"
 	RuleForgotten cron.Rule = "undeclared"
+	RuleInput     cron.Rule = "input"
 )
 
 // A LintFinding is a likely mistake in one schedule or in their combination.

@@ -163,6 +163,7 @@ type TaskDefaults struct {
 
 	UnknownFields func(input []byte) []string // those that the handler ignores; may be nil
 	InputType     reflect.Type                // of the handler; may be nil
+	Command       *store.CommandInfo          // nil for other tasks
 }
 
 func (t *TaskDefaults) template() runspec.RunTemplate {

@@ -76,7 +76,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
-	p.History.Inputs, p.History.Exists = proposed.lintInputs, p.exists
+	p.History.Inputs, p.History.Exists = r.inputLinter(ctx, proposed, started).lint, p.exists
 	if undeclared := r.undeclared.Load(); undeclared != nil {
 		p.History.Undeclared = slices.DeleteFunc(slices.Clone(*undeclared), func(id string) bool {
 			sc := r.stored(id)

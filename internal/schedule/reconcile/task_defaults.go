@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -31,7 +32,8 @@ func (c *Config) taskDefaults(name string) *TaskDefaults {
 	}
 	if c.registered != nil && (local == nil || c.adHoc) {
 		if d := c.registered(name); d != nil {
-			t = &TaskDefaults{Spec: *runspec.TemplateOf(d).Spec, Meta: d.Meta, CheckInput: t.CheckInput, UnknownFields: t.UnknownFields, InputType: t.InputType}
+			t = new(*t)
+			t.Spec, t.Meta, t.Command = *runspec.TemplateOf(d).Spec, d.Meta, cmp.Or(t.Command, d.Command)
 		}
 	}
 	return t

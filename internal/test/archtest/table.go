@@ -158,9 +158,9 @@ var Escapement = ImportPolicy{
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
-		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
+		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge"}},
 		// A test in the ai module checks these rows.
-		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
+		{Path: "ai", May: []string{".", "console", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai", "ai/internal/overflow"}},
@@ -170,7 +170,7 @@ var Escapement = ImportPolicy{
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
-		{Path: "internal/taskinfo"},
+		{Path: "internal/taskinfo", May: []string{"store"}},
 		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
@@ -206,7 +206,7 @@ var Escapement = ImportPolicy{
 			"internal/cli/cmdline", "internal/cli/exit", "internal/cli/serve",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
-		{Path: "internal/reload", May: []string{".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
+		{Path: "internal/reload", May: []string{"store", ".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
 		{Path: "internal/settle"},
 		{Path: "internal/secret"},
 		{Path: "internal/queuespec", May: []string{"internal/suggest"}},

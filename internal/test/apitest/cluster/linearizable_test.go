@@ -41,6 +41,7 @@ func TestLongLinearizable_NoQuerySucceedsWithoutQuorum(t *testing.T) {
 			"ExplainTick":      apitest.ErrOf(s.ExplainTick(ctx(), "daily", to)),
 			"Forecast":         apitest.ErrOf(s.Forecast(ctx(), from, to)),
 			"Get":              apitest.ErrOf(s.Get(ctx(), run)),
+			"LintSchedules":    apitest.ErrOf(s.LintSchedules(ctx(), "none")),
 			"Lint":             apitest.ErrOf(s.Lint(ctx())),
 			"Logs":             listingError(s.Logs(ctx(), run, scheduler.LogFilter{})),
 			"Nodes":            apitest.ErrOf(s.Nodes(ctx())),
