@@ -48,7 +48,7 @@ type Tick struct {
 	Reason  string        `json:"reason,omitzero"`
 	Run     RunID         `json:"run,omitzero"`
 	Version int           `json:"version,omitzero"` // of the schedule
-	Decided time.Time     `json:"decided,omitzero"` // when the outcome was recorded
+	Decided time.Time     `json:"decided,omitzero"` // when the outcome was recorded; zero while the schedule is still paused or blocked
 	Late    time.Duration `json:"late,omitzero"`    // delay from Nominal to Decided, if the tick ran
 
 	// Backfilled reports that [Scheduler.Backfill] created the run. Reason then

@@ -46,7 +46,7 @@ func (r *TickReader) AddUndecided() {
 		return
 	}
 	current, _ := sc.Ledgers()
-	t := &store.Tick{Schedule: current, Version: sc.Version, From: sc.Next, To: sc.Next, Decided: r.Wall}
+	t := &store.Tick{Schedule: current, Version: sc.Version, From: sc.Next, To: sc.Next}
 
 	switch {
 	case sc.Paused:
