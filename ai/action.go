@@ -40,6 +40,9 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 			}
 			p.Evidence = append(p.Evidence, Fact{id.String(), r.Task + ", " + r.State.String()})
 		}
+		if act.Do == "retry" {
+			return pl.planRetries(ctx, p)
+		}
 		return nil
 
 	case slices.Contains(scheduleActions, act.Do):
@@ -54,4 +57,44 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 		return err
 	}
 	return fmt.Errorf("action %q: want one of %s: %w", act.Do, strings.Join(slices.Concat(runActions, scheduleActions), ", "), scheduler.ErrInvalid)
+}
+
+// planRetries records the retry plans of p's runs, as far as its author may see them.
+func (pl *proposalPlanner) planRetries(ctx context.Context, p *Proposal) error {
+	var warnings, steps []string
+	omitted := 0
+	for _, id := range p.Action.Runs {
+		var plan struct {
+			scheduler.RetryPlan
+			Risky   bool `json:"needs_confirmation"`
+			Omitted int
+		}
+		if err := pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: p.Tenant}}, fmt.Sprintf("runs/%v/retry-plan", id), &plan); err != nil {
+			return err
+		}
+		omitted += plan.Omitted
+
+		switch {
+		case plan.Refusal != "":
+			warnings = append(warnings, fmt.Sprintf("run %v: the retry would be refused: %s", id, plan.Refusal))
+		case plan.Risky:
+			warnings = append(warnings, fmt.Sprintf("run %v: the retry repeats a step that succeeded, or continues after one that ran because of the failure", id))
+		case len(plan.Steps) == 0:
+			steps = append(steps, fmt.Sprintf("run %v: start another attempt", id))
+		}
+		for _, s := range plan.Steps {
+			steps = append(steps, fmt.Sprintf("run %v: %s step %q (%s)", id, s.Action, s.Step, s.Reason))
+		}
+	}
+
+	const maxLines = 50 // a proposal must fit in a record
+	lines := slices.Concat(warnings, steps)
+	for _, line := range lines[:min(len(lines), maxLines)] {
+		p.Effect.Retry = append(p.Effect.Retry, pl.redact.excerpt(line, 400))
+	}
+	omitted += len(lines) - len(p.Effect.Retry)
+	if omitted > 0 {
+		p.Effect.Retry = append(p.Effect.Retry, fmt.Sprintf("%d more omitted; see each run's retry plan", omitted))
+	}
+	return nil
 }

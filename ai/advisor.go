@@ -76,25 +76,26 @@ func New(s *scheduler.Scheduler, c Config) (*Advisor, error) {
 func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a := &Advisor{sched: s, cfg: c, log: c.Logger, budget: newCPUBudget()}
 	redact := &redactor{custom: c.Redact}
+	reader := newConsoleReader(s)
 	a.history = &statsHistory{sched: s}
 	a.history.hours = newRollupStore(s, "advisor.hours", hourRetention, 0, a.history.computeHour)
 	a.history.days = newRollupStore(s, "advisor.days", dayRetention, dayFinalAfter, a.history.computeDay)
 	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
 	a.analyzer = &ruleBasedAnalyzer{
-		sched: s, log: c.Logger, budget: a.budget, redact: redact, history: a.history, proposals: a.proposals,
+		sched: s, log: c.Logger, budget: a.budget, redact: redact, console: reader, history: a.history, proposals: a.proposals,
 		last: make(chan analysisPassState, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
 	}
 	a.analyzer.last <- analysisPassState{}
 	a.reports = &reportBuilder{sched: s, budget: a.budget, redact: redact, history: a.history, analyzer: a.analyzer}
 
-	a.planner = &proposalPlanner{sched: s, budget: a.budget, redact: redact, proposals: a.proposals}
+	a.planner = &proposalPlanner{sched: s, console: reader, budget: a.budget, redact: redact, proposals: a.proposals}
 	applier := &proposalApplier{sched: s, redact: redact, proposals: a.proposals}
 	a.monitor = &regressionMonitor{sched: s, proposals: a.proposals, applier: applier}
 	a.reviewer = &proposalReviewer{sched: s, budget: a.budget, redact: redact, proposals: a.proposals, applier: applier, monitor: a.monitor}
 	a.suggester = &fixSuggester{cfg: c, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer}
 
 	a.tools = &toolset{
-		sched: s, cfg: c, log: c.Logger, budget: a.budget, redact: redact,
+		sched: s, cfg: c, log: c.Logger, budget: a.budget, redact: redact, console: reader,
 		history: a.history, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer,
 	}
 	a.answers = &answerCache{log: c.Logger, records: records.Open[cachedAnswer](s, "advisor.answers")}
@@ -200,14 +201,16 @@ func (a *Advisor) Analyze(ctx context.Context, s Subject) (r Report, err error) 
 // It returns [scheduler.ErrInvalid] if the range is empty, in the past or longer
 // than two weeks, and the errors of [scheduler.Scheduler.Forecast].
 func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
-	return a.analyzer.forecast(ctx, from, to)
+	return a.analyzer.forecast(ctx, from, to, false)
 }
 
 // Propose validates a change, predicts its effect and stores it for review.
 //
-// For an existing schedule, only execution options and the cron minute may change,
-// and an explicitly set number may at most be doubled or halved. A new schedule
-// starts paused. Propose simulates the change on last week's ticks, and rejects it
+// For an existing schedule, only execution options, the cron minute and the zone may change,
+// and an explicitly set number may at most be doubled or halved. A new schedule needs a
+// known task and an input that its handler accepts, and starts paused.
+//
+// Propose simulates the change on last week's ticks, and rejects it
 // if it would have skipped more ticks or terminated runs that succeeded.
 //
 // Propose returns [scheduler.ErrInvalid], [scheduler.ErrNotFound],
@@ -306,7 +309,8 @@ func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.Ra
 //
 // The ask endpoint queries the language model; "before" is the conversation so far. Each
 // [Step] of the answer is streamed as a server-sent event. Posting to ask?right=read
-// forbids the model to propose changes.
+// forbids the model to propose changes, and the header "Escapement-Deny: read_audit" to
+// read the audit log.
 //
 // Cross-origin writes and unknown parameters or fields are rejected.
 func (a *Advisor) Handler(who func(r *http.Request) (Caller, error)) http.Handler {

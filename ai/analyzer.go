@@ -67,6 +67,7 @@ type ruleBasedAnalyzer struct {
 	log       *slog.Logger
 	budget    *cpubudget.Budget
 	redact    *redactor
+	console   *consoleReader
 	history   *statsHistory
 	proposals *proposalStore
 
@@ -176,6 +177,15 @@ func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *analysisPassState) (e
 
 // maxAnalyzedSchedules bounds the schedules that one analysis pass loads.
 const maxAnalyzedSchedules = 5000
+
+// maxScannedSchedules is the most schedules that a tool or rule reads at once. Tests lower it.
+var maxScannedSchedules = 20_000
+
+// hasManySchedules is false if s is not readable, which the caller's next read reports.
+func hasManySchedules(ctx context.Context, s *scheduler.Scheduler) bool {
+	stats, _ := s.StatsFor(ctx)
+	return stats.Schedules > maxScannedSchedules
+}
 
 // loadSchedules loads all schedules into s or, if there are too many, those after the
 // previous pass's and those that were skipping ticks.

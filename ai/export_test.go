@@ -84,3 +84,10 @@ func SetPauseHook(a *Advisor, hook func()) {
 }
 
 var RunsCycles = (*Advisor).runsCycles
+
+// LimitScans makes more than n schedules count as many, until restore is called.
+func LimitScans(n int) (restore func()) {
+	previous := maxScannedSchedules
+	maxScannedSchedules = n
+	return func() { maxScannedSchedules = previous }
+}

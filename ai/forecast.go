@@ -13,7 +13,7 @@ import (
 // A Load is the forecast number of runs and their concurrency in one hour.
 type Load struct {
 	Time  time.Time `json:"time"`
-	Ticks int       `json:"ticks"` // exact number of schedule ticks
+	Ticks int       `json:"ticks"` // number of schedule ticks; exact unless Estimated
 
 	// Runs estimates ticks plus ad hoc runs, and Low and High give its 90%
 	// interval. With less than four weeks of history, only ticks are counted.
@@ -23,9 +23,13 @@ type Load struct {
 
 	Busy  float64 `json:"busy"`  // average concurrency
 	Slots int     `json:"slots"` // available concurrency
+
+	// Estimated means that Ticks repeats the last 24 hours, because there are too many
+	// schedules to evaluate. [Advisor.Forecast] never sets it.
+	Estimated bool `json:"estimated,omitzero"`
 }
 
-func (a *ruleBasedAnalyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
+func (a *ruleBasedAnalyzer) forecast(ctx context.Context, from, to time.Time, estimate bool) ([]Load, error) {
 	ctx = throttle(ctx, a.budget)
 	s := &scheduleAnalysisInput{now: time.Now()}
 	if !from.Before(to) || to.Sub(from) > 14*24*time.Hour || from.Before(s.now.Truncate(time.Hour)) {
@@ -36,11 +40,11 @@ func (a *ruleBasedAnalyzer) forecast(ctx context.Context, from, to time.Time) ([
 	if s.days, err = a.history.lastDays(ctx, s.now, int(dayRetention/(24*time.Hour))); err != nil {
 		return nil, err
 	}
-	return a.predictLoad(ctx, s, from, to)
+	return a.predictLoad(ctx, s, from, to, estimate)
 }
 
-func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysisInput, from, to time.Time) ([]Load, error) {
-	minutes, err := a.sched.Forecast(ctx, from, to)
+func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysisInput, from, to time.Time, estimate bool) ([]Load, error) {
+	minutes, err := a.countTicks(ctx, s, from, to, estimate)
 	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
 		return nil, fmt.Errorf("ai: forecast: %w", err)
 	}
@@ -51,7 +55,7 @@ func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysis
 
 	loads := make([]Load, (to.Sub(from)+time.Hour-1)/time.Hour)
 	for i := range loads {
-		loads[i] = Load{Time: from.Add(time.Duration(i) * time.Hour), Slots: slots}
+		loads[i] = Load{Time: from.Add(time.Duration(i) * time.Hour), Slots: slots, Estimated: estimate}
 	}
 	for _, m := range minutes {
 		if i := int(m.Time.Sub(from) / time.Hour); i >= 0 && i < len(loads) {
@@ -75,6 +79,25 @@ func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysis
 		l.Busy = (n*baseline[0] + e.Runs*baseline[1]) / 3600
 	}
 	return loads, nil
+}
+
+// countTicks counts the ticks in [from, to). An estimate reads no schedules: it repeats the
+// runs of scheduled tasks in the last 24 complete hours.
+func (a *ruleBasedAnalyzer) countTicks(ctx context.Context, s *scheduleAnalysisInput, from, to time.Time, estimate bool) (ticks []scheduler.Count, _ error) {
+	if !estimate {
+		return a.sched.Forecast(ctx, from, to)
+	}
+	adHoc, end := adHocRuns(s)
+	hours, err := a.sched.Count(ctx, scheduler.RunFilter{From: end.Add(-24 * time.Hour), To: end}, "hour")
+	for _, c := range hours {
+		if i := len(adHoc) - int(end.Sub(c.Time)/time.Hour); i >= 0 && i < len(adHoc) {
+			c.N = max(c.N-int(adHoc[i]), 0)
+		}
+		for at := c.Time.Add(24 * time.Hour); at.Before(to); at = at.Add(24 * time.Hour) {
+			ticks = append(ticks, scheduler.Count{Time: at, N: c.N})
+		}
+	}
+	return ticks, err
 }
 
 // adHocRuns counts the runs that were enqueued directly rather than by a schedule.

@@ -80,7 +80,7 @@ func (h *httpAPI) serveForecast(ctx context.Context, _ Caller, in forecastQuery)
 		return nil, fmt.Errorf("days: %w: %w", scheduler.ErrInvalid, err)
 	}
 	now := time.Now()
-	loads, err := h.analyzer.forecast(ctx, now, now.Add(time.Duration(days)*24*time.Hour))
+	loads, err := h.analyzer.forecast(ctx, now, now.Add(time.Duration(days)*24*time.Hour), hasManySchedules(ctx, h.analyzer.sched))
 	return resultPage[Load]{List: loads}, err
 }
 
@@ -261,8 +261,12 @@ func (h *httpAPI) serveAsk(w http.ResponseWriter, r *http.Request, who func(r *h
 	if in.Right == "read" {
 		c.Right = Read
 	}
+	ctx := r.Context()
+	if r.Header.Get("Escapement-Deny") == "read_audit" {
+		ctx = context.WithValue(ctx, denyAuditKey{}, true)
+	}
 	started := false
-	for step, err := range h.assistant.ask(r.Context(), Question{Text: in.Body.Text, Run: in.Body.Run, By: c.Name, Right: c.Right, Before: in.Body.Before}) {
+	for step, err := range h.assistant.ask(ctx, Question{Text: in.Body.Text, Run: in.Body.Run, By: c.Name, Right: c.Right, Before: in.Body.Before}) {
 		if err != nil {
 			h.reply(w, nil, err)
 			return

@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 	"github.com/escapement-go/scheduler/ai/stat"
+	"github.com/escapement-go/scheduler/console"
 )
 
 // proposalPlanner validates and dry-runs draft changes, and stores them as proposals.
@@ -22,6 +23,7 @@ type proposalPlanner struct {
 	sched     *scheduler.Scheduler
 	budget    *cpubudget.Budget
 	redact    *redactor
+	console   *consoleReader
 	proposals *proposalStore
 }
 
@@ -61,10 +63,11 @@ func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, er
 }
 
 // tunableFields are the schedule fields that a proposal may change. It may not
-// change the task, input, tenant or the days on which the schedule runs.
+// change the task, input, tenant or the days on which the schedule runs. No rule proposes
+// a zone, so [Config.Approve] never sees one.
 var tunableFields = []string{
 	"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "overlap", "catch_up", "catch_up_age", "catch_up_count",
-	"catch_up_pace", "cron",
+	"catch_up_pace", "cron", "zone",
 }
 
 // numericFields are the schedule fields whose explicit values a proposal may at
@@ -133,6 +136,9 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	}
 	for _, f := range after {
 		if f.Rule == scheduler.RuleRefused {
+			return fmt.Errorf("%s; %s: %w", f.Text, pl.taskChoices(ctx, p.Tenant), scheduler.ErrInvalid)
+		}
+		if !exists && f.Rule == scheduler.RuleInput && f.Severity == scheduler.Fault { // a change cannot affect the input
 			return fmt.Errorf("%s: %w", f.Text, scheduler.ErrInvalid)
 		}
 	}
@@ -143,6 +149,17 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 		return nil
 	}
 	return pl.replay(ctx, p, &prev, preview.Definition())
+}
+
+// taskChoices names the tasks that a tenant can see, for a refusal.
+func (pl *proposalPlanner) taskChoices(ctx context.Context, tenant string) string {
+	var list console.Tasks
+	_ = pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: tenant}}, "tasks?schedules=1", &list) // the refusal stands without them
+	var names []string
+	for _, t := range list.Tasks[:min(len(list.Tasks), 50)] {
+		names = append(names, t.Task)
+	}
+	return pl.redact.clean(fmt.Sprintf("known tasks include %q", names))
 }
 
 func checkTunable(before, set map[string]json.RawMessage) error {

@@ -63,6 +63,10 @@ type Effect struct {
 	Gone   []string      `json:"gone,omitempty"` // lint findings resolved
 	Before *stat.Outcome `json:"before,omitempty"`
 	After  *stat.Outcome `json:"after,omitempty"` // last week's ticks, simulated with the change
+
+	// Retry describes the plan of a retry when it was proposed: any refusal, and whether
+	// each step of a workflow is kept, resumed or repeated. A long plan is cut short.
+	Retry []string `json:"retry,omitempty"`
 }
 
 // An Entry is an event in a proposal's history, such as its approval.

@@ -14,7 +14,7 @@ import (
 // advisor therefore proposes a bounded increase and reverts it if failures rise.
 
 func queueSettings(ctx context.Context, sched *scheduler.Scheduler) (map[string]scheduler.Queue, error) {
-	stats, err := sched.Stats(ctx)
+	stats, err := sched.StatsFor(ctx)
 	all := make(map[string]scheduler.Queue)
 	for i := range stats.Queues {
 		all[stats.Queues[i].Name] = stats.Queues[i].Queue()

@@ -38,7 +38,12 @@ type reportBuilder struct {
 
 func (b *reportBuilder) build(ctx context.Context, s Subject) (r Report, err error) {
 	ctx = throttle(ctx, b.budget)
+	atSites, siteOnly, err := describeSiteJob(ctx, b.sched, s)
+	if atSites != "" {
+		r.addSentence("%s", b.redact.clean(atSites))
+	}
 	switch {
+	case err != nil, siteOnly:
 	case !s.Run.IsZero():
 		err = b.describeRun(ctx, s.Run, &r)
 	case s.Schedule != "":
@@ -173,7 +178,7 @@ func tickOutcomes(ctx context.Context, sched *scheduler.Scheduler, id string, fr
 }
 
 func (b *reportBuilder) describeQueue(ctx context.Context, name string, r *Report) error {
-	stats, err := b.sched.Stats(ctx)
+	stats, err := b.sched.StatsFor(ctx)
 	if err != nil {
 		return err
 	}

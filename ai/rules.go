@@ -18,12 +18,24 @@ import (
 
 // checkLint returns the schedule linter's findings, with fixes where possible.
 func (a *ruleBasedAnalyzer) checkLint(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
-	all, err := a.sched.Lint(ctx)
+	var ids []string // none selects all
+	if hasManySchedules(ctx, a.sched) {
+		if len(s.schedules) == 0 {
+			return nil, nil
+		}
+		for i := range s.schedules {
+			ids = append(ids, s.schedules[i].ID)
+		}
+	}
+	all, err := a.sched.LintSchedules(ctx, ids...)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range all {
 		l := Finding{Rule: string(f.Rule), Severity: f.Severity.String(), Schedule: f.Schedule, Text: f.Text}
+		if f.Rule == scheduler.RuleHotMinute && ids != nil {
+			l.Text = fmt.Sprintf("among the %s schedules examined, %s", formatCount(len(ids)), f.Text)
+		}
 		if f.Rule == scheduler.RuleStorm {
 			if l.draft, err = a.draftCatchUpPace(ctx, s, f.Schedule); err != nil {
 				return found, err
@@ -273,7 +285,7 @@ func (s *scheduleAnalysisInput) dailyMedians(task string) (medians []time.Durati
 
 // checkCapacity finds hours in the next week with forecast utilization above 80%.
 func (a *ruleBasedAnalyzer) checkCapacity(ctx context.Context, s *scheduleAnalysisInput) ([]Finding, error) {
-	loads, err := a.predictLoad(ctx, s, s.now.Truncate(time.Hour), s.now.Add(7*24*time.Hour))
+	loads, err := a.predictLoad(ctx, s, s.now.Truncate(time.Hour), s.now.Add(7*24*time.Hour), hasManySchedules(ctx, a.sched))
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
@@ -57,6 +58,24 @@ func TestLongAnalysis_RotatesThroughManySchedules(t *testing.T) {
 			got, err := ai.NextSchedules(t.Context(), a)
 			apitest.NoError(t, err)
 			apitest.WantEqual(t, "loaded", got, want)
+		}
+	})
+}
+
+func TestLongTools_ReadOnlySomeOfManySchedules(t *testing.T) {
+	defer ai.LimitScans(5000)()
+	withSchedules(t, 5000, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		apitest.NoError(t, s.Schedule(t.Context(), "last", scheduler.Cron("* 0 * * *"), apitest.Echo.With("")))
+		wantResult(t, a, reader, "findings", `{"rule": "star-minute"}`, "!last")
+		time.Sleep(time.Hour + time.Minute)
+		wantResult(t, a, reader, "findings", `{"rule": "star-minute"}`, "last")
+
+		wantResult(t, a, reader, "forecast", `{}`, `"estimated":true`, `"ticks":59,"time":"2000-01-02T00:00:00Z"`)
+		wantRefusal(t, a, reader, "read_api", apiPath("lint"), "too many schedules")
+		for tool, input := range map[string]string{"overview": `{}`, "list_schedules": `{}`, "read_api": apiPath("tasks")} {
+			if size := len(wantResult(t, a, reader, tool, input)); size > 10<<10 {
+				t.Errorf("%s returned %d bytes", tool, size)
+			}
 		}
 	})
 }

@@ -2,8 +2,10 @@ package ai
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"reflect"
@@ -42,6 +44,7 @@ type Tool struct {
 	Input json.RawMessage `json:"inputSchema"` // a JSON Schema
 
 	allTenants bool // exposes data of all tenants
+	aboutJob   bool // see [aboutJob]
 	call       func(ctx context.Context, ts *toolset, c Caller, input json.RawMessage) (any, error)
 }
 
@@ -55,6 +58,7 @@ type toolset struct {
 	log       *slog.Logger
 	budget    *cpubudget.Budget
 	redact    *redactor
+	console   *consoleReader
 	history   *statsHistory
 	proposals *proposalStore
 	analyzer  *ruleBasedAnalyzer
@@ -79,9 +83,18 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 		}
 		return nil, fmt.Errorf("unknown tool %.40q; available tools are %s: %w", name, strings.Join(names, ", "), scheduler.ErrNotFound)
 	}
-	out, err := all[i].call(throttle(ctx, ts.budget), ts, c, input)
-	if err != nil {
-		return nil, fmt.Errorf("format result of tool %s: %w", name, err)
+
+	ctx = throttle(ctx, ts.budget)
+	out, err := all[i].call(ctx, ts, c, input)
+	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	note, siteOnly, noteErr := ts.siteNote(ctx, c, all[i], input)
+	if siteOnly {
+		out, err = withoutCounts(out), nil
+	}
+	if err := cmp.Or(err, noteErr); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 
 	data, err := json.Marshal(out)
@@ -93,6 +106,9 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 	dec.UseNumber()
 	if err := dec.Decode(&tree); err != nil {
 		return nil, fmt.Errorf("format result of tool %s: %w", name, err)
+	}
+	if note != "" {
+		tree = addSiteNote(tree, note)
 	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

@@ -12,7 +12,7 @@ import (
 
 // proposalTools create proposals. No tool can approve a schedule change.
 var proposalTools = []Tool{
-	tool("propose_change", Propose, "Propose changing a schedule's timeout, retries, overlap, catch-up, jitter or minute. Needs human approval.",
+	tool("propose_change", Propose, "Propose changing a schedule's timeout, retries, overlap, catch-up, jitter, minute or zone. Needs human approval.",
 		(*toolset).proposeChange),
 	tool("propose_schedule", Propose, "Propose a new schedule, created paused. Needs human approval.", (*toolset).proposeSchedule),
 	tool("propose_action", Propose, "Propose a one-time action. Needs human approval unless you have the Act right.", (*toolset).proposeAction),
@@ -28,7 +28,7 @@ func (ts *toolset) proposeChangeResult(p Proposal, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := proposeChangeResult{Proposal: ts.redactProposal(p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
+	out := proposeChangeResult{Proposal: ts.redactProposal(Caller{Name: p.Author, Tenant: p.Tenant}, p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
 	if p.State != Open {
 		out.Now = "executed; see the log"
 	}

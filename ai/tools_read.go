@@ -6,26 +6,29 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 )
 
 var readTools = []Tool{
 	allTenants(tool("overview", Read, "Get health, run counts, the busiest queues and top findings. Start here.", (*toolset).overview)),
 	tool("list_schedules", Read, "List schedules with their trigger, task and next tick.", (*toolset).listSchedules),
-	tool("get_schedule", Read, "Get a schedule's definition, next ticks and change history.", (*toolset).getSchedule),
-	tool("explain_tick", Read, "Explain why a schedule did or did not run at a time, or count its tick outcomes up to the time \"to\".", (*toolset).explainTick),
-	tool("list_runs", Read, "List matching runs, newest first, with counts by state.", (*toolset).listRuns),
+	aboutJob(tool("get_schedule", Read, "Get a schedule's definition, next ticks and change history.", (*toolset).getSchedule)),
+	aboutJob(tool("explain_tick", Read, "Explain why a schedule did or did not run at a time, or count its tick outcomes up to the time \"to\".", (*toolset).explainTick)),
+	aboutJob(tool("list_runs", Read, "List matching runs, newest first, with counts by state.", (*toolset).listRuns)),
 	tool("get_run", Read, "Get a run's attempts and errors, and why it is waiting or how it finished.", (*toolset).getRun),
-	allTenants(tool("task_stats", Read, "Get daily or hourly runs, failed runs, failed attempts and durations of a task or schedule.", (*toolset).taskStats)),
-	tool("failure_groups", Read, "Group failed runs by error and list their common traits.", (*toolset).failureGroups),
+	allTenants(aboutJob(tool("task_stats", Read, "Get daily or hourly runs, failed runs, failed attempts and durations of a task or schedule.", (*toolset).taskStats))),
+	aboutJob(tool("failure_groups", Read, "Group failed runs by error and list their common traits.", (*toolset).failureGroups)),
 	allTenants(tool("forecast", Read, "Forecast hourly load.", (*toolset).forecast)),
 	tool("check_schedule", Read, "Dry-run a schedule definition: next ticks, warnings and differences.", (*toolset).checkSchedule),
 	allTenants(tool("findings", Read, "List detected problems, most severe first.", (*toolset).findings)),
 	tool("proposals", Read, "List proposals and their status.", (*toolset).listProposals),
+	tool("read_api", Read, readAPIAbout, (*toolset).readAPI),
 }
 
 // allTenants marks t as exposing every tenant's data. Callers restricted to one
@@ -50,19 +53,28 @@ func (c Caller) restrict(f scheduler.RunFilter) scheduler.RunFilter {
 	return f
 }
 
+// only returns a filter's list for one name, or for all if name is empty.
+func only(name string) []string {
+	if name == "" {
+		return nil
+	}
+	return []string{name}
+}
+
 type noArguments struct{}
 
 type schedulerOverview struct {
-	Health   scheduler.Health `json:"health"`
+	Health   scheduler.Health `json:"health"` // of this node, with the problems of all
 	Stats    scheduler.Stats  `json:"stats"`
 	Slots    int              `json:"slots"`
 	Findings []Finding        `json:"findings,omitempty"`
 	Fault    string           `json:"fault,omitzero"`      // why the findings may be incomplete
 	LastHour map[string]int   `json:"last_hour,omitempty"` // runs by state
+	Alerts   []string         `json:"alerts,omitempty"`    // the console's, other than health problems
 }
 
 func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, error) {
-	stats, err := ts.sched.Stats(ctx)
+	stats, err := ts.statsOfBusiestTenants(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -81,8 +93,37 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 	for _, c := range last {
 		states[c.State.String()] = c.N
 	}
+
+	var status console.Status
+	if err := ts.console.get(ctx, consoleAccess{}, "status", &status); err != nil {
+		return nil, err
+	}
+	health := ts.sched.Health(ctx)
+	health.Problems, health.Reasons = problemsOf(status.Nodes), nil
+	for _, p := range health.Problems {
+		health.Reasons = append(health.Reasons, p.Reason)
+	}
+	var alerts []string
+	for _, a := range status.Alerts {
+		if !slices.Contains(health.Reasons, a.Text) && len(alerts) < 10 {
+			alerts = append(alerts, a.Title+": "+a.Text)
+		}
+	}
+
 	found, warning, err := ts.analyzer.partialFindings(ctx)
-	return schedulerOverview{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
+	return schedulerOverview{health, stats, slots, found[:min(len(found), 5)], warning, states, alerts}, err
+}
+
+func (ts *toolset) statsOfBusiestTenants(ctx context.Context) (scheduler.Stats, error) {
+	var busiest struct{ Tenants []struct{ Name string } }
+	if err := ts.console.get(ctx, consoleAccess{}, "tenants?busiest=true&limit=10", &busiest); err != nil {
+		return scheduler.Stats{}, err
+	}
+	var names []string
+	for _, t := range busiest.Tenants {
+		names = append(names, t.Name)
+	}
+	return ts.sched.StatsFor(ctx, names...)
 }
 
 // A resultPage is a possibly truncated list in a tool result or HTTP response.
@@ -118,12 +159,6 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 		return p, nil
 	}
 
-	only := func(name string) []string {
-		if name == "" {
-			return nil
-		}
-		return []string{name}
-	}
 	f := scheduler.ScheduleFilter{
 		Tenants: only(cmp.Or(c.Tenant, in.Tenant)), Tasks: only(in.Task), Queues: only(in.Queue),
 		Prefix: in.Prefix, Text: in.Match, Paused: in.Paused, Failing: in.Failing, After: in.After,
@@ -145,12 +180,13 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 }
 
 type scheduleDetail struct {
-	Version    int             `json:"version"`
-	When       string          `json:"when"`
-	Definition json.RawMessage `json:"definition"`
-	Next       []time.Time     `json:"next,omitempty"`
-	LastWeek   []Fact          `json:"last_week,omitempty"`
-	Changed    []string        `json:"changed,omitempty"`
+	Version    int               `json:"version"`
+	When       string            `json:"when"`
+	Definition json.RawMessage   `json:"definition"`
+	Next       []time.Time       `json:"next,omitempty"`
+	LastWeek   []Fact            `json:"last_week,omitempty"`
+	Changed    []string          `json:"changed,omitempty"`
+	Audit      []console.Changed `json:"audit,omitempty"` // the latest entries, such as pauses
 }
 
 func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
@@ -175,7 +211,13 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 		s.Changed = append(s.Changed, fmt.Sprintf("version %d at %s by %s %s", v.Version, v.At.Format(time.DateTime), cmp.Or(v.Author, "the application"), v.Note))
 	}
 	s.Changed = s.Changed[max(0, len(s.Changed)-5):]
-	return s, nil
+
+	var audit console.Audit
+	if canReadAudit(ctx, c) {
+		err = ts.console.get(ctx, consoleAccess{Caller: c}, "audit?limit=5&target="+url.QueryEscape(in.ID), &audit)
+	}
+	s.Audit = audit.Changes
+	return s, err
 }
 
 // withoutInput removes task inputs from a schedule definition unless
@@ -186,7 +228,14 @@ func (ts *toolset) withoutInput(definition json.RawMessage) json.RawMessage {
 		return definition
 	}
 	delete(all, "input")
-	delete(all, "steps")
+	if all["steps"] != nil {
+		var steps []map[string]json.RawMessage
+		_ = json.Unmarshal(all["steps"], &steps) // any other form is dropped
+		for _, step := range steps {
+			delete(step, "input")
+		}
+		all["steps"], _ = json.Marshal(steps)
+	}
 	data, err := json.Marshal(all)
 	if err != nil {
 		return nil // unreachable: the fields came from JSON
@@ -195,10 +244,13 @@ func (ts *toolset) withoutInput(definition json.RawMessage) json.RawMessage {
 }
 
 // redactProposal returns a copy of p for use in a tool result. It omits task inputs
-// unless [Config.Payloads] is set. The stored proposal, which reviewers see, is unchanged.
-func (ts *toolset) redactProposal(p Proposal) Proposal {
+// unless [Config.Payloads] is set or c sent them. The stored proposal, which reviewers
+// see, is unchanged.
+func (ts *toolset) redactProposal(c Caller, p Proposal) Proposal {
 	if !ts.cfg.Payloads && p.Set != nil {
-		p.Set = ts.withoutInput(p.Set)
+		if p.Author != c.Name || p.Tenant != c.Tenant {
+			p.Set = ts.withoutInput(p.Set)
+		}
 		p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool { return c.Field == "input" || c.Field == "steps" })
 	}
 	return p
@@ -240,16 +292,9 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	Limit    int       `json:"limit,omitzero" about:"50 at most"`
 },
 ) (any, error) {
-	f := c.restrict(scheduler.RunFilter{Schedule: in.Schedule, From: in.From, To: in.To})
-	if in.Task != "" {
-		f.Tasks = []string{in.Task}
-	}
-	if in.Queue != "" {
-		f.Queues = []string{in.Queue}
-	}
-	if in.Worker != "" {
-		f.Workers = []string{in.Worker}
-	}
+	f := c.restrict(scheduler.RunFilter{
+		Tasks: only(in.Task), Queues: only(in.Queue), Workers: only(in.Worker), Schedule: in.Schedule, From: in.From, To: in.To,
+	})
 	for _, word := range in.States {
 		if word == "retrying" {
 			f.Retrying = true
@@ -443,7 +488,7 @@ func (ts *toolset) forecast(ctx context.Context, _ Caller, in struct {
 },
 ) (any, error) {
 	now := time.Now()
-	return ts.analyzer.forecast(ctx, now, now.Add(time.Duration(min(cmp.Or(max(in.Days, 0), 1), 14))*24*time.Hour))
+	return ts.analyzer.forecast(ctx, now, now.Add(time.Duration(min(cmp.Or(max(in.Days, 0), 1), 14))*24*time.Hour), hasManySchedules(ctx, ts.sched))
 }
 
 type scheduleCheckResult struct {
@@ -477,6 +522,9 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 		return nil, err
 	}
 	out := scheduleCheckResult{When: preview.Trigger.Describe(), Findings: subtractFindings(found, nil)}
+	if slices.ContainsFunc(found, func(f scheduler.Finding) bool { return f.Rule == scheduler.RuleRefused }) {
+		out.Findings = append(out.Findings, ts.planner.taskChoices(ctx, c.Tenant))
+	}
 	if out.Changes, err = diffDefinitions(before, ts.withoutInput(preview.Definition())); err != nil {
 		return nil, err
 	}
@@ -509,7 +557,7 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 		if err == nil && c.Tenant != "" && p.Tenant != c.Tenant {
 			return nil, fmt.Errorf("proposal %q: %w", in.ID, scheduler.ErrNotFound)
 		}
-		return ts.redactProposal(p), err
+		return ts.redactProposal(c, p), err
 	}
 
 	type proposalSummary struct {
@@ -525,7 +573,7 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 			return nil, err
 		}
 		if c.Tenant == "" || p.Tenant == c.Tenant {
-			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, ts.redactProposal(p).Changes, p.Author})
+			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, ts.redactProposal(c, p).Changes, p.Author})
 		}
 		if len(list) == 20 {
 			break

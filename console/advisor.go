@@ -58,6 +58,9 @@ func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if route.action == ReadInput && q.authorize(ChangeSchedule, Target{}) != nil {
 		q.http.URL.RawQuery = strings.TrimSuffix("right=read&"+q.http.URL.RawQuery, "&") // the model must not propose changes on this user's behalf
 	}
+	if route.action == ReadInput && q.authorize(ReadAudit, Target{}) != nil {
+		q.http.Header.Set("Escapement-Deny", string(ReadAudit)) // nor read the audit log
+	}
 	if route.action == ReadInput || q.authorize(ReadInput, Target{}) == nil {
 		p.next.ServeHTTP(w, q.http)
 		return

@@ -70,7 +70,7 @@ func TestHandler_ServesToolsByRight(t *testing.T) {
 		t.Error("unknown token was accepted")
 	}
 
-	for token, want := range map[string]int{"reads": 12, "proposes": 15} {
+	for token, want := range map[string]int{"reads": 13, "proposes": 16} {
 		session, err := connect(t, url, token)
 		if err != nil {
 			t.Fatal(err)
@@ -193,8 +193,8 @@ func TestBridge_ForwardsTools(t *testing.T) {
 		t.Fatal(err)
 	}
 	list, err := session.ListTools(t.Context(), nil)
-	if err != nil || len(list.Tools) != 12 {
-		t.Errorf("ListTools = %+v, %v, want 12 read-only tools", list, err)
+	if err != nil || len(list.Tools) != 13 {
+		t.Errorf("ListTools = %+v, %v, want 13 read-only tools", list, err)
 	}
 	res, err := session.CallTool(t.Context(), &mcp.CallToolParams{Name: "get_schedule", Arguments: map[string]any{"id": "nightly"}})
 	if err != nil || !strings.Contains(res.Content[0].(*mcp.TextContent).Text, "0 3 * * *") {

@@ -20,7 +20,7 @@ type Proposal = {
   version?: number;
   action?: { do: string; runs?: string[] };
   changes?: { field: string; from: string; to: string }[];
-  effect: { next?: string[]; new?: string[]; gone?: string[]; before?: Outcome; after?: Outcome };
+  effect: { next?: string[]; new?: string[]; gone?: string[]; retry?: string[]; before?: Outcome; after?: Outcome };
   evidence?: { name: string; value: string }[];
   why?: string;
   author: string;
@@ -94,6 +94,7 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
         after &&
         h('p', tx('Simulated on the past week: skipped ticks {a} → {b}.', { a: h('b.num', num(before.skipped)), b: h('b.num', num(after.skipped)) })),
       (p.effect.new ?? []).map(text => note('amber', 'warn', sentence(text))),
+      (p.effect.retry ?? []).map(text => h('p', text)),
       (p.effect.gone ?? []).map(text => h('s', sentence(text))), // what is struck out is found now, and not with the change
       !!p.evidence?.length &&
         h(

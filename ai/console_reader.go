@@ -1,0 +1,109 @@
+package ai
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+)
+
+// A consoleReader reads the HTTP API in process, so that tools share its answers, tenant
+// scopes and masking. It is safe for concurrent use.
+type consoleReader struct {
+	handler func() http.Handler
+}
+
+// consoleAccess holds the rights of one request.
+type consoleAccess struct {
+	Caller
+	readInput bool
+}
+
+type (
+	consoleAccessKey struct{}
+	denyAuditKey     struct{} // set for the questions of a console user without ReadAudit
+)
+
+func newConsoleReader(s *scheduler.Scheduler) *consoleReader {
+	access := func(r *http.Request) consoleAccess { return r.Context().Value(consoleAccessKey{}).(consoleAccess) }
+	config := console.Config{
+		ReadOnly: true,
+		User:     func(r *http.Request) string { return access(r).Name },
+		Scope:    func(r *http.Request) console.Scope { return console.Scope{Tenants: only(access(r).Tenant)} },
+		Authorize: func(r *http.Request, action console.Action, _ console.Target) error {
+			switch {
+			case action == console.Read:
+			case action == console.ReadInput && access(r).readInput:
+			case action == console.ReadAudit && canReadAudit(r.Context(), access(r).Caller):
+			default:
+				return fmt.Errorf("the caller lacks the permission %s", action)
+			}
+			return nil
+		},
+	}
+	return &consoleReader{sync.OnceValue(func() http.Handler { return console.New(s, config) })}
+}
+
+func canReadAudit(ctx context.Context, c Caller) bool {
+	return c.Tenant == "" && ctx.Value(denyAuditKey{}) == nil
+}
+
+// get decodes the response to a path under api/v1 into out. JSON Lines become the field
+// "lines". An error response is returned as a [console.Problem].
+func (cr *consoleReader) get(ctx context.Context, access consoleAccess, path string, out any) error {
+	r, err := http.NewRequestWithContext(context.WithValue(ctx, consoleAccessKey{}, access), http.MethodGet, "/api/v1/"+path, http.NoBody)
+	if err != nil {
+		return fmt.Errorf("%w: %w", scheduler.ErrInvalid, err)
+	}
+	response := &bufferedResponse{header: make(http.Header)}
+	cr.handler().ServeHTTP(response, r)
+
+	body := response.Bytes()
+	switch response.header.Get("Content-Type") {
+	case "application/problem+json":
+		problem := new(console.Problem)
+		return errors.Join(problem, json.Unmarshal(body, problem))
+	case "application/jsonl":
+		body = fmt.Appendf(nil, `{"lines":[%s]}`, bytes.ReplaceAll(bytes.TrimSpace(body), []byte("\n"), []byte(",")))
+	}
+	dec := json.NewDecoder(bytes.NewReader(body))
+	dec.UseNumber()
+	return errors.Join(dec.Decode(out), ctx.Err()) // canceling cuts a stream short
+}
+
+// clusterProblems returns the health problems of all nodes, without duplicates.
+func (cr *consoleReader) clusterProblems(ctx context.Context) ([]scheduler.HealthProblem, error) {
+	var status console.Status
+	err := cr.get(ctx, consoleAccess{}, "status", &status)
+	return problemsOf(status.Nodes), err
+}
+
+func problemsOf(nodes []console.Node) (problems []scheduler.HealthProblem) {
+	for _, n := range nodes {
+		if n.Health == nil {
+			continue
+		}
+		for _, p := range n.Health.Problems {
+			if !slices.ContainsFunc(problems, func(o scheduler.HealthProblem) bool { return o.Kind == p.Kind && o.Subject == p.Subject }) {
+				problems = append(problems, p)
+			}
+		}
+	}
+	return problems
+}
+
+// A bufferedResponse ignores the status, since the content type identifies errors.
+type bufferedResponse struct {
+	bytes.Buffer
+	header http.Header
+}
+
+func (r *bufferedResponse) Header() http.Header { return r.header }
+func (*bufferedResponse) WriteHeader(int)       {}

@@ -1,0 +1,116 @@
+package ai
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// describeSiteJob returns what sites report about the task or schedule of s, or "" if none
+// has it. If siteOnly is true, this cluster has neither its runs nor its schedule, so local
+// counts would mislead.
+func describeSiteJob(ctx context.Context, sched *scheduler.Scheduler, s Subject) (text string, siteOnly bool, _ error) {
+	name := cmp.Or(s.Schedule, s.Task)
+	if name == "" {
+		return "", false, nil
+	}
+	workers, err := sched.Workers(ctx)
+	reports := siteReports(workers, name)
+	if len(reports) == 0 {
+		return "", false, err
+	}
+
+	const limit = 10
+	if len(reports) > limit {
+		reports = append(reports[:limit], fmt.Sprintf("%d more sites", len(reports)-limit))
+	}
+	text = fmt.Sprintf("%s is a site's job, and runs that a site starts are stored only there. Sites: %s", name, strings.Join(reports, "; "))
+
+	for _, err := range sched.Schedules(ctx, s.Schedule) {
+		return text, false, err
+	}
+	for _, err := range sched.Runs(ctx, scheduler.RunFilter{Tasks: only(s.Task), Schedule: s.Schedule, Limit: 1}) {
+		return text, false, err
+	}
+	return text, true, nil
+}
+
+// siteReports describes each site that has a schedule or task called name, failing ones first.
+func siteReports(workers []scheduler.Worker, name string) []string {
+	var failing, others []string
+	for _, w := range workers {
+		if w.Site == nil {
+			continue
+		}
+		site := w.Node
+		if !w.Connected {
+			site += " (offline)"
+		}
+		i := slices.IndexFunc(w.Site.Schedules, func(sc scheduler.SiteSchedule) bool { return sc.ID == name })
+		if i < 0 {
+			if slices.Contains(w.Tasks, name) {
+				others = append(others, site+" has the task")
+			}
+			continue
+		}
+
+		sc := w.Site.Schedules[i]
+		report := fmt.Sprintf("%s has the schedule (ticks run: %d, failures: %d, paused: %t)", site, sc.Runs, sc.Failed, sc.Paused)
+		if sc.LastOutcome == "failed" {
+			failing = append(failing, report+", whose last run failed: "+sc.LastError)
+		} else {
+			others = append(others, report)
+		}
+	}
+	return append(failing, others...)
+}
+
+// aboutJob marks t as taking a task or schedule, so that its answers mention sites' jobs.
+func aboutJob(t Tool) Tool {
+	t.aboutJob = true
+	return t
+}
+
+// siteNote is [describeSiteJob] for the input of tool t.
+func (ts *toolset) siteNote(ctx context.Context, c Caller, t Tool, input json.RawMessage) (text string, siteOnly bool, err error) {
+	if !t.aboutJob || c.Tenant != "" {
+		return "", false, nil
+	}
+	var in struct{ Task, Schedule, ID string }
+	_ = json.Unmarshal(input, &in) // the tool has validated it
+	text, siteOnly, err = describeSiteJob(ctx, ts.sched, Subject{Task: in.Task, Schedule: cmp.Or(in.Schedule, in.ID)})
+	if text != "" {
+		text += ". For a site's runs and schedules, call read_api with site."
+	}
+	return text, siteOnly, err
+}
+
+// addSiteNote adds note to a decoded result or, to keep the shape of a list, to its first row.
+func addSiteNote(result any, note string) any {
+	switch v := result.(type) {
+	case map[string]any:
+		v["sites"] = note
+		return v
+	case []any:
+		if len(v) > 0 {
+			v[0] = addSiteNote(v[0], note)
+			return v
+		}
+		return []any{addSiteNote(nil, note)}
+	}
+	return map[string]any{"sites": note}
+}
+
+// withoutCounts returns an empty result of the same JSON kind as result.
+func withoutCounts(result any) any {
+	if reflect.ValueOf(result).Kind() == reflect.Slice {
+		return []any{}
+	}
+	return nil
+}

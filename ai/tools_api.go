@@ -1,0 +1,187 @@
+package ai
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/escapement-go/scheduler"
+)
+
+const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), tasks/{name}/command, nodes (workers, labels, health), " +
+	"sites, audit?target= (who changed or paused what), queues, tenants, runs?parent={id} (steps), runs/{id}/retry-plan, runs/{id}/log. " +
+	"An empty path lists more."
+
+// An apiRoute is a route of the HTTP API that the tool read_api serves.
+type apiRoute struct {
+	bounds     url.Values // replace the caller's parameters
+	noPayloads bool       // it needs ReadInput only for logs or commands, which tools may always read
+	scans      bool       // it may read every schedule
+}
+
+var apiRoutes = map[string]apiRoute{
+	"audit":                      {bounds: url.Values{"limit": {"500"}}},
+	"calendars":                  {},
+	"calendars/{name}":           {},
+	"causes":                     {},
+	"demand":                     {},
+	"forecast":                   {scans: true},
+	"lint":                       {scans: true},
+	"meta":                       {},
+	"nodes":                      {bounds: url.Values{"omit_tenants": {"true"}}},
+	"operations/{id}":            {},
+	"overview":                   {},
+	"pulse":                      {scans: true},
+	"queues":                     {bounds: url.Values{"omit_tenants": {"true"}}},
+	"queues/{name}":              {},
+	"runs":                       {},
+	"runs/find":                  {},
+	"runs/preview":               {},
+	"runs/tally":                 {},
+	"runs/{id}":                  {},
+	"runs/{id}/command":          {noPayloads: true},
+	"runs/{id}/explain":          {},
+	"runs/{id}/log":              {noPayloads: true},
+	"runs/{id}/retry-plan":       {},
+	"runs/{id}/streams":          {},
+	"runs/{id}/streams/{name}":   {},
+	"schedules":                  {scans: true},
+	"schedules/{id}":             {scans: true},
+	"schedules/{id}/days":        {},
+	"schedules/{id}/explain":     {},
+	"schedules/{id}/ticks":       {},
+	"schedules/{id}/versions":    {},
+	"sites":                      {},
+	"status":                     {},
+	"tasks":                      {bounds: url.Values{"schedules": {"5"}}, noPayloads: true},
+	"tasks/{name}/command":       {noPayloads: true},
+	"tenants":                    {},
+	"tenants/{name}":             {},
+	"tenants/{name}/settings":    {},
+	"workflows":                  {bounds: url.Values{"max_schedules": {"50"}}},
+	"workflows/{name}/runs/{id}": {},
+}
+
+// apiPatterns matches a path to a key of apiRoutes, as the console's own mux does.
+var apiPatterns = sync.OnceValue(func() *http.ServeMux {
+	mux := http.NewServeMux()
+	for pattern := range apiRoutes {
+		mux.Handle("/"+pattern, http.NotFoundHandler())
+	}
+	return mux
+})
+
+func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
+	Path   string `json:"path"`
+	Match  string `json:"match,omitzero" about:"keep list items with this text"`
+	Offset int    `json:"offset,omitzero"`
+	Site   string `json:"site,omitzero" about:"read from this site"`
+},
+) (any, error) {
+	if in.Path == "" {
+		return slices.Sorted(maps.Keys(apiRoutes)), nil
+	}
+	route, target, err := resolveAPIPath(in.Path, in.Site)
+	if err != nil {
+		return nil, err
+	}
+	if route.scans && in.Site == "" && hasManySchedules(ctx, ts.sched) {
+		return nil, fmt.Errorf("too many schedules for this path; use list_schedules, get_schedule, findings or forecast: %w", scheduler.ErrInvalid)
+	}
+
+	var result map[string]any
+	if err := ts.console.get(ctx, consoleAccess{c, ts.cfg.Payloads || route.noPayloads}, target, &result); err != nil {
+		return nil, err
+	}
+	for name, value := range maps.Clone(result) {
+		list, isList := value.([]any)
+		if !isList {
+			result[name] = shortenLists(value)
+			continue
+		}
+		page, next := ts.pageOf(list, in.Match, max(in.Offset, 0))
+		result[name] = page
+		if next < len(list) {
+			result["more_"+name] = fmt.Sprintf("set match, or call again with offset %d before following any cursor", next)
+		}
+	}
+	return result, nil
+}
+
+// resolveAPIPath returns the route of a caller's path and query, and the URL to request.
+func resolveAPIPath(text, site string) (route apiRoute, target string, _ error) {
+	u, err := url.ParseRequestURI("/" + strings.TrimPrefix(strings.TrimPrefix(text, "/"), "api/v1/"))
+	var query url.Values
+	if err == nil {
+		query, err = url.ParseQuery(u.RawQuery)
+	}
+	if err != nil {
+		return route, "", fmt.Errorf("%w: %w", scheduler.ErrInvalid, err)
+	}
+	_, pattern := apiPatterns().Handler(&http.Request{Method: http.MethodGet, URL: u})
+	route, ok := apiRoutes[strings.TrimPrefix(pattern, "/")]
+	if !ok || path.Clean(u.EscapedPath()) != u.EscapedPath() {
+		return route, "", fmt.Errorf("unknown path %.80q; an empty path lists the valid ones: %w", u.Path, scheduler.ErrInvalid)
+	}
+
+	// These would follow a stream, load a second copy of the state, or search unredacted text.
+	if query.Has("as") || query.Has("as_of") || query.Has("text") {
+		return route, "", fmt.Errorf("the parameters as, as_of and text are not supported; to search, set match: %w", scheduler.ErrInvalid)
+	}
+	maps.Copy(query, route.bounds)
+	if site != "" {
+		query.Set("site", site)
+	}
+	return route, u.EscapedPath()[1:] + "?" + query.Encode(), nil
+}
+
+const (
+	maxPageBytes   = 4 << 10 // per list, exceeded by at most one item
+	maxNestedItems = 30
+)
+
+// pageOf returns the matching items from list[offset:] that fit a page, and the next offset.
+func (ts *toolset) pageOf(list []any, match string, offset int) (page []any, next int) {
+	matches := func(item any) bool {
+		return strings.Contains(strings.ToLower(fmt.Sprint(item)), strings.ToLower(match))
+	}
+	page, size := []any{}, 0
+	for next = offset; next < len(list) && size < maxPageBytes; next++ {
+		item := list[next]
+
+		// Redaction is slow, but a match must not reveal what it hides.
+		if match != "" && (!matches(item) || !matches(ts.redact.cleanAll(item))) {
+			continue
+		}
+		item = shortenLists(item)
+		encoded, _ := json.Marshal(item) // it was decoded from JSON
+		page, size = append(page, item), size+len(encoded)
+	}
+	return page, next
+}
+
+// shortenLists replaces the end of each long list in decoded JSON with a count, in place.
+func shortenLists(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for name, value := range v {
+			v[name] = shortenLists(value)
+		}
+	case []any:
+		if len(v) > maxNestedItems {
+			v = append(v[:maxNestedItems], fmt.Sprintf("%d more omitted", len(v)-maxNestedItems))
+		}
+		for i := range v {
+			v[i] = shortenLists(v[i])
+		}
+		return v
+	}
+	return v
+}

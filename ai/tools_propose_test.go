@@ -1,0 +1,81 @@
+package ai_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/schedulertest"
+	"github.com/escapement-go/scheduler/worker/exec"
+)
+
+// salesCommand declares a command with a parameter. No test runs it.
+func salesCommand() scheduler.Option {
+	return exec.WithHTTP(exec.HTTP("sales"), exec.Endpoint{URL: "https://sales.invalid/{region}", Params: exec.Params{"region": regexp.MustCompile("emea|apac")}})
+}
+
+func TestProposeSchedule_ChecksTaskAndInput(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		with := func(fields string) string { return `{"id": "new", "definition": {"cron": "@yearly", ` + fields + `}}` }
+		for fields, want := range map[string]string{
+			`"task": "sale"`:  `"report" "sales"`,
+			`"task": "sales"`: "emea|apac",
+			`"task": "sales", "input": {"region": "emea"}`:             "params.region",
+			`"task": "sales", "input": {"params": {"region": "EMEA"}}`: "emea|apac",
+			`"task": "sales", "input": {"params": {"area": "emea"}}`:   `["region"]`,
+			`"steps": [{"name": "a", "task": "sales"}]`:                "emea|apac",
+		} {
+			wantRefusal(t, a, proposer, "propose_schedule", with(fields), want)
+		}
+
+		wantResult(t, a, proposer, "propose_schedule", with(`"task": "sales", "input": {"params": {"region": "emea"}}`), `"region":"emea"`)
+		id := fmt.Sprintf(`{"id": %q}`, apitest.Collect(t, a.Proposals(t.Context()))[0].ID)
+		wantResult(t, a, proposer, "proposals", id, "emea")
+		wantResult(t, a, ai.Caller{Name: "agent:other"}, "proposals", id, "!emea")
+
+		// An existing mistake does not block unrelated changes.
+		redefine(t, s, "broken", `{"cron": "@yearly", "task": "sales"}`)
+		propose(t, a, "broken", `{"timeout": "1m"}`)
+	}, salesCommand())
+}
+
+func TestProposeAction_ShowsRetryPlan(t *testing.T) {
+	step := scheduler.WithFunc(scheduler.NewJob[string]("step"), func(_ context.Context, in string) error {
+		if in == "" {
+			return scheduler.Permanent(errors.New("failed"))
+		}
+		return nil
+	})
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		redefine(t, s, "etl", `{"cron": "@yearly", "steps": [{"name": "export", "task": "step", "input": "salary"}, {"name": "load", "task": "step", "needs": ["export"]}]}`)
+		id, err := s.RunNow(t.Context(), "etl")
+		apitest.NoError(t, err)
+		s.Advance(time.Minute)
+
+		wantResult(t, a, reader, "get_schedule", `{"id": "etl"}`, `"needs":["export"]`, "!salary")
+		wantResult(t, a, reader, "read_api", apiPath("runs?parent=", id), `"export"`, `"load"`, "!salary")
+		wantResult(t, a, proposer, "propose_action", fmt.Sprintf(`{"do": "retry", "runs": [%q]}`, id), `keep step \"export\"`, `step \"load\" (failed)`)
+	}, step)
+}
+
+func TestProposeChange_ZoneWaitsForPerson(t *testing.T) {
+	config := ai.Config{Every: time.Minute, Approve: func(context.Context, ai.Proposal) bool { return true }}
+	withAdvisor(t, config, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		defer startAdvisor(t, a)()
+		actor := ai.Caller{Name: "agent:bot", Right: ai.Act}
+		wantRefusal(t, a, actor, "propose_change", `{"schedule": "poll", "set": {"zone": "Mars/Base"}}`, "Mars/Base")
+		wantResult(t, a, actor, "propose_change", `{"schedule": "poll", "set": {"zone": "Asia/Tokyo"}}`, "!may_try")
+		s.Advance(2 * time.Minute)
+
+		p := apitest.Collect(t, a.Proposals(t.Context()))[0]
+		apitest.WantEqual(t, "state", p.State, ai.Open)
+		apitest.NoError(t, apitest.ErrOf(a.Approve(t.Context(), p.ID, p.Digest, "reviewer")))
+		apitest.WantEqual(t, "zone", field(t, s, "poll", "zone"), `"Asia/Tokyo"`)
+	})
+}
