@@ -154,6 +154,11 @@ type Run struct {
 	// Failures, it is never reset. Attempts before format level 2 are not counted.
 	FailedAttempts int `json:"failed_attempts,omitzero"`
 
+	// SiteAttempt is the latest attempt at the site that holds the run, once one has failed.
+	// Error is then the start of the last error. For a workflow, both describe the step that
+	// it waits for. They come from the site's latest [SiteStatus], and filters ignore them.
+	SiteAttempt int `json:"site_attempt,omitzero"`
+
 	// Progress and Note are the running handler's last [Execution.Progress] report.
 	Progress float64 `json:"progress,omitzero"`
 	Note     string  `json:"note,omitzero"`
@@ -241,7 +246,7 @@ type Run struct {
 // numbers, names and addresses in the error, and is empty unless the run failed or
 // is retrying. See [RunFilter] and [Scheduler.Count].
 func (r *Run) Cause() string {
-	if r.Canceled || r.State.Final() && r.State != Failed {
+	if r.Canceled || r.SiteAttempt > 0 || r.State.Final() && r.State != Failed {
 		return ""
 	}
 	return store.CauseOf(r.Task, r.Error).String()

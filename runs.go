@@ -315,6 +315,7 @@ func getRun(ctx context.Context, s *Scheduler, id RunID) (Run, *store.Run, error
 	if run.State == Running {
 		handler, _ := componentsOf(s).node.Runs.Progress(ctx, r)
 		run.mergeProgress(handler)
+		run.mergeSiteAttempt(componentsOf(s).node.Sites.AttemptLookup(ctx)(r))
 	}
 	return run, r, nil
 }
@@ -435,6 +436,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 
 		wall, elapsed := componentsOf(s).node.Replica.Now()
 		handler, worker := componentsOf(s).node.Runs.ProgressLookup(ctx), s.workerNameLookup()
+		siteAttempt := componentsOf(s).node.Sites.AttemptLookup(ctx)
 		count := 0
 		for r, err := range componentsOf(s).node.Runs.List(ctx, f.query(wall, elapsed)) {
 			if err != nil {
@@ -447,6 +449,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 			if run.State == Running {
 				h, _ := handler(r)
 				run.mergeProgress(h)
+				run.mergeSiteAttempt(siteAttempt(r))
 			}
 			count++
 			if !yield(run, nil) || count == f.Limit {

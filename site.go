@@ -19,6 +19,7 @@ type SiteStatus struct {
 	File        string          `json:"file,omitzero"`         // the hub's schedule file that it last applied
 	FileVersion string          `json:"file_version,omitzero"` // the first 16 hex digits of that file's SHA-256
 	Problems    []HealthProblem `json:"problems,omitempty"`    // the errors and warnings of its leader
+	Alerts      []string        `json:"alerts,omitempty"`      // its other open alerts, such as missed ticks, in English
 
 	// Schedules lists those that are declared in files or code, and any other that has
 	// failed. They are sorted by latest failure, then by ID.
@@ -34,6 +35,8 @@ type SiteSchedule struct {
 	Runs        uint64    `json:"runs"`                  // runs created by ticks
 	Failed      uint64    `json:"failed"`                // permanent failures, including those of manual runs
 	LastOutcome string    `json:"last_outcome,omitzero"` // "succeeded" or "failed"; other outcomes are ignored
+	Retrying    bool      `json:"retrying,omitzero"`     // its oldest unfinished run has had a failed attempt
+	LastSuccess time.Time `json:"last_success,omitzero"` // the scheduled time of the latest successful run
 	LastFailure time.Time `json:"last_failure,omitzero"` // on the site's clock
 	LastError   string    `json:"last_error,omitzero"`   // the start of that failure's error
 }
@@ -45,13 +48,25 @@ func publicSiteStatus(r sitestatus.Report) *SiteStatus {
 	for _, p := range r.Status.Problems {
 		out.Problems = append(out.Problems, HealthProblem{Kind: p.Kind, Subject: p.Subject, Severity: string(p.Severity), Reason: p.Reason})
 	}
+	for _, a := range r.Status.Alerts {
+		listed := slices.ContainsFunc(out.Problems, func(p HealthProblem) bool { return p.Kind == a.Problem.Kind && p.Subject == a.Problem.Subject })
+		if !a.Cleared && !listed {
+			out.Alerts = append(out.Alerts, a.Problem.Reason)
+		}
+	}
 	for _, sc := range r.Status.Schedules {
 		out.Schedules = append(out.Schedules, SiteSchedule{
-			ID: sc.ID, Paused: sc.Paused, Runs: sc.Runs, Failed: sc.Failed,
+			ID: sc.ID, Paused: sc.Paused, Runs: sc.Runs, Failed: sc.Failed, Retrying: sc.Retrying, LastSuccess: timeFromNanos(sc.LastSuccess),
 			LastOutcome: sc.LastOutcome, LastFailure: timeFromNanos(sc.LastFailure), LastError: sc.LastError,
 		})
 	}
 	return out
+}
+
+func (r *Run) mergeSiteAttempt(a sitestatus.Attempt) {
+	if a.Number > 0 {
+		r.SiteAttempt, r.Error = a.Number, a.Error
+	}
 }
 
 // RemoveSite permanently detaches a site from this hub, and frees its name for a site

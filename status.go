@@ -158,6 +158,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 
 	e = Explanation{Run: withOptions(s.view(why.Run), why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.SignalWait)}
 	e.Run.mergeProgress(why.Handler)
+	e.Run.mergeSiteAttempt(why.SiteAttempt)
 
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for _, g := range why.Gates {

@@ -11,11 +11,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+	"github.com/escapement-go/scheduler/store"
 )
 
 type alertRuleInput struct {
 	now           time.Time
 	health        []node.MemberHealth
+	node          string // the ID of this node; set with sites
+	sites         []sitestatus.Group
 	causes        []Cause        // failures in the last 15 minutes
 	baseline      map[string]int // failures by cause in the last 24 hours
 	verdicts      failing.Verdicts
@@ -32,7 +36,7 @@ type alertRuleInput struct {
 }
 
 // workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
-var workloadRules = []func(*alertRuleInput) []Need{causeAlerts, lostRunAlerts, tickAlerts, jobAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
+var workloadRules = []func(*alertRuleInput) []Need{causeAlerts, lostRunAlerts, tickAlerts, jobAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts, siteAlerts}
 
 // alertLevels is ordered by decreasing severity. "person" marks alerts that await
 // a human decision.
@@ -70,7 +74,8 @@ func (n *Need) covers(other *Need) bool {
 	sameTask := n.Values.Task != "" && n.Values.Task == other.Values.Task
 	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
 	byJob, byCause := n.Kind == "job", n.Kind == "cause"
-	if !sameTask && !sameSchedule {
+	atSite := n.Values.Site != "" || other.Values.Site != "" // its names are not the hub's
+	if atSite || !sameTask && !sameSchedule {
 		return false
 	}
 
@@ -196,11 +201,16 @@ func ticksTitle(n *Need) string {
 
 func workerAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, r := range in.unschedulable {
-		alerts = append(alerts, Need{
+		n := Need{
 			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
 			Text:   unschedulableText(in, r.Task),
 			Values: NeedAbout{Task: r.Task, Queue: r.Queue, Run: r.ID},
-		})
+		}
+		if requires, _ := r.Options["requires"].(map[string]any); requires[store.SiteLabel] != nil {
+			n.Values.Gate = "site"
+			n.Text = "Its runs wait for a site. None that is connected has the task, labels and resources that they require."
+		}
+		alerts = append(alerts, n)
 	}
 	return alerts
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 )
 
 // healthAlerts raises an alert for each of the nodes' errors and warnings.
@@ -18,7 +19,7 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 			if p.Blames() || p.Urgent() || resource == health.Site { // a follower's copy may have older counts
 				identity = p.Key()
 			}
-			if p.Severity == health.Info || shared[identity] {
+			if p.Severity == health.Info || shared[identity] || sitestatus.Grouped(p) {
 				continue
 			}
 			shared[identity] = resource != health.Self

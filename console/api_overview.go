@@ -57,12 +57,17 @@ type NeedAbout struct {
 	Limit    int             `json:"limit,omitempty"` // the queue's concurrency limit
 	Wait     string          `json:"wait,omitempty"`  // longest queue wait; for ticks, the age of the run that blocks them
 	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
-	Gate     string          `json:"gate,omitempty"`  // for queue, the start condition that blocks most runs, such as queue_rate
+	Gate     string          `json:"gate,omitempty"`  // for queue, the start condition that blocks most runs, such as queue_rate; for no_worker, site if the run requires one
 
 	Schedules int `json:"schedules,omitempty"` // for ticks, the number of the task's schedules if over 100 share this alert
 
 	Problem string `json:"problem,omitempty"` // for health, the kind of problem, such as backup_failed
 	Subject string `json:"subject,omitempty"` // for health, the subject of the problem
+
+	// At a hub, Sites lists the sites that have the alert, up to about 1,000, and Count is
+	// their number. The other fields describe it at Site, where it opened last.
+	Site  string   `json:"site,omitempty"`
+	Sites []string `json:"sites,omitempty"`
 }
 
 // Figures holds run metrics for the last 15 minutes.

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
-var _ = bridge.Register(bridge.Console[notify.MailChannel, scheduler.Option]{WithMail: withMail})
+var _ = bridge.Register(bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]{WithMail: withMail, NewAlertSource: newHubAlertSource})
 
 // withMail is like [WithWebhook], but sends the alerts as plain text.
 func withMail(c notify.MailChannel) scheduler.Option {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -40,7 +41,11 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 	s := &alertRuleInput{now: h.now()}
 	if q.scope.unrestricted() { // problems may name out-of-scope tasks and schedules
 		ctx, cancel := context.WithTimeout(q.ctx(), overviewPeerTimeout)
-		s.health = internals.Node(h.sched).MemberHealth(ctx)
+		n := internals.Node(h.sched)
+		var requests sync.WaitGroup
+		requests.Go(func() { s.node, s.sites = n.Replica.ID(), n.Sites.Alerts(ctx) })
+		s.health = n.MemberHealth(ctx)
+		requests.Wait()
 		cancel()
 	}
 

@@ -63,7 +63,7 @@ type Notification struct {
 	RunURL string `json:"run_url,omitempty"` // the page of the alert's run, if ConsoleURL is set
 
 	// These are set only by "escapement serve", when an alert about the run of a command
-	// fires. Secrets are masked.
+	// fires. Secrets are masked. A site's alert has only Output at its hub.
 	Command     string `json:"command,omitempty"`
 	Description string `json:"description,omitempty"`
 	Output      string `json:"output,omitempty"` // the last 40 lines, up to 4 KiB

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -14,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 )
 
 // An alertEvaluator evaluates the console's alert rules outside of a request.
@@ -79,10 +81,14 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		return active, err
 	}
 
+	sites := internals.Node(e.sched).Sites.Summary()
+	groups := sites.Groups()
+	in.node, in.sites = internals.Node(e.sched).Replica.ID(), sitestatus.Limit(groups)
+
 	// A redundant alert is not sent, but stays open if it was sent earlier.
 	alerts := allAlerts(in)
 	present := make(map[string]bool)
-	for _, a := range alerts {
+	for _, a := range slices.Concat(alerts, siteAlerts(&alertRuleInput{sites: groups})) {
 		present[a.key()] = true
 	}
 	active.Problems = make(map[string]Need)
@@ -95,12 +101,20 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	reportsJobs := internals.Node(e.sched).Commands() != nil
 	if reportsJobs {
 		active.Immediate = func(a Need) bool { return a.reportsFailedJob() && a.Values.Retrying == 0 }
-		active.Repeat = repeatsJobAlert
 	}
-	sites := internals.Node(e.sched).Sites.Summary()
+	active.Repeat = func(sent, current Need, ago time.Duration) bool {
+		if current.Values.Site != "" {
+			return repeatsSiteAlert(sent, current, ago)
+		}
+		return reportsJobs && repeatsJobAlert(sent, current, ago)
+	}
 	attention := internals.Node(e.sched).Replica.Attention()
 	active.KeepOpen = func(key string, a Need) bool {
-		if sites.Undetermined(a.problem()) {
+		if site, _, _ := strings.Cut(a.Values.Subject, "/"); a.Values.Site == "" && sitestatus.Grouped(a.problem()) && !present[key] {
+			a.Values.Site = site // 0.6.0 stored an incident per site
+			key = a.key()
+		}
+		if sites.Undetermined(a.problem(), a.Values.Sites) {
 			return true
 		}
 		grouped := in.groups[a.Values.Task].count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)
@@ -168,6 +182,9 @@ func (n *Need) key() string {
 		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": cmp.Or(n.Values.Schedule, "\x00"+n.Values.Task),
 		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
 	}[n.sentKind()]
+	if n.Values.Site != "" {
+		subject = sitestatus.GroupKey(n.Values.Site, n.problem())
+	}
 	return fmt.Sprintf("%s.%.12x", n.sentKind(), sha256.Sum256([]byte(subject)))
 }
 

@@ -120,6 +120,16 @@ const (
 // time of sending, so that the replicated incident holds no output. A run that cannot be
 // read, or is not a command, adds nothing: the alert must still be sent.
 func (n *Notification) addRunDetails(ctx context.Context, s *scheduler.Scheduler) {
+	if n.Alert.Values.Site != "" {
+		n.Output = siteOutput(s, &n.Alert)
+		return
+	}
+	if n.Alert.Values.Run.IsZero() || internals.Node(s).Commands() == nil {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, runDetailsTimeout)
+	defer cancel()
 	r, err := s.Get(ctx, n.Alert.Values.Run)
 	if err != nil {
 		return

@@ -47,7 +47,7 @@ type mailbox struct {
 
 func (b *mailbox) option() scheduler.Option {
 	recipients := func(task string) []string { return []string{task + "-owner@example.com"} }
-	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option]]().WithMail
+	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]]().WithMail
 	return withMail(notify.MailChannel{Recipients: recipients, ConsoleURL: "https://console.invalid/ops", NewSender: func(*slog.Logger) notify.SendFunc {
 		return func(_ context.Context, m notify.Message) error {
 			if b.down.Load() {

@@ -197,7 +197,7 @@ func (n *alertNotifier) send(ctx context.Context, send notificationSender, incid
 		msg.Alert.removeRunErrors()
 	}
 	run := msg.Alert.Values.Run
-	if !run.IsZero() && n.consoleURL != "" {
+	if !run.IsZero() && n.consoleURL != "" && msg.Alert.Values.Site == "" {
 		msg.RunURL, _ = url.JoinPath(n.consoleURL, "runs", run.String()) // empty if the URL is invalid
 	}
 	if !incident.Resolved.IsZero() {
@@ -205,10 +205,8 @@ func (n *alertNotifier) send(ctx context.Context, send notificationSender, incid
 		return send(ctx, incident.To, msg.ID+"-resolved", msg)
 	}
 
-	if !n.omitOutput && !run.IsZero() && internals.Node(n.sched).Commands() != nil {
-		readCtx, cancel := context.WithTimeout(ctx, runDetailsTimeout)
-		msg.addRunDetails(readCtx, n.sched)
-		cancel()
+	if !n.omitOutput {
+		msg.addRunDetails(ctx, n.sched)
 	}
 	key := msg.firstKey()
 	if incident.Repeats > 0 {

@@ -31,7 +31,8 @@ func (n *Notification) body() string {
 		return label + strings.ReplaceAll(text, "\n", "\n    ")
 	}
 	lines := []string{
-		n.Alert.Text, n.Alert.Proof, labeled("Command: ", n.Command), labeled("Description: ", n.Description), cmp.Or(n.RunURL, n.ConsoleURL),
+		labeled("Sites: ", n.Alert.siteList()), n.Alert.Text, n.Alert.Proof,
+		labeled("Command: ", n.Command), labeled("Description: ", n.Description), cmp.Or(n.RunURL, n.ConsoleURL),
 		labeled("\nEnd of the output:\n    ", n.Output),
 	}
 	return printable(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n"))

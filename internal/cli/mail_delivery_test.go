@@ -58,7 +58,7 @@ func (f *mailFixture) options(more ...scheduler.Option) []scheduler.Option {
 		return nil
 	}
 	channel := notify.MailChannel{Recipients: f.config.Recipients, NewSender: f.config.NewSender}
-	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option]]().WithMail
+	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]]().WithMail
 	return append(more, withMail(channel), scheduler.WithBackground(report))
 }
 

@@ -95,6 +95,7 @@ var (
 	SiteSilent          = define("site_silent", Warning, Site, message.SiteSilent)
 	SiteRefused         = define("site_refused", Warning, Site, message.SiteRefused)
 	SiteProblem         = define("site_problem", Warning, Site, message.SiteProblem)
+	SiteClockOffset     = define("site_problem/clock", Warning, Site, message.SiteClockOffset)
 	SiteScheduleFailed  = define("site_schedule_failed", Warning, Site, message.SiteScheduleFailed)
 	SiteScheduleFailing = define("site_schedule_failed/ongoing", Warning, Site, message.SiteProblem)
 

@@ -5,6 +5,7 @@ const (
 	SiteSilent         = "site %q has been silent since at least %s"
 	SiteRefused        = "site %q was rejected: %s"
 	SiteProblem        = "site %q reports: %s"
+	SiteClockOffset    = "the clock of site %q differs from the hub's by %v"
 	SiteScheduleFailed = "schedule %q of site %q failed at %s: %s"
 	MoreSilentSites    = "additional silent sites: %d"
 	MoreRefusedSites   = "additional rejected sites: %d"

@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -20,6 +21,8 @@ type RunStateExplanation struct {
 	Run     *store.Run
 	Handler worker.Running // progress, if it is running and its node responded
 	Reason  string
+
+	SiteAttempt sitestatus.Attempt // set if a site is retrying it
 
 	// Gates are the conditions for a pending run to start, in order. The first
 	// that is not met (not Open) blocks it.
@@ -69,7 +72,8 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	case waitsForSteps(run):
 		r.explainWait(e)
 	case run.AtSite():
-		e.Reason = r.siteReason(ctx, run)
+		e.SiteAttempt = r.sites.AttemptLookup(ctx)(run)
+		e.Reason = r.siteReason(ctx, run) + siteAttemptNote(e.SiteAttempt)
 	case phase == store.Running:
 		e.Handler, _ = r.Progress(ctx, run)
 		gate, waits := r.yieldReason(id)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,6 +24,13 @@ func (r *RunService) siteReason(ctx context.Context, run *store.Run) string {
 		reason += "; " + message.RunCancelAwaitsSite
 	}
 	return reason
+}
+
+func siteAttemptNote(a sitestatus.Attempt) string {
+	if a.Number == 0 {
+		return ""
+	}
+	return "; " + fmt.Sprintf(message.RunRetriedAtSite, a.Number, a.Error)
 }
 
 // maxNamedSites limits the sites that an explanation lists.

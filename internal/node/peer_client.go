@@ -140,16 +140,16 @@ type WorkerInfo struct {
 
 // Workers returns all workers, sorted by name.
 func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
-	attached := p.dispatch.Attached()
+	leader := peerResponse{Workers: p.dispatch.Attached(), SiteRuns: p.dispatch.OfflineSiteRuns()}
 	if !p.replica.Raft().Leading() {
-		attached = p.tryRequest(ctx, "", peerRequest{Workers: true}).Workers
+		leader = p.tryRequest(ctx, "", peerRequest{Workers: true})
 	}
 
 	var all []WorkerInfo
 	for ses := range cluster.Walk(p.replica.Raft(), (*store.State).Sessions) {
 		if !ses.Ended && (len(ses.Tasks) > 0 || ses.Site != nil) {
-			at, ok := attached[ses.ID]
-			all = append(all, WorkerInfo{ses, ok, at.Runs, at.Health, at.HealthCause})
+			at, ok := leader.Workers[ses.ID]
+			all = append(all, WorkerInfo{ses, ok, cmp.Or(at.Runs, leader.SiteRuns[ses.ID]), at.Health, at.HealthCause})
 		}
 	}
 	slices.SortFunc(all, func(a, b WorkerInfo) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID, b.ID)) })

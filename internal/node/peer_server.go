@@ -47,6 +47,7 @@ type peerRequest struct {
 
 	SiteUpdate  *SiteUpdate `json:"site_update,omitempty"`
 	SiteReports []uint64    `json:"site_reports,omitempty"` // of these sessions
+	SiteAlerts  bool        `json:"site_alerts,omitempty"`
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -83,6 +84,8 @@ type peerResponse struct {
 
 	SitePoll     time.Duration       `json:"site_poll,omitempty"`
 	SiteReports  []sitestatus.Report `json:"site_reports,omitempty"`
+	SiteAlerts   []sitestatus.Group  `json:"site_alerts,omitempty"`
+	SiteRuns     map[uint64]int      `json:"site_runs,omitempty"`     // with Workers
 	SiteProblems []health.Problem    `json:"site_problems,omitempty"` // with Trouble
 
 	LossProblems []health.Problem `json:"loss_problems,omitempty"` // with Trouble
@@ -141,6 +144,7 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Workers {
 		res.Workers = p.dispatch.Attached()
+		res.SiteRuns = p.dispatch.OfflineSiteRuns()
 	}
 	if req.Connected != 0 {
 		res.Connected = p.sessions.Connected(req.Connected)
@@ -176,6 +180,9 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.SiteUpdate != nil {
 		res.SitePoll = p.sites.apply(req.SiteUpdate)
+	}
+	if req.SiteAlerts {
+		res.SiteAlerts = p.sites.localAlerts()
 	}
 	if req.SiteReports != nil {
 		res.SiteReports = p.sites.localReports(req.SiteReports)

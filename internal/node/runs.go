@@ -23,6 +23,7 @@ type RunService struct {
 	replica    *replica.Replica
 	peers      *PeerClient
 	waiters    *runWaiters
+	sites      *SiteMonitor
 	trouble    *troubleMonitor
 	deadlocks  *deadlockDetector
 	retryAfter retryAfterEstimator

@@ -73,20 +73,58 @@ func (m *SiteMonitor) Reports(ctx context.Context, workers []WorkerInfo) map[uin
 		}
 	}
 
-	const pageSize = 32 // at most 2 MiB
+	const pageSize = 12 // at most 2 MiB
 	ctx, cancel := context.WithTimeout(ctx, 2*peerTimeout)
 	defer cancel()
 	reports := make(map[uint64]sitestatus.Report)
 	for page := range slices.Chunk(sessions, pageSize) {
-		found := m.localReports(page)
-		if !m.replica.Raft().Leading() {
-			found = m.peers.tryRequest(ctx, "", peerRequest{SiteReports: page}).SiteReports
-		}
-		for _, r := range found {
+		for _, r := range m.leaderReports(ctx, page) {
 			reports[r.Session] = r
 		}
 	}
 	return reports
+}
+
+// AttemptLookup returns a function that finds what a site last reported of a run's retries,
+// or else the zero value. It requests each site's report only once.
+func (m *SiteMonitor) AttemptLookup(ctx context.Context) func(*store.Run) sitestatus.Attempt {
+	cache := make(map[uint64][]sitestatus.Report) // by session
+	return func(run *store.Run) sitestatus.Attempt {
+		if !run.AtSite() || m.replica.Historical() {
+			return sitestatus.Attempt{}
+		}
+		if _, ok := cache[run.Session]; !ok {
+			cache[run.Session] = m.leaderReports(ctx, []uint64{run.Session})
+		}
+		for _, report := range cache[run.Session] {
+			for _, a := range report.Status.Attempts {
+				if a.Run == run.ID && a.Fence == run.Fence {
+					return a
+				}
+			}
+		}
+		return sitestatus.Attempt{}
+	}
+}
+
+// Alerts returns the sites' alerts that have not cleared, or nil if the leader does not respond.
+func (m *SiteMonitor) Alerts(ctx context.Context) []sitestatus.Group {
+	if m.replica.Historical() || m.replica.Raft().Leading() {
+		return m.localAlerts()
+	}
+	return m.peers.tryRequest(ctx, "", peerRequest{SiteAlerts: true}).SiteAlerts
+}
+
+func (m *SiteMonitor) localAlerts() []sitestatus.Group {
+	summary := m.Summary()
+	return sitestatus.Limit(slices.DeleteFunc(summary.Groups(), func(g sitestatus.Group) bool { return g.Alert.Cleared }))
+}
+
+func (m *SiteMonitor) leaderReports(ctx context.Context, sessions []uint64) []sitestatus.Report {
+	if m.replica.Raft().Leading() {
+		return m.localReports(sessions)
+	}
+	return m.peers.tryRequest(ctx, "", peerRequest{SiteReports: sessions}).SiteReports
 }
 
 func (m *SiteMonitor) localReports(sessions []uint64) []sitestatus.Report {

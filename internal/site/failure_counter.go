@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -17,10 +18,6 @@ const (
 
 	// maxCountedSchedules keeps a failureRecord within [store.MaxRecord].
 	maxCountedSchedules = 500
-
-	// alertPeriod is the duration of a failure's alert. Only connected time counts, so that
-	// no outage of either side can suppress the notification.
-	alertPeriod = 15 * time.Minute
 
 	// scanOverlap allows for a worker that reports a failure late, with its original time.
 	scanOverlap = time.Hour
@@ -123,7 +120,7 @@ func (c *failureCounter) ageAlerts(d time.Duration) {
 	for number, count := range c.record.Schedules {
 		if count.Alert {
 			c.delivered[number] += d
-			count.Alert = c.delivered[number] < alertPeriod
+			count.Alert = c.delivered[number] < sitestatus.AlertPeriod
 			c.record.Schedules[number] = count
 		}
 	}

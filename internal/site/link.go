@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
@@ -13,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -40,12 +42,15 @@ type Link struct {
 	Labels    []store.Pair
 	Capacity  int // runs held at once
 
+	NewAlertSource func() sitestatus.AlertSource // nil if the program has no alert rules
+
 	refused bool // by the last response to Open
 
 	// These are replaced in each term.
 	health   *linkHealth
 	files    *fileApplier
 	failures *failureCounter
+	alerts   *alertMonitor
 }
 
 const (
@@ -72,7 +77,17 @@ func (l *Link) lead(ctx context.Context) {
 	l.failures = &failureCounter{node: l.Node}
 	l.health = &linkHealth{problems: make(map[*health.Definition]health.Problem)}
 	l.Node.Sites.SetLinkCheck(l.health.list)
+	l.alerts = new(alertMonitor)
 
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	if l.NewAlertSource != nil {
+		tasks.Go(func() { l.alerts.run(ctx, l.NewAlertSource()) })
+	}
+	l.stayConnected(ctx)
+}
+
+func (l *Link) stayConnected(ctx context.Context) {
 	log := l.Node.Logger().With(keySite, l.Node.Site())
 	backoff, downSince := minBackoff, time.Now()
 	var logged *Refusal // the cause of the outage, once it is logged; "" for any other error

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -50,20 +51,64 @@ func describeProblem(n *node.Node, p health.Problem) health.Problem {
 
 func describeSchedule(n *node.Node, sc *store.Schedule, failures failureCount) sitestatus.Schedule {
 	s := sitestatus.Schedule{ID: sc.ID, Paused: sc.Paused, Runs: sc.Fired, Failed: failures.N, LastFailure: failures.Last, Alert: failures.Alert}
-	switch {
-	case sc.Failing > 0:
-		s.LastOutcome = store.Failed.String()
-	case len(sc.Decided) > 0 && sc.Done > sc.Decided[0].From: // initially, Done precedes every tick
+	if len(sc.Decided) > 0 && sc.Done > sc.Decided[0].From { // initially, Done precedes every tick
 		s.LastOutcome = store.Succeeded.String()
+		s.LastSuccess = sc.Done
+		if meta := n.Replica.Meta(); sc.Trigger.TickClock() == store.Elapsed {
+			s.LastSuccess = time.Unix(0, sc.Done+meta.Wall-meta.Elapsed).Round(time.Second).UnixNano()
+		}
 	}
+	if sc.Failing > 0 {
+		s.LastOutcome = store.Failed.String()
+	}
+	s.Retrying = len(sc.Live) > 0 && retriedRun(n, sc.Live[0]) != nil
 	if failures.N == 0 {
 		return s
 	}
 
 	s.LastError = "the run was retried or deleted"
 	if run, err := n.Runs.FindLatest(failures.Run); err == nil && run.State == store.Failed && run.More != nil {
-		line := message.Display(nodeerr.FirstLine(run.More.Error))
-		s.LastError = fmt.Sprintf("%.300s", n.Commands().MaskOutput(run.Spec.Task, line))
+		s.LastError = describeError(n, run)
 	}
 	return s
+}
+
+// describeAttempts lists the copies that are being retried, oldest first.
+func (c *connection) describeAttempts() (attempts []sitestatus.Attempt) {
+	for key := range c.watched.Range {
+		lease, _ := key.(store.HubLease)
+		if run := retriedRun(c.Node, lease.Copy); run != nil {
+			attempts = append(attempts, sitestatus.Attempt{Run: lease.Run, Fence: lease.Fence, Number: int(run.Attempt), Error: describeError(c.Node, run)})
+		}
+	}
+	slices.SortFunc(attempts, func(a, b sitestatus.Attempt) int { return a.Run.Compare(b.Run) })
+	return attempts
+}
+
+// retriedRun returns an unfinished run, or the step that it waits for, if that has had a
+// failed attempt. Otherwise it returns nil.
+func retriedRun(n *node.Node, id store.RunID) (found *store.Run) {
+	n.Replica.View(func(st *store.State) {
+		run := st.LiveRun(id)
+		if run == nil {
+			run = st.LiveSuccessor(id)
+		}
+		if run != nil {
+			found = cmp.Or(st.BlockingStep(run.ID), run)
+		}
+	})
+	if found == nil || found.Failures == 0 && found.Crashes == 0 {
+		return nil
+	}
+	found, err := n.Runs.Load(found)
+	if err != nil || found.More == nil {
+		return nil
+	}
+	return found
+}
+
+// describeError returns the start of run's error, without the secrets of its command.
+func describeError(n *node.Node, run *store.Run) string {
+	line := message.Display(nodeerr.FirstLine(run.More.Error))
+	return fmt.Sprintf("%.300s", n.Commands().MaskOutput(run.Spec.Task, line))
 }

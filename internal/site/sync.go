@@ -43,13 +43,12 @@ func (c *connection) sync(ctx context.Context) error {
 
 	var status, acknowledged []byte
 	var nextStatus, nextPoll time.Time
-	var countErr, syncErr error
+	var statusErr, syncErr error
 	for {
 		began := time.Now()
 		if !began.Before(nextStatus) {
-			countErr = c.failures.update(ctx)
 			first := status == nil // the first scan covers the whole outage
-			status = collectStatus(c.Node, c.failures.record.Schedules).Encode()
+			status, statusErr = c.encodeStatus(ctx)
 			if !first {
 				nextStatus = began.Add(statusCostFactor * time.Since(began))
 			}
@@ -59,15 +58,25 @@ func (c *connection) sync(ctx context.Context) error {
 			acknowledged, interval, syncErr = c.exchange(ctx, status, acknowledged)
 			nextPoll = began.Add(interval)
 		}
-		c.health.set(ctx, health.HubSyncFailed, "", errors.Join(countErr, syncErr))
+		c.health.set(ctx, health.HubSyncFailed, "", errors.Join(statusErr, syncErr))
 
 		if !clock.Sleep(ctx, statusInterval) {
 			return nil
 		}
 		if acknowledged != nil {
 			c.failures.ageAlerts(statusInterval)
+			c.alerts.connected.Add(int64(statusInterval))
 		}
 	}
+}
+
+// encodeStatus returns the site's status. After an error, parts of it are outdated.
+func (c *connection) encodeStatus(ctx context.Context) ([]byte, error) {
+	countErr := c.failures.update(ctx)
+	s := collectStatus(c.Node, c.failures.record.Schedules)
+	s.Attempts = c.describeAttempts()
+	alertErr := c.alerts.addTo(&s)
+	return s.Encode(), errors.Join(countErr, alertErr)
 }
 
 // exchange makes one request. It returns the status that the hub now has, or nil if

@@ -48,7 +48,8 @@ func (f *fleetFixture) wantCounts(outcome string) {
 		f.Fatalf("got schedules %+v, want one that has failed", got)
 	}
 	apitest.WantEqual(f.T, "schedule", got[0], scheduler.SiteSchedule{
-		ID: "a", Runs: f.runs.Load(), Failed: f.failures.Load(), LastOutcome: outcome, LastFailure: got[0].LastFailure, LastError: "out of paper",
+		ID: "a", Runs: f.runs.Load(), Failed: f.failures.Load(), LastOutcome: outcome, LastSuccess: got[0].LastSuccess,
+		LastFailure: got[0].LastFailure, LastError: "out of paper",
 	})
 }
 
@@ -59,7 +60,7 @@ func (in *fleetInbox) RoundTrip(r *http.Request) (*http.Response, error) {
 	var n console.Notification
 	err := json.NewDecoder(r.Body).Decode(&n)
 	in.Add("%s: %s", n.Status, n.Alert.Title)
-	if strings.Contains(n.Alert.Text, "out of paper") {
+	if strings.Contains(n.Alert.Text+n.Alert.Proof+n.Output, "out of paper") {
 		in.Add("the error was sent despite OmitOutput")
 	}
 	return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, err
@@ -159,7 +160,7 @@ func TestLongSiteStatus_AddsNothingToHubLog(t *testing.T) {
 		f.broken.Store(true)
 		time.Sleep(3 * time.Minute)
 		f.wantCounts("failed")
-		f.wantProblems(f.hub, "site_schedule_failed berlin/a")
+		f.wantProblems(f.hub, "site_schedule_failed berlin/a", "site_problem berlin/clock")
 		apitest.WantEqual(f.T, "log entries", extraEntries(), before)
 		apitest.WantEqual(f.T, "clock offset", f.status().ClockOffset.Round(time.Second), time.Hour)
 	})

@@ -7,8 +7,11 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/site"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -31,6 +34,9 @@ func AcceptSites(schedules string) ServerOption {
 // The site receives only runs that require that label, makes all their attempts, and owns
 // them until it has reported their outcomes, however long it is disconnected. Payloads
 // arrive encoded, so the site needs the hub's [scheduler.WithCodec].
+//
+// The hub's receivers get the site's health problems and failed schedules. If the program
+// imports package console, which has the alert rules, they get all of its alerts.
 //
 // opts may be [scheduler.WithLabel], and [scheduler.WithConcurrency] for the number of
 // runs that the site holds at once (default 1,000; at most 100,000). cfg must not set
@@ -59,6 +65,9 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		defer nodes.close()
 
 		link := &site.Link{Node: root.Node(s), Schedules: root.Reconciler(s), Transport: newHubTransport(nodes), Labels: labels, Capacity: capacity}
+		if console, ok := bridge.Find[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]](); ok {
+			link.NewAlertSource = func() sitestatus.AlertSource { return console.NewAlertSource(s) }
+		}
 		link.Run(ctx)
 		return nil
 	})

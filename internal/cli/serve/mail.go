@@ -66,7 +66,7 @@ func (a *app) mailOptions(cfg *service.Config, env *service.Env, commands *taski
 		log.Warn("only commands with mail_to get mail; pass --mail-to for all other alerts")
 	}
 
-	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option]]().WithMail
+	withMail := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]]().WithMail
 	return []scheduler.Option{withMail(notify.MailChannel{ConsoleURL: cfg.ConsoleURL, Recipients: config.Recipients, NewSender: config.NewSender})}, nil
 }
 

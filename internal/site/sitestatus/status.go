@@ -1,5 +1,6 @@
 // Package sitestatus defines the status that a site sends to its hub, and derives the hub's
-// health problems from it. A status is a complete snapshot, so a lost one needs no recovery.
+// health problems and alerts from it. A status is a complete snapshot, so a lost one needs
+// no recovery.
 package sitestatus
 
 import (
@@ -12,7 +13,13 @@ import (
 )
 
 // MaxBytes limits an encoded [Status].
-const MaxBytes = 64 << 10
+const MaxBytes = maxSummaryBytes + maxAlertBytes + maxAttemptBytes
+
+const (
+	maxSummaryBytes = 64 << 10 // everything but alerts and attempts
+	maxAlertBytes   = 64 << 10
+	maxAttemptBytes = 32 << 10
+)
 
 // A Status is a site's description of itself. Its JSON form is part of the protocol.
 type Status struct {
@@ -21,6 +28,21 @@ type Status struct {
 	Problems    []health.Problem `json:"problems,omitempty"`
 	Schedules   []Schedule       `json:"schedules,omitempty"`
 	Omitted     int              `json:"omitted,omitzero"` // schedules
+
+	// Evaluated is set if Alerts is the current result of an [AlertSource]. Otherwise, as
+	// for a site of 0.6.0, Problems stand in for it.
+	Evaluated bool    `json:"evaluated,omitzero"`
+	Alerts    []Alert `json:"alerts,omitempty"`
+
+	Attempts []Attempt `json:"attempts,omitempty"`
+}
+
+// An Attempt describes the unfinished copy of a delegated run, once an attempt has failed.
+type Attempt struct {
+	Run    store.RunID `json:"r"`
+	Fence  uint64      `json:"f"`
+	Number int         `json:"n"` // the running attempt, or else the last one
+	Error  string      `json:"e"`
 }
 
 // A Schedule has the fields of scheduler.SiteSchedule.
@@ -30,20 +52,24 @@ type Schedule struct {
 	Runs        uint64 `json:"runs,omitzero"`
 	Failed      uint64 `json:"failed,omitzero"`
 	LastOutcome string `json:"outcome,omitzero"`
+	Retrying    bool   `json:"retrying,omitzero"`
+	LastSuccess int64  `json:"success,omitzero"` // like LastFailure
 	LastFailure int64  `json:"failure,omitzero"` // ns on the site's wall clock
 	LastError   string `json:"error,omitzero"`
 
 	Alert bool `json:"alert,omitzero"` // the hub must report the last failure, even after a success
 }
 
-// Encode returns s as JSON, without the trailing problems and schedules that do not fit.
+// Encode returns s as JSON, without the trailing items of each list that do not fit.
 func (s Status) Encode() []byte {
 	const headerBytes = 2 << 10
 	var used int
-	s.Problems, used = truncate(s.Problems, MaxBytes/4)
-	kept, _ := truncate(s.Schedules, MaxBytes-headerBytes-used)
+	s.Problems, used = truncate(s.Problems, maxSummaryBytes/4)
+	kept, _ := truncate(s.Schedules, maxSummaryBytes-headerBytes-used)
 	s.Omitted += len(s.Schedules) - len(kept)
 	s.Schedules = kept
+	s.Alerts = truncateAlerts(s.Alerts)
+	s.Attempts, _ = truncate(s.Attempts, maxAttemptBytes)
 
 	data, _ := json.Marshal(s) // encoding cannot fail
 	return data
@@ -81,28 +107,39 @@ type Report struct {
 }
 
 // hubProblems converts a site's problems to the hub's. A schedule has one problem, whose
-// identity is the same before and after it recovers, so that it causes one notification.
+// identity is the same before and after it recovers.
 func (s *Status) hubProblems(site string) (failures, others []health.Problem) {
 	failing := make(map[string]bool)
 	for _, p := range s.Problems {
 		if p.Is(health.ScheduleFailed) {
 			failing[p.Subject] = true
-			failures = append(failures, health.SiteScheduleFailing.New(site+"/"+p.Subject, site, p.Reason))
-			continue
+			failures = append(failures, hubProblem(site, p))
+		} else {
+			others = append(others, hubProblem(site, p))
 		}
-		subject := site + "/" + p.Kind
-		if p.Subject != "" {
-			subject += "/" + p.Subject
-		}
-		others = append(others, health.SiteProblem.New(subject, site, p.Reason))
 	}
 
 	for _, sc := range s.Schedules {
 		if sc.Alert && !failing[sc.ID] {
-			failures = append(failures, health.SiteScheduleFailed.New(site+"/"+sc.ID, sc.ID, site, formatTime(time.Unix(0, sc.LastFailure)), sc.LastError))
+			failures = append(failures, sc.hubProblem(site))
 		}
 	}
 	return failures, others
+}
+
+func hubProblem(site string, p health.Problem) health.Problem {
+	if p.Is(health.ScheduleFailed) {
+		return health.SiteScheduleFailing.New(site+"/"+p.Subject, site, p.Reason)
+	}
+	subject := site + "/" + p.Kind
+	if p.Subject != "" {
+		subject += "/" + p.Subject
+	}
+	return health.SiteProblem.New(subject, site, p.Reason)
+}
+
+func (sc *Schedule) hubProblem(site string) health.Problem {
+	return health.SiteScheduleFailed.New(site+"/"+sc.ID, sc.ID, site, formatTime(time.Unix(0, sc.LastFailure)), sc.LastError)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") }

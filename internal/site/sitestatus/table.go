@@ -14,6 +14,8 @@ const (
 	maxSilence = 10 * time.Minute
 	refusalTTL = 2 * time.Minute // the site retries every few seconds
 
+	maxClockOffset = time.Minute // far above the error of its estimate on a slow link
+
 	// Idle sites poll less often at a large hub, which then gets one request per pollSpacing.
 	minPollInterval = 15 * time.Second
 	maxPollInterval = time.Minute
@@ -34,6 +36,7 @@ type entry struct {
 	Report
 	updated          time.Time // unlike Received, on the monotonic clock
 	failures, others []health.Problem
+	alerts           []Alert
 }
 
 // A Refusal describes a site that the hub has rejected.
@@ -67,6 +70,7 @@ func (t *Table) Put(site string, r Report) time.Duration {
 	switch {
 	case r.Status != nil:
 		e.failures, e.others = r.Status.hubProblems(site)
+		e.alerts = r.hubAlerts(site)
 	case ok:
 		r.Status = e.Status
 	default:
@@ -103,7 +107,8 @@ type Summary struct {
 	Problems []health.Problem
 	Counts   map[string]int // sites by state: connected, disconnected, silent or refused
 
-	unreported []string // sites without a report
+	alerts     map[string][]Alert // by site
+	unreported []string           // sites without a report
 }
 
 // Summarize evaluates the hub's sites, given by session, and deletes the reports of others.
@@ -119,6 +124,7 @@ func (t *Table) Summarize(sites map[uint64]Site) Summary {
 	}
 
 	s := Summary{Counts: map[string]int{"connected": 0, "disconnected": 0, "silent": 0, "refused": len(t.refusals)}}
+	s.alerts = make(map[string][]Alert)
 	var silent, refused, failures, others []health.Problem
 	for id, site := range sites {
 		e, ok := t.entries[id]
@@ -128,6 +134,13 @@ func (t *Table) Summarize(sites map[uint64]Site) Summary {
 		}
 		failures = append(failures, e.failures...)
 		others = append(others, e.others...)
+		if len(e.alerts) > 0 {
+			s.alerts[site.Name] = slices.Clip(e.alerts)
+		}
+		if e.ClockOffset.Abs() > maxClockOffset {
+			p := health.SiteClockOffset.New(site.Name+"/clock", site.Name, e.ClockOffset.Round(time.Second))
+			others = append(others, s.raise(site.Name, Alert{Problem: p}))
+		}
 
 		switch {
 		case site.Connected:
@@ -136,11 +149,12 @@ func (t *Table) Summarize(sites map[uint64]Site) Summary {
 			s.Counts["disconnected"]++
 		default:
 			s.Counts["silent"]++
-			silent = append(silent, health.SiteSilent.New(site.Name, site.Name, formatTime(e.updated)))
+			p := health.SiteSilent.New(site.Name, site.Name, formatTime(e.updated))
+			silent = append(silent, s.raise(site.Name, Alert{Problem: p, Opened: e.Received}))
 		}
 	}
 	for subject, r := range t.refusals {
-		refused = append(refused, health.SiteRefused.New(subject, r.Site, r.Text))
+		refused = append(refused, s.raise(r.Site, Alert{Problem: health.SiteRefused.New(subject, r.Site, r.Text)}))
 	}
 
 	s.Problems = slices.Concat(
@@ -150,11 +164,21 @@ func (t *Table) Summarize(sites map[uint64]Site) Summary {
 	return s
 }
 
+// raise records one of the hub's own alerts about a site, and returns its problem.
+func (s *Summary) raise(site string, a Alert) health.Problem {
+	s.alerts[site] = append(s.alerts[site], a)
+	return a.Problem
+}
+
 // Undetermined reports whether p, which an earlier leader may have raised, concerns a site
 // that has not reported to this one. The absence of p then does not imply a recovery.
-func (s *Summary) Undetermined(p health.Problem) bool {
+// sites is the [Group].Sites of p, if any.
+func (s *Summary) Undetermined(p health.Problem, sites []string) bool {
 	if resource, _ := p.About(); resource != health.Site {
 		return false
 	}
-	return slices.ContainsFunc(s.unreported, func(site string) bool { return strings.HasPrefix(p.Subject+"/", site+"/") })
+	return slices.ContainsFunc(s.unreported, func(site string) bool {
+		_, listed := slices.BinarySearch(sites, site)
+		return listed || strings.HasPrefix(p.Subject+"/", site+"/")
+	})
 }

@@ -58,6 +58,7 @@ const id = (text: string | undefined) => h('span.id', text);
 // sayNeed has the console's own words for what the rules find; for a rule that it does not know it takes the server's.
 function sayNeed(x: Need): [title: Kids, say: Kids] {
   const v = x.values;
+  if (v.sites) return [problemSentence(x), tn('{n} site: {names}', '{n} sites: {names}', v.count ?? 1, { names: v.sites.slice(0, 10).join(', ') + (v.sites.length > 10 ? ', …' : '') })];
   if (v.schedules) return [tx('Many schedules of {task} need attention', { task: id(v.task) }), t('{n} have ticks that failed or did not run since their last success.', { n: v.schedules })];
   switch (`${x.kind} ${v.outcome ?? ''}`.trim()) {
     case 'cause':
@@ -86,6 +87,7 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
         backlogText(v),
       ];
     case 'no_worker':
+      if (v.gate === 'site') return [tx('{task} is waiting for a site', { task: id(v.task) }), t('No connected site can take its runs. Open a run to see why.')];
       return [tx('No worker has a handler for {task}', { task: id(v.task) }), t('Check whether the task was renamed or removed in a release.')];
     case 'health':
       return [problemSentence(x), tx('Reported by node {id}.', { id: id(v.node) })];
@@ -115,6 +117,7 @@ const runsOf = (x: Need) => {
 
 function steps(x: Need): [text: Key, href: string][] {
   const v = x.values;
+  if (v.site) return [['View cluster', to('cluster')]];
   const list: [Key, string][] = [];
   if (v.cause || x.kind === 'no_worker') list.push(['View runs', runsOf(x)]);
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);

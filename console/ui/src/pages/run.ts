@@ -301,6 +301,7 @@ const details = (r: Answer) =>
       !!r.finished && ['Finished', when(ms(r.finished), true)],
       !!r.attempt && ['Attempts', num(r.attempt)],
       !!(r.failed_attempts ?? r.failures) && ['Failed attempts', num(r.failed_attempts ?? r.failures!)],
+      !!r.site_attempt && ['Attempts at the site', num(r.site_attempt)],
       !!r.crashes && ['Lost workers', num(r.crashes)],
       !!r.snoozes && ['Snoozes', num(r.snoozes)],
       !!r.worker && ['Worker', link(to('runs', { worker: r.worker }), r.worker, 'id break')],

@@ -30,7 +30,7 @@ type Props = { run: Run; chosen: Signal<Set<string>>; query: URLSearchParams; fr
 
 export function RunRow({ run: r, chosen, query }: Props) {
   const kind = kindOf(r);
-  const error = !query.get('cause') && ['failed', 'retrying', 'paused_on_failure'].includes(kind) ? r.error : '';
+  const error = !query.get('cause') && (r.site_attempt || ['failed', 'retrying', 'paused_on_failure'].includes(kind)) ? r.error : '';
   const picked = chosen.value.has(r.id);
   const tries = (r.failures ?? 0) + (r.crashes ?? 0);
   return h(
@@ -64,7 +64,7 @@ export function RunRow({ run: r, chosen, query }: Props) {
         ),
     ),
     h('td.hide-s.clip', { 'data-tip': r.tenant ? `${r.queue ?? 'default'} · ${r.tenant}` : undefined }, h('span', r.queue ?? 'default'), r.tenant && h('span.faint', ` · ${r.tenant}`)),
-    h('td.hide-s.num.end', tries ? h('span', { class: kind === 'failed' ? 'c-ruby' : 'c-amber' }, r.attempt ?? tries) : h('span.faint', r.attempt ?? '–')),
+    h('td.hide-s.num.end', tries ? h('span', { class: kind === 'failed' ? 'c-ruby' : 'c-amber' }, r.attempt ?? tries) : h('span.faint', r.site_attempt ?? r.attempt ?? '–')),
     h('td.end', when(ms(r.created))),
     h('td.hide-s.num.end', h(Lasting, { run: r })),
     h('td.end', runID(r.id)),

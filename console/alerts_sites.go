@@ -1,0 +1,80 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+)
+
+// siteQuietPeriod is the least time between two messages about an alert that spreads to
+// further sites. It must be shorter than [sitestatus.AlertPeriod].
+const siteQuietPeriod = 10 * time.Minute
+
+// siteAlerts raises one alert for each problem that any number of sites have.
+func siteAlerts(in *alertRuleInput) (alerts []Need) {
+	for i := range in.sites {
+		alerts = append(alerts, newSiteAlert(in.node, &in.sites[i]))
+	}
+	return alerts
+}
+
+func newSiteAlert(node string, g *sitestatus.Group) Need {
+	a := &g.Alert
+	n := newHealthAlert(node, a.Problem)
+	n.Since, n.Proof = a.Opened, maskText(a.Proof)
+	if slices.Contains(alertLevels, a.Level) {
+		n.Level = a.Level
+	}
+	v := &n.Values
+	v.Task, v.Schedule, v.Queue, v.Run = a.Task, a.Schedule, a.Queue, scheduler.RunID(a.Run)
+	v.Site, v.Sites, v.Count = g.Site, g.Sites, g.Count
+
+	switch detail := strings.TrimPrefix(a.Problem.Subject, g.Site+"/"); {
+	case g.Count > 1 && a.Problem.Is(health.SiteSilent):
+		n.Title = fmt.Sprintf("%d sites are silent", g.Count)
+	case g.Count > 1 && a.Problem.Is(health.SiteScheduleFailed):
+		n.Title = fmt.Sprintf("%d sites: %s failed", g.Count, detail)
+	case g.Count > 1:
+		n.Title = fmt.Sprintf("%d sites: %s", g.Count, cmp.Or(a.Title, detail))
+	case a.Title != "" && a.Problem.Is(health.SiteProblem):
+		n.Title = "Site " + g.Site + ": " + a.Title
+	}
+	if a.Cleared {
+		n.Text += " (It has since cleared.)"
+	}
+	return n
+}
+
+// repeatsSiteAlert is like [repeatsJobAlert] for an alert from [newSiteAlert].
+func repeatsSiteAlert(sent, current Need, ago time.Duration) bool {
+	spread := current.Values.Count > sent.Values.Count || slices.ContainsFunc(current.Values.Sites, func(site string) bool {
+		_, named := slices.BinarySearch(sent.Values.Sites, site)
+		return !named
+	})
+	recurred := current.Since.After(sent.Since)
+	return spread && ago >= siteQuietPeriod || recurred && ago >= jobQuietPeriod
+}
+
+// siteOutput returns the output that a site has reported with the alert n.
+func siteOutput(s *scheduler.Scheduler, n *Need) string {
+	summary := internals.Node(s).Sites.Summary()
+	return maskText(summary.Output(n.Values.Site, n.problem()))
+}
+
+// siteList names the first sites of an alert that has several.
+func (n *Need) siteList() string {
+	names := n.Values.Sites
+	if len(names) < 2 {
+		return ""
+	}
+	if len(names) <= health.MaxListed {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:health.MaxListed], ", "), n.Values.Count-health.MaxListed)
+}

@@ -1,0 +1,182 @@
+package remote_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// asCommand makes fleetJob a command of "escapement serve" whose secret is "paper".
+func asCommand() scheduler.Option {
+	commands := new(taskinfo.Catalog)
+	commands.Set(map[string]taskinfo.Summary{"job": {MaskLine: strings.NewReplacer("paper", "***").Replace}})
+	return apitest.Root.Commands(commands)
+}
+
+func (f *fleetFixture) overview() []console.Need {
+	w := httptest.NewRecorder()
+	allow := func(*http.Request, console.Action, console.Target) error { return nil }
+	console.New(f.hub, console.Config{Authorize: allow}).ServeHTTP(w, httptest.NewRequestWithContext(f.Context(), http.MethodGet, "/api/v1/overview", http.NoBody))
+	var o console.Overview
+	apitest.WantEqual(f.T, "status", w.Code, http.StatusOK)
+	apitest.NoError(f.T, json.Unmarshal(w.Body.Bytes(), &o))
+	return o.Needs
+}
+
+func TestLongSiteAlerts_OutlastOutageAndRestart(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox, own fleetInbox
+		dir := f.TempDir()
+		f.startHub(inbox.option())
+		site := f.startSite("berlin", dir, own.option())
+		time.Sleep(fleetSyncTime)
+
+		f.cut()
+		run := apitest.Enqueue(f.T, site, echo, "")
+		time.Sleep(70 * time.Second)
+		apitest.WantLines(f.T, "at the site", own.Take(), "firing: No worker for echo")
+		apitest.NoError(f.T, site.Cancel(f.Context(), run.ID()))
+		time.Sleep(20 * time.Minute)
+		apitest.Shutdown(f.T, site)
+		f.startSite("berlin", dir)
+		apitest.WantLines(f.T, "during the outage", inbox.Take(), "firing: Site berlin is silent")
+
+		f.net.Heal()
+		time.Sleep(20 * time.Minute)
+		got := inbox.Take()
+		slices.Sort(got)
+		apitest.WantLines(f.T, "afterward", got,
+			"firing: Site berlin: No worker for echo", "resolved: Site berlin is silent", "resolved: Site berlin: No worker for echo")
+	})
+}
+
+func TestLongSiteAlerts_SameFailureIsOneMessage(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox fleetInbox
+		hubDir := scheduler.WithDataDir(f.TempDir())
+		f.startHub(hubDir, inbox.option())
+		for _, name := range []string{"a", "b", "c"} {
+			f.startSite(name, f.TempDir(), asCommand())
+		}
+		fail := func(site string) {
+			_, err := fleetJob.Enqueue(f.Context(), f.hub, 0, scheduler.Requires("site", site))
+			apitest.NoError(f.T, err)
+		}
+		f.broken.Store(true)
+		fail("a")
+		fail("b")
+		time.Sleep(90 * time.Second)
+		apitest.WantLines(f.T, "two sites", inbox.Take(), "firing: 2 sites: job failed")
+		need := f.overview()[0]
+		apitest.WantEqual(f.T, "overview", []any{need.Values.Sites, need.Level, need.Proof}, []any{[]string{"a", "b"}, "failed", "out of ***"})
+		apitest.WantEqual(f.T, "alerts in the status", len(f.status().Alerts), 1)
+
+		f.startHub(hubDir, inbox.option())
+		time.Sleep(11 * time.Minute)
+		apitest.WantLines(f.T, "after a restart", inbox.Take())
+		fail("c")
+		time.Sleep(time.Minute)
+		apitest.WantLines(f.T, "a further site", inbox.Take(), "firing: 3 sites: job failed")
+	})
+}
+
+func TestLongSiteAlerts_NoneWithoutFault(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox fleetInbox
+		f.startHub(inbox.option())
+		f.write("default.yaml", fleetFile("a"))
+		dir := f.TempDir()
+		site := f.startSite("berlin", dir, asCommand())
+		f.wantSchedules(site, "a")
+		f.cut()
+		time.Sleep(5 * time.Minute)
+		f.net.Heal()
+		apitest.Shutdown(f.T, site)
+		f.startSite("berlin", dir, asCommand())
+		time.Sleep(3 * time.Minute)
+		apitest.WantLines(f.T, "messages", inbox.Take())
+		apitest.WantEqual(f.T, "last success", f.status().Schedules[0].LastSuccess.Unix(), time.Now().Truncate(time.Minute).Unix())
+	})
+}
+
+func TestLongSiteStatus_ShowsRetriesAndRunsOfOfflineSite(t *testing.T) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
+		f := fleetOn(w.T, w.Net)
+		f.serve(w.Nodes[w.Followers()[0]])
+		f.write("default.yaml", "schedules: [{id: a, task: echo, input: '', every: 20s}]\n")
+		site := f.startSite("berlin", f.TempDir(), apitest.WithClock(apitest.ClockAt(time.Now().Add(time.Hour))),
+			scheduler.WithHandler(echo, func(ctx context.Context, _ string) (string, error) {
+				if scheduler.Current(ctx).Attempt() < 3 {
+					return "", scheduler.RetryAfter(errors.New("jammed"), time.Second)
+				}
+				return "", scheduler.RetryAfter(errors.New("offline"), time.Hour)
+			}))
+		defer apitest.Shutdown(f.T, site)
+		id := apitest.Enqueue(f.T, f.hub, echo, "", atBerlin).ID()
+		time.Sleep(45 * time.Second)
+		f.cut()
+		time.Sleep(reconnectTime)
+		apitest.Enqueue(f.T, f.hub, echo, "", atBerlin)
+		time.Sleep(time.Second)
+
+		for _, f.hub = range w.Nodes {
+			why, err := f.hub.Explain(f.Context(), id)
+			apitest.NoError(f.T, err)
+			listed := apitest.Collect(f.T, f.hub.Runs(f.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}))
+			for _, run := range []scheduler.Run{apitest.Get(f.T, f.hub, id), why.Run, listed[0]} {
+				apitest.WantEqual(f.T, "attempt and error", fmt.Sprint(run.SiteAttempt, " ", run.Error), "3 offline")
+			}
+			apitest.WantEqual(f.T, "schedules", f.status().Schedules, []scheduler.SiteSchedule{{ID: "a", Runs: 1, Retrying: true}})
+
+			workers, err := f.hub.Workers(f.Context())
+			apitest.NoError(f.T, err)
+			apitest.WantEqual(f.T, "site", []any{workers[0].Node, workers[0].Connected, workers[0].Runs}, []any{"berlin", false, 1})
+
+			var alerts []string
+			for _, need := range f.overview() {
+				alerts = append(alerts, need.Kind+" "+need.Values.Gate+need.Values.Subject)
+			}
+			apitest.WantLines(f.T, "overview", alerts, "no_worker site", "health berlin/clock")
+		}
+	})
+}
+
+func TestSiteAlerts_GroupSitesOfBothReleases(t *testing.T) {
+	released, err := sitestatus.Decode([]byte(`{"schedules": [{"id": "nightly", "alert": true}]}`))
+	apitest.NoError(t, err)
+	failed := sitestatus.Alert{Problem: health.Problem{Kind: health.ScheduleFailed.Kind(), Subject: "nightly"}, Opened: time.Unix(1, 0), Proof: "jammed"}
+	statuses := []*sitestatus.Status{released, {Evaluated: true, Alerts: []sitestatus.Alert{failed}, Schedules: released.Schedules}}
+
+	table, sites := sitestatus.NewTable(), make(map[uint64]sitestatus.Site)
+	for id := range uint64(500) {
+		sites[id] = sitestatus.Site{Name: fmt.Sprint("eu/shop", id), Connected: true}
+		table.Put(sites[id].Name, sitestatus.Report{Session: id, Status: statuses[id%2]})
+	}
+	summary := table.Summarize(sites)
+	groups := summary.Groups()
+	apitest.WantEqual(t, "groups, sites and error", []any{len(groups), len(groups[0].Sites), groups[0].Alert.Proof}, []any{1, 500, "jammed"})
+}
+
+func TestSiteAlerts_FitSizeLimit(t *testing.T) {
+	alert := sitestatus.Alert{Proof: strings.Repeat("x", 500), Output: strings.Repeat("<", 4096)}
+	for count, omits := range map[int]bool{50: false, 200: true} {
+		got, err := sitestatus.Decode(sitestatus.Status{Alerts: slices.Repeat([]sitestatus.Alert{alert}, count)}.Encode())
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "ends with a count", got.Alerts[len(got.Alerts)-1].Problem.Is(health.MoreSiteProblems), omits)
+		apitest.WantEqual(t, "first has its output", got.Alerts[0].Output != "", !omits)
+	}
+}
