@@ -352,6 +352,10 @@ alerts-check: ## test the Prometheus alerting rules (needs promtool)
 mail-check: ## send alerts through a private Postfix on loopback (needs Postfix and root)
 	ESCAPEMENT_THOROUGH=1 $(GO) test -count 1 -timeout 25m -run '^TestLongPostfix_' ./cmd/escapement
 
+.PHONY: otel-check
+otel-check: ## export telemetry through an OpenTelemetry Collector, built from source, on loopback (needs Python)
+	@scripts/collector/check.sh
+
 .PHONY: image-check
 image-check: ## build the container image with PODMAN_BUILD_FLAGS and run a cluster (needs Podman)
 	@scripts/image-check.sh $(PODMAN_BUILD_FLAGS)

@@ -58,3 +58,7 @@ func WithTracerProvider(p trace.TracerProvider) Option {
 func WithMeterProvider(p metric.MeterProvider) Option {
 	return optionFunc(func(c *schedulerConfig) { c.Meters = p })
 }
+
+func withScrapedMeters(p metric.MeterProvider) Option {
+	return optionFunc(func(c *schedulerConfig) { c.ScrapedMeters = p })
+}

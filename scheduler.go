@@ -349,6 +349,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	InvalidOption: errorOption,
 	Stub:          withStub,
 	EnqueueOnly:   enqueueOnly,
+	ScrapedMeters: withScrapedMeters,
 	Offsite: func(create func() backup.OffsiteUploader) Option {
 		return optionFunc(func(c *schedulerConfig) { c.Offsite = create() })
 	},

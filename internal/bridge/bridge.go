@@ -8,6 +8,8 @@ import (
 	"context"
 	"io"
 
+	"go.opentelemetry.io/otel/metric"
+
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
@@ -66,6 +68,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	InvalidOption func(error) Option             // makes New fail with the error
 	Stub          func(handler Option) Option    // see schedulertest.Stub
 	EnqueueOnly   func() Option                  // as the last option, makes a scheduler for schedulertest.Client
+
+	// ScrapedMeters adds a provider that WithMeterProvider does not replace.
+	ScrapedMeters func(metric.MeterProvider) Option
 
 	// Inspect returns what options configure, and their scheduler.Codec. It ignores errors.
 	Inspect func(opts ...Option) (cfg node.Config, codec any)

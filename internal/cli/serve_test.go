@@ -106,6 +106,7 @@ func TestServe_RejectsInvalidSettings(t *testing.T) {
 		"serve --concurrency many":                              "CONCURRENCY must be",
 		"serve --grpc-addr :0":                                  "GRPC_ADDR requires WORKER_TOKEN",
 		"serve --cluster-observer":                              "CLUSTER_OBSERVER requires CLUSTER_JOIN",
+		"serve --otel-run-logs":                                 "OTEL_RUN_LOGS requires ESCAPEMENT_OTEL",
 		"serve --console-password pw":                           "unknown flag",
 		"serve --smtp-url mail:25":                              "SMTP_URL must be smtp://",
 		"serve --smtp-url smtp://me:pw@localhost":               "set ESCAPEMENT_SMTP_PASSWORD",

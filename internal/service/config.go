@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/otlp"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -25,6 +26,7 @@ type Config struct {
 	HTTPAddr string
 	LogLevel slog.Level
 	Console  console.Config
+	OTLP     otlp.Config
 
 	ConsoleURL string // for links in notifications
 
@@ -82,6 +84,7 @@ func LoadConfig(env *Env) (*Config, error) {
 		Worker:          mode == "worker",
 		HTTPAddr:        cmp.Or(env.Get("HTTP_ADDR"), "localhost:8080"),
 		LogLevel:        parseEnv(env, "LOG_LEVEL", slog.LevelInfo, parseLevel),
+		OTLP:            otlp.Config{Enabled: env.flag("OTEL"), RunLogs: env.flag("OTEL_RUN_LOGS")},
 		env:             env,
 		generation:      uint64(env.count("GENERATION", 1)),
 		concurrency:     env.count("CONCURRENCY", 32),
@@ -157,6 +160,9 @@ func LoadConfig(env *Env) (*Config, error) {
 		env.requiredBy("CLUSTER_JOIN", "CLUSTER_OBSERVER")
 		cfg.concurrency = scheduler.NoWorkers
 		cfg.capacity.fixedSlots = true
+	}
+	if cfg.OTLP.RunLogs {
+		env.requiredBy("OTEL", "OTEL_RUN_LOGS")
 	}
 	if cfg.cluster.Handover {
 		env.requiredBy("CLUSTER_ADDR", "CLUSTER_HANDOVER")

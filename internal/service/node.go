@@ -65,7 +65,7 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 		mux.Handle("GET /autoscaler/api/v1/demand", builtinRoute{api})
 	}
 
-	web.Handler = holdUntilStarted(mux, s.Ready())
+	web.Handler = app.Telemetry.ExtractTrace(holdUntilStarted(mux, s.Ready()))
 	endpoints := []serverEndpoint{{cfg.HTTPAddr, web.Serve}}
 	if cfg.grpc.addr != "" {
 		server, err := newGRPCServer(&cfg.grpc, &cfg.site, s)

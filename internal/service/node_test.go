@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/otlp"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
@@ -58,7 +59,7 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	t.Cleanup(node.Wait)
 	setup := func(context.Context, *Process) error { return nil }
 	node.Go(func() {
-		if err := Run(ctx, cfg, App{Name: "test", Setup: setup, Logger: slog.New(slog.DiscardHandler), Handlers: []scheduler.Option{blocking}}); err != nil {
+		if err := Run(ctx, cfg, App{Name: "test", Setup: setup, Telemetry: new(otlp.Pipeline), Logger: slog.New(slog.DiscardHandler), Handlers: []scheduler.Option{blocking}}); err != nil {
 			t.Error(err)
 		}
 	})

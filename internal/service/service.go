@@ -9,16 +9,13 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-	otelprometheus "go.opentelemetry.io/otel/exporters/prometheus"
-	"go.opentelemetry.io/otel/sdk/metric"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/otlp"
 )
 
 // Keys of log records.
@@ -35,6 +32,7 @@ var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, sch
 type App struct {
 	Name         string // owns the declarations; see [scheduler.WithApp]
 	Logger       *slog.Logger
+	Telemetry    *otlp.Pipeline
 	Handlers     []scheduler.Option // for nodes and workers
 	Declarations []scheduler.Option // for nodes only, such as schedules
 
@@ -64,24 +62,22 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 		app.Logger.Warn("unusable variable ignored, since it may be meant for a job", keyError, err)
 	}
 
-	registry := prometheus.NewRegistry()
-	exporter, err := otelprometheus.New(otelprometheus.WithoutScopeInfo(), otelprometheus.WithRegisterer(registry))
+	metrics, meters, err := newMetricsHandler()
 	if err != nil {
 		return err
 	}
-	metrics := promhttp.HandlerFor(prometheus.Gatherers{prometheus.DefaultGatherer, registry}, promhttp.HandlerOpts{})
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", builtinRoute{promhttp.InstrumentMetricHandler(registry, metrics)})
+	mux.Handle("GET /metrics", builtinRoute{metrics})
 
 	opts := []scheduler.Option{
 		scheduler.WithApp(app.Name, cfg.generation),
 		scheduler.WithLogger(app.Logger),
 		scheduler.WithCrashReports(),
-		scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(exporter), metric.WithCardinalityLimit(0))),
+		meters,
 		scheduler.WithConcurrency(cfg.concurrency),
 		scheduler.WithDrainTimeout(cfg.drainTimeout),
 	}
-	opts = append(opts, cfg.capacity.options()...)
+	opts = slices.Concat(opts, cfg.capacity.options(), app.Telemetry.Options)
 
 	if cfg.Worker {
 		return app.runWorker(ctx, cfg, mux, opts)

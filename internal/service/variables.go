@@ -23,6 +23,8 @@ var Variables = []Variable{
 	{"RETENTION", "`time` for which finished runs are kept (default 168h)"},
 	{"RETENTION_FAILED", "`time` for which unsuccessful runs are kept instead"},
 	{"LOG_LEVEL", "log `level`: debug, info (default), warn or error"},
+	{"OTEL", "export traces, metrics and logs over OTLP, as set by the OTEL_* variables"},
+	{"OTEL_RUN_LOGS", "with --otel, also export the logs and output of runs"},
 	{"NODE_ID", "permanent `ID` of this node (default generated)"},
 	{"CONSOLE_ALLOW_BACKUP", "let console users download backups"},
 	{"CONSOLE_ALLOW_DELETE", "let console users delete finished runs and purge their data"},

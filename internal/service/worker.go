@@ -24,7 +24,7 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 	effective, codec := root.Inspect(opts...)
 	web := app.newWebServer(ctx, effective.DrainTimeout)
 	defer web.Close() //nolint:errcheck // the process is exiting
-	web.Handler = mux
+	web.Handler = app.Telemetry.ExtractTrace(mux)
 	opts = append(opts, root.AfterDrain(func() { web.drain(ctx) }))
 
 	dial, err := cfg.grpc.dialOptions()

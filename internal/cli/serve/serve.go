@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/otlp"
 	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/service"
@@ -110,19 +111,26 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	if !*a.json && a.IsTerminal(a.Stderr) {
 		log = slog.New(slog.NewTextHandler(a.Stderr, logOptions))
 	}
+
+	telemetry, err := otlp.Start(ctx, cfg.OTLP, cmp.Or(svc.Name, "escapement"), log)
+	if err != nil {
+		return exit.WithCode(err, exit.Usage)
+	}
+	defer telemetry.Shutdown(ctx)
 	if a.SetLogger != nil {
-		a.SetLogger(log)
+		a.SetLogger(telemetry.Logger)
 	}
 
 	var requests <-chan os.Signal
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	return svc.withResources(ctx, func() error { return a.run(ctx, svc, cfg, env, log, requests) })
+	return svc.withResources(ctx, func() error { return a.run(ctx, svc, cfg, env, telemetry, requests) })
 }
 
 // run loads the commands file, and runs the node or worker until ctx is done.
-func (a *app) run(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, log *slog.Logger, requests <-chan os.Signal) error {
+func (a *app) run(ctx context.Context, svc *Service, cfg *service.Config, env *service.Env, telemetry *otlp.Pipeline, requests <-chan os.Signal) error {
+	log := telemetry.Logger
 	commands, err := a.loadCommands(ctx, svc, cfg, env, log, requests)
 	if err != nil {
 		return err
@@ -144,6 +152,7 @@ func (a *app) run(ctx context.Context, svc *Service, cfg *service.Config, env *s
 	program := service.App{
 		Name:         cmp.Or(svc.Name, "escapement"),
 		Logger:       log,
+		Telemetry:    telemetry,
 		Handlers:     append(mail, commands.Option()),
 		Declarations: svc.Declarations,
 		Setup: func(ctx context.Context, p *service.Process) (err error) {

@@ -198,7 +198,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/cli/cmdline", May: []string{".", "internal/cli/exit", "internal/textparse"}},
 		{Path: "internal/cli/serve", May: []string{ // not recovery, which links raft-boltdb
 			".", "internal/bridge", "internal/cli/cmdline", "internal/cli/exit", "internal/commandfile", "internal/reload", "internal/service",
-			"internal/notify", "internal/notify/mail", "internal/postmortem",
+			"internal/otlp", "internal/notify", "internal/notify/mail", "internal/postmortem",
 		}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
@@ -212,7 +212,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/queuespec", May: []string{"internal/suggest"}},
 		{Path: "internal/schedule/yamlblank"},
 		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamlblank", "internal/schedule/yamllimit"}},
-		{Path: "internal/service", May: []string{".", "internal/bridge", "cluster", "console", "offsite", "encryption", "worker/remote"}},
+		{Path: "internal/otlp", May: []string{".", "worker", "internal/runlog", "internal/telemetry", "internal/workerbridge"}},
+		{Path: "internal/service", May: []string{".", "internal/otlp", "internal/bridge", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.
 		{Path: "internal/test/archtest"},
@@ -269,7 +270,7 @@ var Escapement = ImportPolicy{
 		// be free of them; our own code can.
 		{"html/template", []string{"console"}, "confined to console"},
 		{"text/template", []string{"console"}, "confined to console"},
-		{"go.opentelemetry.io/otel/sdk", []string{"examples/...", "internal/service"}, "library code may import only the OpenTelemetry API; the application supplies the SDK"},
+		{"go.opentelemetry.io/otel/sdk", []string{"examples/...", "internal/service", "internal/otlp"}, "library code may import only the OpenTelemetry API; the application supplies the SDK"},
 		{"testing", testKits, "library code must not link package testing into its users' programs"},
 		{"github.com/anishathalye/porcupine", []string{"internal/test/sim"}, "the linearizability checker is confined to the simulator"},
 		{"github.com/google/go-cmp", testKits, "for tests"},

@@ -1,0 +1,113 @@
+package otlp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"strings"
+
+	"go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploggrpc"
+	"go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploghttp"
+	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc"
+	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetrichttp"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	sdklog "go.opentelemetry.io/otel/sdk/log"
+	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+)
+
+// An exporterConfig selects the exporter of one signal, which reads the other variables itself.
+type exporterConfig struct {
+	enabled bool
+	grpc    bool
+
+	// insecure is set for the default endpoint. The specification makes it plaintext, but
+	// Go's exporters would use TLS.
+	insecure bool
+}
+
+// loadExporterConfig reads the variables of TRACES, METRICS or LOGS. It rejects malformed
+// endpoints and headers, which the exporters would ignore and log with their credentials.
+func loadExporterConfig(signal string) (c exporterConfig, _ error) {
+	name := "OTEL_" + signal + "_EXPORTER"
+	for kind := range strings.SplitSeq(cmp.Or(getenv(name), "otlp"), ",") {
+		kind = strings.ToLower(strings.TrimSpace(kind))
+		scraped := kind == "prometheus" && signal == "METRICS" // always served
+		if kind != "otlp" && kind != "none" && !scraped {
+			return c, fmt.Errorf("%s must be otlp or none, got %q", name, kind)
+		}
+		c.enabled = c.enabled || kind == "otlp"
+	}
+	if !c.enabled {
+		return c, nil
+	}
+
+	name, protocol := exporterSetting(signal, "PROTOCOL")
+	c.grpc = protocol == "grpc"
+	if !c.grpc && protocol != "" && protocol != "http/protobuf" {
+		return c, fmt.Errorf("%s must be http/protobuf or grpc, got %q", name, protocol)
+	}
+
+	name, endpoint := exporterSetting(signal, "ENDPOINT")
+	u, err := url.Parse(endpoint)
+	isURL := err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
+	if endpoint != "" && !isURL {
+		return c, fmt.Errorf("%s must be an http:// or https:// URL", name)
+	}
+	_, insecure := exporterSetting(signal, "INSECURE")
+	_, certificate := exporterSetting(signal, "CERTIFICATE")
+	c.insecure = endpoint == "" && insecure == "" && certificate == ""
+
+	name, headers := exporterSetting(signal, "HEADERS")
+	for header := range strings.SplitSeq(headers, ",") {
+		key, value, found := strings.Cut(strings.TrimSpace(header), "=")
+		_, err := url.PathUnescape(value)
+		isPair := found && err == nil && !strings.Contains(key, ":")
+		if headers != "" && !isPair {
+			return c, fmt.Errorf("%s must be a comma-separated list of name=value, with percent-encoded values", name)
+		}
+	}
+	return c, nil
+}
+
+func (c exporterConfig) spanExporter(ctx context.Context) (sdktrace.SpanExporter, error) {
+	if c.grpc {
+		return otlptracegrpc.New(ctx, optionIf(c.insecure, otlptracegrpc.WithInsecure())...)
+	}
+	return otlptracehttp.New(ctx, optionIf(c.insecure, otlptracehttp.WithInsecure())...)
+}
+
+func (c exporterConfig) metricExporter(ctx context.Context) (sdkmetric.Exporter, error) {
+	if c.grpc {
+		return otlpmetricgrpc.New(ctx, optionIf(c.insecure, otlpmetricgrpc.WithInsecure())...)
+	}
+	return otlpmetrichttp.New(ctx, optionIf(c.insecure, otlpmetrichttp.WithInsecure())...)
+}
+
+func (c exporterConfig) logExporter(ctx context.Context) (sdklog.Exporter, error) {
+	if c.grpc {
+		return otlploggrpc.New(ctx, optionIf(c.insecure, otlploggrpc.WithInsecure())...)
+	}
+	return otlploghttp.New(ctx, optionIf(c.insecure, otlploghttp.WithInsecure())...)
+}
+
+// exporterSetting returns a signal's own variable if it is set, or else the common one.
+func exporterSetting(signal, setting string) (name, value string) {
+	name = "OTEL_EXPORTER_OTLP_" + signal + "_" + setting
+	if getenv(name) == "" {
+		name = "OTEL_EXPORTER_OTLP_" + setting
+	}
+	return name, getenv(name)
+}
+
+func getenv(name string) string { return strings.TrimSpace(os.Getenv(name)) }
+
+func optionIf[T any](condition bool, option T) []T {
+	if condition {
+		return []T{option}
+	}
+	return nil
+}
