@@ -226,13 +226,13 @@ func (f *fairShareScheduler) summarize() map[string]string {
 // queue counts as a runDue timer.
 func (a *timerQueue) timers(st *store.State) map[timerEntry]bool {
 	all := make(map[timerEntry]bool)
-	for clock, wheel := range a.wheels {
+	for i, wheel := range a.wheels {
 		for h, t := range wheel.All() { //nolint:staticcheck // keeping a handle per run would cost memory
 			_, due, _ := wheel.Lookup(h) //nolint:staticcheck // likewise
 			switch t.kind {
 			case runDue:
 				r := st.LiveRun(t.id)
-				all[t] = all[t] || r != nil && r.State == store.Scheduled && r.Clock == store.Clock(clock) && r.Due == due
+				all[t] = all[t] || r != nil && r.State == store.Scheduled && r.Clock == clockOfWheel(i) && r.Due == due
 			case runExpires:
 				r := st.LiveRun(t.id)
 				all[t] = all[t] || r != nil && r.Deadline() != 0 && due-releaseAhead <= r.Deadline()

@@ -14,11 +14,12 @@ const missedAfter = int64(10 * time.Second)
 // decision determines what to do about a schedule's due ticks. Several ticks can be
 // due at once, as after an outage. The command t runs or skips them all, and is nil
 // if none is due. next is the time of the following tick, or 0 if there is none.
+// queued is the part of their lateness that [tickBurst.delay] explains.
 //
 // The tick at sc.Next is ignored in two cases:
 //   - A calendar excludes it, which the caller indicates by passing excluded.
 //   - It was already run or skipped, before the clock was set back.
-func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
+func decision(rule CompiledTrigger, sc *store.Schedule, now, queued int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
 		if next == 0 || next > now {
@@ -26,18 +27,18 @@ func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool
 		}
 		from := *sc
 		from.Next = next
-		t = verdict(rule, &from, now)
+		t = verdict(rule, &from, now, queued)
 		t.Armed = sc.Next
 		return t, t.Next
 	}
-	t = verdict(rule, sc, now)
+	t = verdict(rule, sc, now, queued)
 	return t, t.Next
 }
 
 // verdict builds the command that runs or skips each tick from sc.Next up to now,
 // according to the schedule's catch-up policy. The caller sets the run ID. The
 // overlap policy is enforced later, by State.Apply.
-func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCommand {
+func verdict(rule CompiledTrigger, sc *store.Schedule, now, queued int64) *store.TickCommand {
 	t := &store.TickCommand{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next}
 	last := sc.Next
 	if sc.Next <= now {
@@ -45,7 +46,8 @@ func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCom
 	}
 
 	t.Next = nextUndecided(rule, sc, last)
-	first, skipped := firstToRun(rule, sc, last, now)
+	missed := now-queued-last > missedAfter
+	first, skipped := firstToRun(rule, sc, last, now, missed)
 	switch {
 	case first == 0:
 		t.Spans = skippedSpans(rule, sc, last, skipped)
@@ -56,7 +58,7 @@ func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCom
 
 	if first == last {
 		t.Nominal, t.Delay = last, sc.Jitter(last)
-		if now-last > missedAfter {
+		if missed {
 			t.Reason = notRunning
 			if inPause(sc, last) {
 				t.Reason = store.WasPaused
@@ -81,7 +83,7 @@ const (
 // firstToRun applies the schedule's catch-up policy to its due ticks, from sc.Next
 // through last. first is the time of the earliest tick to run, or 0 if none should
 // run. skipped holds the outcome and reason to record for the ticks that do not run.
-func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (first int64, skipped store.DecidedSpan) {
+func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64, lastMissed bool) (first int64, skipped store.DecidedSpan) {
 	oldest, old := int64(math.MinInt64), store.TooOld
 	if sc.MaxAge > 0 {
 		oldest = now - sc.MaxAge
@@ -98,7 +100,7 @@ func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (firs
 
 	switch sc.CatchUp {
 	case store.CatchUpNone:
-		if now-last > missedAfter || inPause(sc, last) {
+		if lastMissed || inPause(sc, last) {
 			return 0, skipped
 		}
 	case store.CatchUpAll:

@@ -54,6 +54,8 @@ type WakeTimer interface {
 type Config struct {
 	// Kick requests a batch even if no command is pending. It must not block.
 	Kick func()
+	// Flush requests that the state be written to disk now. It must not block, and may be nil.
+	Flush func()
 	// Now returns the leader's clocks in ns.
 	Now func() (wall, elapsed int64)
 	// Compile compiles a schedule's trigger.

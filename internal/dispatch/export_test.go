@@ -11,7 +11,7 @@ import (
 func (d *Dispatcher) Timers() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.timers.wheels[0].Len() + d.timers.wheels[1].Len()
+	return d.timers.count()
 }
 
 // Wanted returns the number of interned requirements.

@@ -55,7 +55,7 @@ func (q *TriggerEvalRequest) Evaluate(rule CompiledTrigger) TriggerEvalResult {
 	case q.Now < sc.Next:
 		return TriggerEvalResult{Next: nextUndecided(w, sc, sc.Next)}
 	default:
-		t, next := decision(w, sc, q.Now, q.Excluded)
+		t, next := decision(w, sc, q.Now, 0, q.Excluded)
 		return TriggerEvalResult{Tick: t, Next: next}
 	}
 }

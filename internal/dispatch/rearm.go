@@ -45,13 +45,14 @@ func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 func (a *timerQueue) turnBack(e *logEntryBuilder) {
 	a.held = slices.DeleteFunc(a.held, func(h deferredTick) bool { return h.clock == store.Wall })
 	a.wheels[store.Wall].Reset(e.wall)
+	a.wheels[store.Wall+bulkWheel].Reset(e.wall)
 
 	for t := range e.st.Armed() {
 		if t.Clock != store.Wall {
 			continue
 		}
 		if a.schedules.armed(t.Number) != deciding {
-			a.setTick(t)
+			a.setTick(e.st, t)
 		}
 		a.toRecompute = append(a.toRecompute, t.Number)
 	}

@@ -28,15 +28,19 @@ func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 	if sc.Paused || sc.Next == 0 {
 		return
 	}
-	a.setTick(store.Armed{ID: sc.ID, Number: sc.Number, Tick: sc.Next, Clock: sc.Trigger.TickClock()})
+	a.setTick(st, store.Armed{ID: sc.ID, Number: sc.Number, Tick: sc.Next, Clock: sc.Trigger.TickClock()})
 	if a.triggers.isCustom(sc) {
 		a.query(st, sc, QueryTick) // prefetch the result
 	}
 }
 
-func (a *timerQueue) setTick(t store.Armed) {
+func (a *timerQueue) setTick(st *store.State, t store.Armed) {
+	wheel := t.Clock
+	if !st.ScheduleDeclared(t.ID) {
+		wheel += bulkWheel
+	}
 	a.schedules.set(t.Number, scheduleTimerState{t.ID, t.Tick})
-	a.wheels[t.Clock].Set(t.Tick, scheduleTimer(t.Number, tickDue))
+	a.wheels[wheel].Set(t.Tick, scheduleTimer(t.Number, tickDue))
 }
 
 // armAll sets the timers of all schedules. The timing wheels must be empty.
@@ -46,7 +50,7 @@ func (a *timerQueue) armAll(st *store.State, elapsed int64) {
 		a.armWait(sc, elapsed)
 	}
 	for t := range st.Armed() {
-		a.setTick(t)
+		a.setTick(st, t)
 	}
 }
 
@@ -149,7 +153,7 @@ func blameTrigger(t *store.TickCommand) {
 
 // decideBy runs or skips a schedule's due ticks, given its compiled trigger.
 func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) {
-	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.excluded(e.st, sc))
+	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.burst.delay(e.elapsed), a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, t)
 		return

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/engine"
@@ -11,8 +12,9 @@ import (
 )
 
 // A timerQueue holds the timers for everything that becomes due later: delayed runs,
-// deadlines, schedule ticks, and runs waiting in a schedule's backlog. It has two timing
-// wheels, one for wall-clock times and one for monotonic times.
+// deadlines, schedule ticks, and runs waiting in a schedule's backlog. Each clock has two
+// timing wheels. The bulk wheel holds the ticks of schedules that were created at run
+// time. It is served last, so that a million of them delay nothing else.
 //
 // Most timers are never canceled, because that would need a map entry per run. Instead,
 // a timer that fires is checked against the current state and ignored if it is stale.
@@ -22,7 +24,7 @@ type timerQueue struct {
 	cfg   *Config
 	ready *readyQueue // receives runs that become due
 
-	wheels   [2]*engine.Wheel[timerEntry]  // by store.Clock
+	wheels   [4]*engine.Wheel[timerEntry]  // by store.Clock, plus bulkWheel
 	stale    int                           // approximate number of stale timers
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
@@ -32,6 +34,7 @@ type timerQueue struct {
 	held        []deferredTick                  // ticks that must not be decided early
 	toRecompute []uint64                        // schedule numbers whose next tick must be recomputed
 	minted      uint64                          // run IDs created for ticks
+	burst       tickBurst
 	triggers    triggerCache
 	queries     pendingTriggerEvaluations
 
@@ -40,6 +43,11 @@ type timerQueue struct {
 	deadlines heldDeadlines
 	offset    int64 // wall - elapsed, as last seen
 }
+
+// bulkWheel is the index of the first bulk wheel in [timerQueue].wheels.
+const bulkWheel = 2
+
+func clockOfWheel(i int) store.Clock { return store.Clock(i % bulkWheel) }
 
 // A timerEntry identifies the run or schedule that a timer is set for. For a
 // schedule, the first eight bytes of id hold the schedule's number.
@@ -76,7 +84,7 @@ const (
 
 func (a *timerQueue) reset() {
 	*a = timerQueue{
-		cfg: a.cfg, ready: a.ready,
+		cfg: a.cfg, ready: a.ready, burst: a.burst,
 		expiries:  make(map[store.RunID]engine.Handle),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
@@ -91,17 +99,21 @@ func (a *timerQueue) lead(st *store.State, now clockReading) {
 	a.leap, a.hold = st.Meta().Leap, newClockSyncGracePeriod(st.Meta(), now)
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
-	a.wheels[store.Elapsed] = engine.New[timerEntry](now.elapsed)
-	a.wheels[store.Wall] = engine.New[timerEntry](now.wall)
+	for i := range a.wheels {
+		a.wheels[i] = engine.New[timerEntry](now.on(clockOfWheel(i)))
+	}
 }
 
 // next returns how long the dispatcher may sleep, in ns, before a timer, a deferred
 // tick or a custom trigger's retry is due. The result is at most sleep.
 func (a *timerQueue) next(now clockReading, sleep int64) int64 {
-	for clock, wheel := range a.wheels {
+	for i, wheel := range a.servedWheels(now) {
 		if t, ok := wheel.Next(); ok {
-			sleep = min(sleep, t-releaseAhead+gather-now.on(store.Clock(clock)))
+			sleep = min(sleep, t-releaseAhead+gather-now.on(clockOfWheel(i)))
 		}
+	}
+	if wait := a.burst.resumeAt - now.elapsed; wait > 0 {
+		sleep = min(sleep, wait)
 	}
 	for _, h := range a.held {
 		sleep = min(sleep, h.due-now.on(h.clock))
@@ -110,6 +122,14 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 		sleep = min(sleep, a.hold.until-now.elapsed)
 	}
 	return min(sleep, a.queries.retryAt-now.elapsed)
+}
+
+// servedWheels returns the wheels whose timers may fire now.
+func (a *timerQueue) servedWheels(now clockReading) []*engine.Wheel[timerEntry] {
+	if now.elapsed < a.burst.resumeAt {
+		return a.wheels[:bulkWheel]
+	}
+	return a.wheels[:]
 }
 
 // inDoubt reports whether run r must wait because it may only seem expired or due.
@@ -178,14 +198,22 @@ var minStaleTimers = threshold.New(1024, 1)
 // because a rebuild scans them all. Comparing a.stale only with the timer count would
 // rebuild too often: a.stale also counts runs that had no timer, such as workflow steps.
 func (a *timerQueue) needsCompaction(live int) bool {
-	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
-	return a.stale >= max(minStaleTimers.Get(), timers/2, live/4)
+	return a.stale >= max(minStaleTimers.Get(), a.count()/2, live/4)
+}
+
+// count returns the number of timers, including stale ones.
+func (a *timerQueue) count() (n int) {
+	for _, wheel := range a.wheels {
+		n += wheel.Len()
+	}
+	return n
 }
 
 func (a *timerQueue) clear(now clockReading) {
 	a.stale = 0
-	a.wheels[store.Elapsed].Reset(now.elapsed)
-	a.wheels[store.Wall].Reset(now.wall)
+	for i, wheel := range a.wheels {
+		wheel.Reset(now.on(clockOfWheel(i)))
+	}
 	clear(a.expiries)
 	a.deadlines = heldDeadlines{}
 	a.schedules.disarm()
@@ -203,6 +231,9 @@ type queuedTickStartTimer struct {
 // decide handles the timers that are due. It moves due runs to the ready queue, and adds
 // commands to e that fire ticks, start runs from schedule backlogs and expire runs.
 func (a *timerQueue) decide(e *logEntryBuilder) {
+	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt {
+		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy
+	}
 	starts, expired := a.popTimers(e)
 	a.decideHeld(e)
 
@@ -219,19 +250,20 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 // delayed runs and schedule ticks. It leaves the rest to the caller: starts lists the
 // schedule backlogs to process, and expired lists the runs past their deadline.
 func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTimer, expired []store.RunID) {
-	expiredBytes := 0
-	for clock, wheel := range a.wheels {
+	expiredBytes, drained := 0, 0
+	for i, wheel := range a.servedWheels(e.clockReading) {
 		// Decide early, so the lease is durable and at the worker by the due time.
-		until := e.on(store.Clock(clock)) + releaseAhead
+		until := e.on(clockOfWheel(i)) + releaseAhead
 
 		for popped := 0; popped < maxPopped.Get() && e.decisions+len(starts) < maxDecisions.Get() && len(expired) < maxExpired.Get() && expiredBytes < maxLoadedBytes; popped++ {
 			t, due, ok := wheel.Pop(until)
 			if !ok {
+				drained++
 				break
 			}
 			switch t.kind {
 			case runDue:
-				a.runIsDue(e, t.id, store.Clock(clock), due)
+				a.runIsDue(e, t.id, clockOfWheel(i), due)
 			case runExpires:
 				delete(a.expiries, t.id)
 				r := e.st.LiveRun(t.id)
@@ -249,6 +281,7 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 			}
 		}
 	}
+	a.burst.update(e, drained < len(a.wheels), a.cfg.Flush)
 	return starts, expired
 }
 

@@ -31,9 +31,9 @@ func (d *Dispatcher) Upcoming(lead time.Duration) (u UpcomingTimers) {
 	}
 
 	u.Took = maps.Clone(d.tracker.took)
-	for clock, wheel := range d.timers.wheels {
+	for i, wheel := range d.timers.wheels {
 		limit := len(u.Runs) + len(u.Schedules) + maxUpcoming
-		for t, due := range wheel.DueBy(now.on(store.Clock(clock)) + int64(lead)) {
+		for t, due := range wheel.DueBy(now.on(clockOfWheel(i)) + int64(lead)) {
 			switch {
 			case t.kind == runDue:
 				u.Runs = append(u.Runs, t.id)

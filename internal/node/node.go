@@ -46,6 +46,7 @@ type Node struct {
 	lifecycle *lifecycle
 
 	alarm        *clock.Timer
+	flushWanted  chan struct{} // capacity 1: requests coalesce
 	dispatch     *dispatch.Dispatcher
 	worker       *localWorker
 	connector    *dispatcherConnector
@@ -79,7 +80,7 @@ func New(cfg Config) (*Node, error) {
 		cfg.Recorder = postmortem.New(cfg.Dir, tel.Logger())
 	}
 	n := &Node{
-		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(),
+		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(), flushWanted: make(chan struct{}, 1),
 		waiters: &runWaiters{rescan: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
 	}
 	r := replica.New(replica.Config{

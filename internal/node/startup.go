@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/format"
@@ -60,6 +61,7 @@ func (n *Node) openLog(ctx context.Context) error {
 	cfg := dispatch.Config{
 		Voters:    voters,
 		Kick:      func() { n.Replica.Raft().Kick() },
+		Flush:     func() { chansync.Notify(n.flushWanted) },
 		Now:       func() (wall, elapsed int64) { return n.Replica.Raft().Now() },
 		Compile:   n.Triggers.compile,
 		Query:     n.Triggers.evaluator.Begin,
@@ -86,12 +88,24 @@ func (n *Node) openLog(ctx context.Context) error {
 	return nil
 }
 
+// flushOnRequest serves [dispatch.Config].Flush.
+func (n *Node) flushOnRequest(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.flushWanted:
+			_ = n.Replica.Raft().Flush(ctx) // the flusher reports and retries a failure
+		}
+	}
+}
+
 func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 	n.dispatch, n.worker.dispatch = d, d
 	n.connector = newLeaderConnector(n.Replica, n.worker, n.log)
 	n.RemoteWorkers.link = n.connector
 	n.Peers.dispatch, n.Peers.sessions = d, n.connector.server
-	n.Peers.upcoming = &upcomingEstimator{replica: n.Replica, dispatch: d, triggers: n.Triggers}
+	n.Peers.upcoming = &upcomingEstimator{replica: n.Replica, dispatch: d, triggers: n.Triggers, spawn: n.TryGo}
 	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, upcoming: n.Peers.upcoming, log: n.log}
 }
 
@@ -189,6 +203,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	n.Storage.SetLifetime(n.runCtx) //nolint:contextcheck // backups outlive the start
 	n.Go(n.dispatch.Run)
+	n.Go(n.flushOnRequest)
 	n.Go(func(ctx context.Context) { n.dispatch.RunLoader(ctx, n.Replica.Raft().LoadPayloads) })
 	if err := n.worker.open(n.runCtx); err != nil { //nolint:contextcheck // the workers outlive the start
 		return err

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -22,6 +21,8 @@ const (
 	MaxLead = time.Hour
 	// gaugeLead is the lead time of the metrics.
 	gaugeLead = 5 * time.Minute
+	// manyUpcomingTicks take about 0.2 s to estimate.
+	manyUpcomingTicks = 15_000
 
 	upcomingTimeout = 5 * time.Second // of a request to the leader
 
@@ -48,34 +49,50 @@ type upcomingEstimator struct {
 	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
 	triggers *TriggerService
+	spawn    func(func(context.Context)) bool
 
 	mu       sync.Mutex
 	recorded map[string]time.Duration // durations from the history, by task; 0 if unknown
 	expires  int64                    // of recorded, elapsed ns
 
-	costly atomic.Pointer[costlyEstimate] // see forGauges
+	gauges      map[string]upcoming.Work // the last estimate for gaugeLead
+	gaugesUntil time.Time                // until when it is reused
 }
 
-type costlyEstimate struct {
-	work    map[string]upcoming.Work
-	expires time.Time
-}
-
-// forGauges returns the estimate for gaugeLead. One that took long is reused for a minute.
+// forGauges returns the estimate for gaugeLead. If that has many ticks, it returns the
+// previous one, and computes the next in the background at most once a minute.
 func (e *upcomingEstimator) forGauges() map[string]upcoming.Work {
-	started := time.Now()
-	if last := e.costly.Load(); last != nil && started.Before(last.expires) {
-		return last.work
+	e.mu.Lock()
+	previous, reuse := e.gauges, time.Now().Before(e.gaugesUntil)
+	e.mu.Unlock()
+	if reuse {
+		return previous
 	}
-	work := e.estimate(gaugeLead)
-	if time.Since(started) > 250*time.Millisecond {
-		e.costly.Store(&costlyEstimate{work, started.Add(time.Minute)})
+
+	timers := e.dispatch.Upcoming(gaugeLead)
+	refresh := func() map[string]upcoming.Work {
+		work := e.estimateTimers(timers, gaugeLead)
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.gauges = work
+		return work
 	}
-	return work
+	if len(timers.Schedules) < manyUpcomingTicks {
+		return refresh()
+	}
+
+	e.mu.Lock()
+	e.gaugesUntil = time.Now().Add(time.Minute)
+	e.mu.Unlock()
+	e.spawn(func(context.Context) { refresh() }) //nolint:contextcheck // it is bounded by durationTimeout
+	return previous
 }
 
 func (e *upcomingEstimator) estimate(lead time.Duration) map[string]upcoming.Work {
-	timers := e.dispatch.Upcoming(lead)
+	return e.estimateTimers(e.dispatch.Upcoming(lead), lead)
+}
+
+func (e *upcomingEstimator) estimateTimers(timers dispatch.UpcomingTimers, lead time.Duration) map[string]upcoming.Work {
 	slices.SortFunc(timers.Runs, store.RunID.Compare)
 	timers.Runs = slices.Compact(timers.Runs)
 	slices.Sort(timers.Schedules)
@@ -83,11 +100,35 @@ func (e *upcomingEstimator) estimate(lead time.Duration) map[string]upcoming.Wor
 
 	var now store.Moment
 	now.Wall, now.Elapsed = e.replica.Now()
-	sources := slices.Collect(cluster.Walk(e.replica.Raft(), func(st *store.State) iter.Seq[upcoming.Source] {
+	sources := cluster.Walk(e.replica.Raft(), func(st *store.State) iter.Seq[upcoming.Source] {
 		return upcoming.Sources(st, &timers, e.triggers.compile)
-	}))
-	e.setDurations(sources, timers.Took, now)
-	return upcoming.Estimate(sources, now, lead)
+	})
+	return upcoming.Estimate(e.withDurations(sources, timers.Took, now), len(timers.Schedules), now, lead)
+}
+
+// withDurations applies setDurations to a batch at a time, since a decoded schedule takes 2 KB.
+func (e *upcomingEstimator) withDurations(sources iter.Seq[upcoming.Source], recent map[string]time.Duration, now store.Moment) iter.Seq[*upcoming.Source] {
+	return func(yield func(*upcoming.Source) bool) {
+		var batch []upcoming.Source
+		yieldBatch := func() (more bool) {
+			e.setDurations(batch, recent, now)
+			for i := range batch {
+				if !yield(&batch[i]) {
+					return false
+				}
+			}
+			batch = batch[:0]
+			return true
+		}
+
+		for s := range sources {
+			batch = append(batch, s)
+			if len(batch) == manyUpcomingTicks && !yieldBatch() {
+				return
+			}
+		}
+		yieldBatch()
+	}
 }
 
 // setDurations sets each source's duration from recent, or else from the history. A

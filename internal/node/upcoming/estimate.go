@@ -3,6 +3,7 @@
 package upcoming
 
 import (
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -28,18 +29,11 @@ type Work struct {
 	Peak  int           `json:"peak"`  // additional slots with which each starts as soon as limits allow
 }
 
-// Estimate returns the work of the sources within lead of now, by queue.
-func Estimate(sources []Source, now store.Moment, lead time.Duration) map[string]Work {
-	schedules := 0
-	for i := range sources {
-		if sources[i].schedule != nil {
-			schedules++
-		}
-	}
-
+// Estimate returns the work of the sources within lead of now, by queue. schedules is how
+// many of them are schedules, at most.
+func Estimate(sources iter.Seq[*Source], schedules int, now store.Moment, lead time.Duration) map[string]Work {
 	loads := make(map[*store.QueueStats]*queueLoad)
-	for i := range sources {
-		s := &sources[i]
+	for s := range sources {
 		if loads[s.queue] == nil {
 			loads[s.queue] = &queueLoad{changes: make(map[int64]int), tenants: make(map[*store.QueueStats]*tenantLoad)}
 		}
