@@ -89,7 +89,7 @@ func fewFailedSchedules(index *attention.Index, task string, scope Scope) (ids [
 	if !scope.unrestricted() {
 		return nil, false
 	}
-	for _, s := range index.All() {
+	for s := range index.With(attention.Active) {
 		if s.Failing == 0 || !index.Has(task, s.ID) {
 			continue
 		}

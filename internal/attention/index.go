@@ -39,7 +39,8 @@ func (x *Index) Put(number uint64, s Summary, oldTask, task string) {
 		p = new(page)
 		x.pages[number/pageSize] = p
 	}
-	row := &p[number%pageSize]
+	p.valid = false
+	row := &p.rows[number%pageSize]
 	if oldTask != task {
 		x.setListedLocked(row, oldTask, false)
 	}
@@ -56,8 +57,11 @@ func (x *Index) Remove(number uint64, task string) {
 	x.setListedLocked(row, task, false)
 	*row = Summary{}
 	delete(x.unverified, number)
-	if p := x.pages[number/pageSize]; p != nil && *p == (page{}) {
-		delete(x.pages, number/pageSize)
+	if p := x.pages[number/pageSize]; p != nil {
+		p.pageDigest = pageDigest{}
+		if *p == (page{}) {
+			delete(x.pages, number/pageSize)
+		}
 	}
 }
 
@@ -144,8 +148,8 @@ func (x *Index) Has(task, id string) bool {
 
 // rowLocked returns a schedule's summary, or a placeholder if there is no such schedule.
 func (x *Index) rowLocked(number uint64) *Summary {
-	if p := x.pages[number/pageSize]; p != nil && p[number%pageSize].ID != "" {
-		return &p[number%pageSize]
+	if p := x.pages[number/pageSize]; p != nil && p.rows[number%pageSize].ID != "" {
+		return &p.rows[number%pageSize]
 	}
 	return new(Summary)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -22,7 +23,10 @@ func (n *Node) observeStatus() {
 
 	n.tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		h := n.Health()
-		g := telemetry.NodeStatusMeasurements{Ready: h.OK, DiskFree: -1, Schedules: n.diagnostics.scheduleGauges, Sites: n.Sites.Summary().Counts}
+		g := telemetry.NodeStatusMeasurements{
+			Ready: h.OK, DiskFree: -1, Sites: n.Sites.Summary().Counts,
+			Schedules: n.diagnostics.scheduleGauges, Schedule: n.diagnostics.scheduleGauge,
+		}
 		if n.cfg.Dir != "" {
 			g.DiskFree = boltstore.Free(n.cfg.Dir)
 		}
@@ -48,17 +52,33 @@ func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealt
 		return
 	}
 	wall, elapsed := d.replica.Now()
-	for _, declared := range []bool{true, false} {
-		for _, sc := range d.replica.Attention().All() {
-			if sc.Declared != declared || sc.Paused {
-				continue
-			}
-			age := wall - max(sc.WallTime(sc.Done, wall-elapsed), sc.Created) // initially, Done precedes the schedule's creation
-			if !yield(telemetry.ScheduleHealthMetrics{Schedule: sc.ID, SuccessAge: time.Duration(max(age, 0)), Failures: sc.Failing, Skips: sc.Skips}) {
-				return
-			}
+	for s := range d.replica.Attention().With(attention.Declared) {
+		if !s.Paused && !yield(gaugesOf(s, wall, elapsed)) {
+			return
 		}
 	}
+	for _, s := range d.replica.Attention().All() {
+		if !s.Paused && !s.Declared && !yield(gaugesOf(s, wall, elapsed)) {
+			return
+		}
+	}
+}
+
+// scheduleGauge returns the metrics of one schedule, unless it is paused or deleted.
+func (d *diagnosticsCollector) scheduleGauge(id string) (m telemetry.ScheduleHealthMetrics, ok bool) {
+	var s attention.Summary
+	d.replica.View(func(st *store.State) {
+		if sc := st.Schedule(id); sc != nil && !sc.Paused {
+			s, ok = st.Attention().Get(sc.Number), true
+		}
+	})
+	wall, elapsed := d.replica.Now()
+	return gaugesOf(&s, wall, elapsed), ok
+}
+
+func gaugesOf(s *attention.Summary, wall, elapsed int64) telemetry.ScheduleHealthMetrics {
+	age := wall - max(s.WallTime(s.Done, wall-elapsed), s.Created) // initially, Done precedes the schedule's creation
+	return telemetry.ScheduleHealthMetrics{Schedule: s.ID, SuccessAge: time.Duration(max(age, 0)), Failures: s.Failing, Skips: s.Skips}
 }
 
 // queueGauges returns queue metrics on the leader, and nil elsewhere.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
@@ -64,12 +65,10 @@ type troubledSchedules struct {
 func (d *troubleDetector) judgeSchedules() *troubledSchedules {
 	found := &troubledSchedules{stepTasks: make(map[string]bool)}
 	wall, elapsed := d.replica.LeaderNow()
-	for _, s := range d.replica.Attention().All() {
-		switch {
-		case s.Paused:
-		case s.Live:
+	for s := range d.replica.Attention().With(attention.Active) {
+		if s.Live {
 			d.replica.View(func(st *store.State) { found.judge(st, st.Schedule(s.ID), wall, elapsed) })
-		case s.Failing > 0:
+		} else {
 			found.failed.Add(s.ID, struct{}{})
 		}
 	}

@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"cmp"
 	"iter"
 	"time"
 
@@ -15,7 +14,8 @@ type NodeStatusMeasurements struct {
 	DiskFree  int64 // bytes; negative without a data directory
 	Backups   []BackupGauge
 	Schedules iter.Seq[ScheduleHealthMetrics]
-	Sites     map[string]int // by state
+	Schedule  func(id string) (ScheduleHealthMetrics, bool) // one of Schedules
+	Sites     map[string]int                                // by state
 }
 
 // A BackupGauge describes the backups at one destination.
@@ -60,22 +60,41 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 		o.ObserveFloat64(m.sites, float64(n), metric.WithAttributes(attribute.String("state", state)))
 	}
 
-	// Schedules beyond the cardinality limit share a series with their worst values.
-	worst := make(map[*metricSeries]*ScheduleHealthMetrics)
-	var last *metricSeries
-	var w *ScheduleHealthMetrics // worst[last]
-	for sc := range g.Schedules {
-		if series := m.schedules.get(sc.Schedule); series != last {
-			last, w = series, cmp.Or(worst[series], new(ScheduleHealthMetrics))
-			worst[series] = w
-		}
-		w.SuccessAge, w.Failures, w.Skips = max(w.SuccessAge, sc.SuccessAge), max(w.Failures, sc.Failures), max(w.Skips, sc.Skips)
-	}
-	for series, sc := range worst {
+	for series, sc := range m.scheduleSeries(&g) {
 		o.ObserveFloat64(m.successAge, sc.SuccessAge.Seconds(), series.observeOptions...)
 		o.ObserveFloat64(m.scheduleFailures, float64(sc.Failures), series.observeOptions...)
 		o.ObserveFloat64(m.scheduleSkips, float64(sc.Skips), series.observeOptions...)
 	}
+}
+
+// scheduleSeries returns the values of each series. Schedules beyond the cardinality limit
+// share one, with their worst values.
+func (m *metricRegistry) scheduleSeries(g *NodeStatusMeasurements) map[*metricSeries]ScheduleHealthMetrics {
+	values := make(map[*metricSeries]ScheduleHealthMetrics)
+	var worst ScheduleHealthMetrics
+	overflowed := false
+	for sc := range g.Schedules {
+		merged := ScheduleHealthMetrics{"", max(worst.SuccessAge, sc.SuccessAge), max(worst.Failures, sc.Failures), max(worst.Skips, sc.Skips)}
+		if overflowed && merged == worst {
+			continue // looking up a million names is slow; those with a series are read below
+		}
+		if series := m.schedules.get(sc.Schedule); series != m.schedules.overflow {
+			values[series] = sc
+		} else {
+			worst, overflowed = merged, true
+		}
+	}
+	if !overflowed {
+		return values
+	}
+
+	values[m.schedules.overflow] = worst
+	for id, series := range m.schedules.snap.Load().byName {
+		if sc, ok := g.Schedule(id); ok {
+			values[series] = sc
+		}
+	}
+	return values
 }
 
 func oneIf(condition bool) float64 {

@@ -1,6 +1,7 @@
 package telemetry_test
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 
@@ -9,14 +10,24 @@ import (
 
 func TestObserveStatus_BoundsScheduleSeries(t *testing.T) {
 	tel, reader := newMetrics(t)
+	var all []telemetry.ScheduleHealthMetrics
+	byID := make(map[string]telemetry.ScheduleHealthMetrics)
+	for i := range 1500 {
+		sc := telemetry.ScheduleHealthMetrics{Schedule: strconv.Itoa(i), Failures: uint32(i % 1000)}
+		all, byID[sc.Schedule] = append(all, sc), sc
+	}
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
-		return telemetry.NodeStatusMeasurements{Schedules: func(yield func(telemetry.ScheduleHealthMetrics) bool) {
-			for i := 1500; i > 0 && yield(telemetry.ScheduleHealthMetrics{Schedule: strconv.Itoa(i), Failures: uint32(i)}); i-- {
-			}
+		return telemetry.NodeStatusMeasurements{Schedules: slices.Values(all), Schedule: func(id string) (telemetry.ScheduleHealthMetrics, bool) {
+			sc, ok := byID[id]
+			return sc, ok
 		}}
 	})
-	got := values(t, collect(t, reader)["schedule.failures"])
-	if other := got["schedule="+telemetry.Other]; len(got) != 1001 || other != 500 {
-		t.Errorf("got %d series and %v for the overflow, want 1001 and its maximum, 500", len(got), other)
+
+	for range 2 {
+		got := values(t, collect(t, reader)["schedule.failures"])
+		if other := got["schedule="+telemetry.Other]; len(got) != 1001 || other != 499 || got["schedule=7"] != 7 {
+			t.Errorf("got %d series, %v for the overflow and %v for schedule 7; want 1001, 499 and 7", len(got), other, got["schedule=7"])
+		}
+		slices.Reverse(all) // a schedule keeps its series in any order
 	}
 }
