@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -52,10 +53,11 @@ func (p *parser) jsonSyntaxError(data []byte) *Error {
 
 // A jsonToYAMLConverter converts JSON to YAML nodes, so that both formats share a
 // parser. The YAML library itself rejects some valid JSON and rounds long numbers.
+// [json.Decoder.Token] would take half the time of loading a schedule.
 type jsonToYAMLConverter struct {
 	data   []byte
-	dec    *json.Decoder
-	isFile bool // data is a file rather than a single schedule
+	rest   []byte // the part of data that is not converted yet
+	isFile bool   // data is a file rather than a single schedule
 
 	at, line, lineStart int  // last value's offset, 0-based line, and line start
 	tooDeep             bool // conversion stopped at MaxDepth
@@ -64,8 +66,7 @@ type jsonToYAMLConverter struct {
 // parseJSON returns the root node of data, which must be valid JSON.
 func (p *parser) parseJSON(data []byte, isFile bool) (*yaml.Node, error) {
 	p.isJSON = true
-	b := &jsonToYAMLConverter{data: data, dec: json.NewDecoder(bytes.NewReader(data)), isFile: isFile}
-	b.dec.UseNumber()
+	b := &jsonToYAMLConverter{data: data, rest: data, isFile: isFile}
 	root := b.nextNode("", 1)
 	if b.tooDeep {
 		return nil, p.errorAfter(data[:b.at], yamllimit.ErrTooDeep)
@@ -94,14 +95,14 @@ const maxPath = 32
 
 // nextNode converts the next JSON value. path identifies its field.
 func (b *jsonToYAMLConverter) nextNode(path string, depth int) *yaml.Node {
-	start := int(b.dec.InputOffset())
-	start += len(b.data[start:]) - len(bytes.TrimLeft(b.data[start:], ":, \t\r\n"))
-	b.moveTo(start)
+	first := b.peek()
+	b.moveTo(len(b.data) - len(b.rest))
 	n := &yaml.Node{Kind: yaml.ScalarNode, Line: b.line + 1, Column: b.at - b.lineStart + 1}
 
 	if !b.isFile && rawFields[path] {
 		var v json.RawMessage
-		_ = b.dec.Decode(&v)
+		_ = json.NewDecoder(bytes.NewReader(b.rest)).Decode(&v)
+		b.take(len(v))
 		text, _ := json.Marshal(v) // stored JSON is always compact
 		if n.Tag, n.Value = rawTag, string(text); n.Value == "null" {
 			n.Tag = "!!null"
@@ -109,38 +110,80 @@ func (b *jsonToYAMLConverter) nextNode(path string, depth int) *yaml.Node {
 		return n
 	}
 
-	switch token, _ := b.dec.Token(); v := token.(type) {
-	case json.Delim:
+	switch first {
+	case '{', '[':
+		b.take(1)
 		n.Kind = yaml.SequenceNode
-		if v == '{' {
+		if first == '{' {
 			n.Kind = yaml.MappingNode
 		}
 		b.tooDeep = depth > MaxDepth
 		path = path[:min(len(path), maxPath)]
-		for !b.tooDeep && b.dec.More() {
+		for !b.tooDeep && b.peek() != '}' && b.peek() != ']' {
 			inner := path + "[]"
-			if v == '{' {
+			if first == '{' {
 				key := b.nextNode("", depth+1)
 				n.Content, inner = append(n.Content, key), path+"."+key.Value
 			}
 			n.Content = append(n.Content, b.nextNode(inner, depth+1))
 		}
-		_, _ = b.dec.Token() // closing delimiter
-	case string:
-		n.Tag, n.Value, n.Style = "!!str", v, yaml.DoubleQuotedStyle
-	case nil:
-		n.Tag, n.Value = "!!null", "null"
-	case bool:
-		n.Tag, n.Value = "!!bool", fmt.Sprint(v)
+		b.take(1) // closing delimiter
+	case '"':
+		n.Tag, n.Value, n.Style = "!!str", b.takeString(), yaml.DoubleQuotedStyle
+	case 'n':
+		n.Tag, n.Value = "!!null", b.takeLiteral()
+	case 't', 'f':
+		n.Tag, n.Value = "!!bool", b.takeLiteral()
 	default: // numbers are the only untagged scalars
-		n.Value = fmt.Sprint(v)
+		n.Value = b.takeLiteral()
 	}
 	return n
 }
 
-// ParseOption parses the value of one run option from well-formed JSON.
+const jsonSeparators = ":, \t\r\n"
+
+// peek skips separators, and returns the first byte of the next token.
+func (b *jsonToYAMLConverter) peek() byte {
+	b.rest = bytes.TrimLeft(b.rest, jsonSeparators)
+	return b.rest[0]
+}
+
+func (b *jsonToYAMLConverter) take(n int) (token []byte) {
+	token, b.rest = b.rest[:n], b.rest[n:]
+	return token
+}
+
+func (b *jsonToYAMLConverter) takeLiteral() string {
+	n := bytes.IndexAny(b.rest, jsonSeparators+"]}")
+	if n < 0 {
+		n = len(b.rest)
+	}
+	return string(b.take(n))
+}
+
+func (b *jsonToYAMLConverter) takeString() string {
+	end := 1
+	for ; b.rest[end] != '"'; end++ {
+		if b.rest[end] == '\\' {
+			end++
+		}
+	}
+	quoted := b.take(end + 1)
+	if !bytes.ContainsRune(quoted, '\\') && utf8.Valid(quoted) {
+		return string(quoted[1:end])
+	}
+
+	var text string
+	_ = json.Unmarshal(quoted, &text) // it is valid
+	return text
+}
+
+// ParseOption parses the value of one run option from JSON.
 func ParseOption(f runspec.RunOptionField, data []byte) (any, error) {
 	p := &parser{name: f.Name}
+	if !json.Valid(data) {
+		return nil, p.jsonSyntaxError(data)
+	}
 	root, err := p.parseJSON(data, false)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -59,24 +60,31 @@ func (p *parser) mappingEntries(n *yaml.Node, duplicate func(key *yaml.Node)) []
 
 // parseMapping parses a mapping, rejecting unknown and duplicate keys.
 func (p *parser) parseMapping(n *yaml.Node, parsers map[string]func(*yaml.Node)) {
-	duplicate := func(key *yaml.Node) { p.fail(key, fmt.Errorf("duplicate field %.64q", key.Value)) }
-	for _, e := range p.mappingEntries(n, duplicate) {
+	for _, e := range p.mappingEntries(n, p.duplicateField) {
 		if read := parsers[e.key.Value]; read != nil {
 			read(e.value)
-			continue
+		} else {
+			p.unknownField(n, e, slices.Collect(maps.Keys(parsers)))
 		}
-
-		hint, name := "", strings.ToLower(e.key.Value)
-		if parsers[name] == nil {
-			name = suggest.Nearest(name, maps.Keys(parsers))
-		}
-		if name != "" {
-			hint = fmt.Sprintf("; did you mean %q?", name)
-		} else if isBareKey(n, e) {
-			hint = ": " + bareKeyHint
-		}
-		p.fail(e.key, fmt.Errorf("unknown field %.64q%s", e.key.Value, hint))
 	}
+}
+
+func (p *parser) duplicateField(key *yaml.Node) {
+	p.fail(key, fmt.Errorf("duplicate field %.64q", key.Value))
+}
+
+// unknownField rejects the entry e of a mapping that may have the known keys.
+func (p *parser) unknownField(mapping *yaml.Node, e yamlMappingEntry, known []string) {
+	hint, name := "", strings.ToLower(e.key.Value)
+	if !slices.Contains(known, name) {
+		name = suggest.Nearest(name, slices.Values(known))
+	}
+	if name != "" {
+		hint = fmt.Sprintf("; did you mean %q?", name)
+	} else if isBareKey(mapping, e) {
+		hint = ": " + bareKeyHint
+	}
+	p.fail(e.key, fmt.Errorf("unknown field %.64q%s", e.key.Value, hint))
 }
 
 // nullable changes the given field parsers to treat null as an omitted field.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,41 +61,58 @@ func (f *RunOptionFields) FieldError(field string, err error) error {
 // parsers for any additional keys.
 func (p *parser) parseRunFields(n *yaml.Node, run *RunOptionFields, others map[string]func(*yaml.Node)) {
 	run.Pos, run.Positions, run.Options = p.pos(n), make(map[string]Pos), make(runspec.OptionValues)
-	parsers := map[string]func(*yaml.Node){
-		"task":  func(n *yaml.Node) { run.Task = p.parseString(n) },
-		"input": func(n *yaml.Node) { run.Input = p.encodePayload(n) },
-	}
-	for i := range runspec.AllFields {
-		f := &runspec.AllFields[i]
-		parsers[f.Name] = func(n *yaml.Node) {
-			if err := f.Check(runspec.OnSchedule); err != nil {
-				p.fail(n, err)
-				return
-			}
-			run.Options[f.Name] = f.Parse(yamlNodeDecoder{p, n})
+	for _, e := range p.mappingEntries(n, p.duplicateField) {
+		name, read := e.key.Value, others[e.key.Value]
+		if read == nil && !slices.Contains(runFieldNames, name) {
+			p.unknownField(n, e, slices.AppendSeq(slices.Clone(runFieldNames), maps.Keys(others)))
+			continue
 		}
-	}
-	maps.Copy(parsers, others)
 
-	for name, read := range parsers {
-		parsers[name] = func(n *yaml.Node) {
-			at := p.pos(n)
-			if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
-				at.Column++ // skip the opening quote
-			}
-			run.Positions[name] = at
-			if isNull(n) {
-				run.Options[name] = nil // ignored unless it is a run option
-				return
-			}
-			outer := p.field // "steps" while parsing a step
-			p.field = cmp.Or(outer, name)
-			read(n)
-			p.warnIfMisleading(name, resolveAlias(n), run.Options[name])
-			p.field = outer
+		at := p.pos(e.value)
+		if e.value.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
+			at.Column++ // skip the opening quote
 		}
+		run.Positions[name] = at
+		if isNull(e.value) {
+			run.Options[name] = nil // ignored unless it is a run option
+			continue
+		}
+
+		outer := p.field // "steps" while parsing a step
+		p.field = cmp.Or(outer, name)
+		if read != nil {
+			read(e.value)
+		} else {
+			p.parseRunField(name, e.value, run)
+		}
+		p.warnIfMisleading(name, resolveAlias(e.value), run.Options[name])
+		p.field = outer
 	}
-	p.parseMapping(n, parsers)
+}
+
+var runFieldNames = func() []string {
+	names := []string{"task", "input"}
+	for i := range runspec.AllFields {
+		names = append(names, runspec.AllFields[i].Name)
+	}
+	return names
+}()
+
+// parseRunField parses one of runFieldNames.
+func (p *parser) parseRunField(name string, n *yaml.Node, run *RunOptionFields) {
+	switch name {
+	case "task":
+		run.Task = p.parseString(n)
+	case "input":
+		run.Input = p.encodePayload(n)
+	default:
+		f, _ := runspec.Lookup(name)
+		if err := f.Check(runspec.OnSchedule); err != nil {
+			p.fail(n, err)
+			return
+		}
+		run.Options[name] = f.Parse(yamlNodeDecoder{p, n})
+	}
 }
 
 // warnIfMisleading warns about valid values that rarely mean what they appear to.

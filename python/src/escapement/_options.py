@@ -72,6 +72,8 @@ _hints = functools.cache(typing.get_type_hints)
 
 
 def _convert(name: str, hint: Any, value: Any) -> Any:
+    if hint is str:  # the usual case; comparing with unions is slow
+        return value
     if hint == Duration | None and value is None:
         return "none"
     if hint in (Duration, Duration | None):
