@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -166,7 +167,7 @@ func (n *measuredNode) define(ctx context.Context, count int, due time.Time) err
 	}
 
 	earliest := time.Now().Truncate(time.Minute).Add(2 * time.Hour)
-	return program.ForEach(callers, count, func(i int) error {
+	spec := func(i int) scheduler.ScheduleSpec {
 		random := uint64(i) * 0x9e3779b97f4a7c15 >> 8
 		at, zone := due, zones[i%len(zones)]
 		if due.IsZero() {
@@ -174,6 +175,20 @@ func (n *measuredNode) define(ctx context.Context, count int, due time.Time) err
 		}
 		trigger := scheduler.Cron(at.In(zone).Format("5 4 15 * * *"), scheduler.Zone(zone.String()))
 		input := subscription{i, fmt.Sprintf("%x@example.com", random>>(i%32)), topics[i%3 : i%3+i%2+1]}
-		return n.sched.Schedule(ctx, fmt.Sprint("reminder-", i), trigger, remind.With(input, scheduler.ForTenant(fmt.Sprint("tenant-", i/schedulesPerTenant))))
+		tenant := scheduler.ForTenant(fmt.Sprint("tenant-", i/schedulesPerTenant))
+		return scheduler.ScheduleSpec{ID: fmt.Sprint("reminder-", i), When: trigger, Call: remind.With(input, tenant)}
+	}
+
+	const loaders, batch = 2, 1000
+	return program.ForEach(loaders, (count+batch-1)/batch, func(page int) error {
+		var specs []scheduler.ScheduleSpec
+		for i := page * batch; i < min((page+1)*batch, count); i++ {
+			specs = append(specs, spec(i))
+		}
+		results, err := scheduler.SchedulesOf(n.sched).SetEach(ctx, specs)
+		for _, r := range results {
+			err = cmp.Or(err, r.Err)
+		}
+		return err
 	})
 }

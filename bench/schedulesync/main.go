@@ -26,9 +26,10 @@ import (
 )
 
 var (
-	number = flag.Int("n", 0, "schedules, ten per tenant (default 1,000,000)")
-	rounds = flag.Int("rounds", 3, "loads from each language, alternating")
-	python = flag.String("python", "", "interpreter that has the package; without it, only Go is measured")
+	number  = flag.Int("n", 0, "schedules, ten per tenant (default 1,000,000)")
+	rounds  = flag.Int("rounds", 3, "loads from each language, alternating")
+	profile = flag.String("cpuprofile", "", "file for the node's CPU profile")
+	python  = flag.String("python", "", "interpreter that has the package; without it, only Go is measured")
 )
 
 //go:embed load.py
@@ -51,6 +52,14 @@ func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	*number = cmp.Or(*number, program.Pick(p, 1_000_000, 200))
+	if *profile != "" {
+		stop, err := program.ProfileCPU(*profile)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = stop() }() // a partial profile is still useful
+	}
+
 	var ratios []float64
 	for range program.Pick(p, *rounds, 1) {
 		fromGo, err := measure(ctx, p, "Go", loadFromGo)
