@@ -33,7 +33,10 @@ func (w *fixture) countTicks(outcome store.TickOutcome) (n int) {
 
 func TestTickBurst_DeclaredScheduleGoesFirst(t *testing.T) {
 	w := newBurst(t, 10)
-	w.put("payroll", time.Hour, onWall, func(sc *store.Schedule) { sc.Declared = 1 })
+	customer := w.st.Schedule("customer-0")
+	w.batch(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
+		Schedule: store.Schedule{ID: "payroll", Spec: spec(), Trigger: customer.Trigger}, Next: customer.Next, Declared: 1,
+	}})
 	w.pass(time.Hour)
 	if rows := w.ticks(); len(rows) != 1 || rows[0].Schedule != w.st.Schedule("payroll").Number {
 		t.Errorf("got the ticks %+v, want only payroll's", rows)

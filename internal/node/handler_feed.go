@@ -333,10 +333,8 @@ var commandsFile = TrackedFile{Name: "commands"}
 // describeFeed returns the problems of the node's feed, and those that remote workers
 // report about theirs.
 func (n *Node) describeFeed() (problems []health.Problem) {
-	for ses := range Walk(n, (*store.State).Sessions) {
-		if ses.Warning != "" && !ses.Ended {
-			problems = append(problems, health.WorkerWarning.New(ses.Node, ses.Node, ses.Warning))
-		}
+	for _, ses := range n.Replica.SessionsWhere(func(ses store.Session) bool { return ses.Warning != "" && !ses.Ended }) {
+		problems = append(problems, health.WorkerWarning.New(ses.Node, ses.Node, ses.Warning))
 	}
 	problems = health.Summarize(problems, health.MoreWorkerWarnings)
 

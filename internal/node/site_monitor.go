@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/replica"
@@ -143,10 +142,8 @@ func (m *SiteMonitor) Summary() sitestatus.Summary {
 
 	_, now := m.replica.Now()
 	sites := make(map[uint64]sitestatus.Site)
-	for ses := range cluster.Walk(m.replica.Raft(), (*store.State).Sessions) {
-		if ses.Site != nil {
-			sites[ses.ID] = sitestatus.Site{Name: ses.Node, Connected: m.peers.sessions.Connected(ses.ID), Idle: time.Duration(now - ses.Seen)}
-		}
+	for _, ses := range m.replica.SessionsWhere(func(ses store.Session) bool { return ses.Site != nil }) {
+		sites[ses.ID] = sitestatus.Site{Name: ses.Node, Connected: m.peers.sessions.Connected(ses.ID), Idle: time.Duration(now - ses.Seen)}
 	}
 	return table.Summarize(sites)
 }
