@@ -45,6 +45,8 @@ services:
       MODE: worker
       NODES: a:7443,b:7443,c:7443
       WORKER_TOKEN: ${WORKER_TOKEN:?set it in .env}
+      ESCAPEMENT_WORKER_DIR: /data/worker
+    volumes: [/data] # anonymous, so that each replica has its own
 
 volumes:
   data-a:

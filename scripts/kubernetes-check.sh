@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Applies deploy/kubernetes to a temporary API server on loopback, with strict
-# validation and the restricted Pod Security Standard. No pods run.
+# validation and the restricted Pod Security Standard. It upgrades the manifests of
+# the revision PREVIOUS, and tests the admission policies. No pods run.
 #
-# Requires etcd, kube-apiserver, kubectl and openssl. It uses three ports,
+# Requires etcd, kube-apiserver, kubectl, git and openssl. It uses three ports,
 # starting at PORT.
 set -euo pipefail
 crds=$(realpath "${KEDA_CRDS:?set it to the keda-VERSION-crds.yaml file of a KEDA release}")
@@ -42,12 +43,32 @@ until kubectl get --raw /readyz >/dev/null 2>&1; do
 done
 
 kubectl version
-./create-secrets.sh
 apply() { kubectl apply -k "$1" --server-side --validate=strict --warnings-as-errors; }
+# shellcheck source=scripts/kubernetes-policies.sh
+source ../../scripts/kubernetes-policies.sh
+
+mkdir "$work/previous" "$work/overlay"
+git -C ../.. archive "${PREVIOUS:-3dd86e94}" deploy | tar -x -C "$work/previous"
+cp -R .. "$work/deploy"
+
+# Usage: install_in NAMESPACE BASE [NAME_PREFIX]
+install_in() {
+  ./create-secrets.sh "$1"
+  echo "{namespace: $1, resources: [../$2/kubernetes], namePrefix: '${3:-}'}" >"$work/overlay/kustomization.yaml"
+  apply "$work/overlay"
+}
+
+install_in renamed deploy prod-eu- # first, so that only its own policies exist
+check_policies renamed prod-eu-node
+kubectl auth can-i get statefulset/prod-eu-node -n renamed --as system:serviceaccount:renamed:default
+install_in escapement previous/deploy
+install_in outdated previous/deploy
 apply .
+kubectl delete validatingadmissionpolicybindings prod-eu-escapement-{disruption-budget,stop-order}
+check_policies escapement node
+check_policies outdated node
 
 kubectl create -f "$crds"
 kubectl wait --for condition=Established crd --all
-cp -R .. "$work/deploy"
 echo 'components: [keda]' >>"$work/deploy/kubernetes/kustomization.yaml"
 apply "$work/deploy/serve"

@@ -5,6 +5,7 @@ resources:
   - nodes.yaml
   - workers.yaml
   - rollout-policies.yaml # cluster-wide
+configurations: [name-references.yaml]
 # components: [keda] # without it, set replicas in workers.yaml
 images:
   - name: escapement-service

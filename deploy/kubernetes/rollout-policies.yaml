@@ -3,13 +3,21 @@
 # else, and do not protect the unready pod of a broken release, so it can be rolled back.
 #
 # All installations in a cluster share them. Keep them when you uninstall: recreated
-# bindings can see stale parameters until the API server restarts.
+# bindings can see stale parameters until the API server restarts. The annotations make
+# Argo CD, Flux and Helm keep them, but not "kubectl delete -k".
+#
+# They find their parameters without names or new labels, so they also cover renamed
+# installations and those of earlier releases.
 ---
 # Rollouts respect the disruption budget, as evictions do.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: escapement-disruption-budget
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 spec:
   paramKind: {apiVersion: policy/v1, kind: PodDisruptionBudget}
   matchConstraints:
@@ -20,6 +28,10 @@ spec:
   matchConditions:
     - name: by-controller
       expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+    - name: own-budget
+      expression: >-
+        params.spec.?selector.?matchLabels.?app.hasValue() &&
+        params.spec.selector.matchLabels.all(k, oldObject.metadata.labels[?k] == params.spec.selector.matchLabels[?k])
     - name: ready
       expression: oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
   validations:
@@ -30,9 +42,13 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: escapement-disruption-budget
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 spec:
   policyName: escapement-disruption-budget
-  paramRef: {name: node, parameterNotFoundAction: Allow} # in the pod's namespace
+  paramRef: {selector: {}, parameterNotFoundAction: Allow} # all in the pod's namespace
   validationActions: [Deny]
 ---
 # A scale-down stops the last pod first, and finishes before a rollout starts.
@@ -40,6 +56,10 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: escapement-stop-order
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 spec:
   paramKind: {apiVersion: apps/v1, kind: StatefulSet}
   matchConstraints:
@@ -50,11 +70,13 @@ spec:
   matchConditions:
     - name: by-controller
       expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+    - name: own-set
+      expression: oldObject.metadata.?ownerReferences.orValue([]).exists(o, o.uid == params.metadata.uid)
     - name: running
       expression: oldObject.status.?containerStatuses.orValue([]).exists(c, c.name == 'service' && has(c.state.running))
   variables:
     - name: ordinal
-      expression: int(oldObject.metadata.name.split('-')[1])
+      expression: int(oldObject.metadata.name.substring(oldObject.metadata.name.lastIndexOf('-') + 1))
     - name: ready
       expression: oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
     - name: shrinking
@@ -77,7 +99,11 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: escapement-stop-order
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    helm.sh/resource-policy: keep
 spec:
   policyName: escapement-stop-order
-  paramRef: {name: node, parameterNotFoundAction: Allow} # in the pod's namespace
+  paramRef: {selector: {}, parameterNotFoundAction: Allow} # all in the pod's namespace
   validationActions: [Deny]

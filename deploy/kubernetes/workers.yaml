@@ -32,6 +32,7 @@ spec:
             - name: WORKER_TOKEN
               valueFrom:
                 secretKeyRef: {name: escapement, key: WORKER_TOKEN}
+            - {name: ESCAPEMENT_WORKER_DIR, value: /worker-state/worker}
           resources:
             requests: {cpu: 250m, memory: 256Mi}
             limits: {memory: 256Mi}
@@ -51,6 +52,7 @@ spec:
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             - {name: tls, mountPath: /tls, readOnly: true}
+            - {name: worker-state, mountPath: /worker-state}
       volumes:
         - {name: tmp, emptyDir: {}}
         - name: tls
@@ -58,3 +60,5 @@ spec:
             secretName: escapement-tls
             items:
               - {key: tls.crt, path: ca.crt} # self-signed; omits the private key
+        # A restarted container keeps the worker's name, results and crash report.
+        - {name: worker-state, emptyDir: {}}

@@ -68,6 +68,21 @@ def crash_leader(site: Installation) -> None:
     wait_for("the restart", lambda: identities(site) != before)
 
 
+def crash_worker(site: Installation) -> None:
+    def names() -> set[str]:
+        return {w["node"] for w in site.api("nodes")["workers"] if w["node"].startswith(pod)}
+
+    wait_for("a single worker", lambda: len(site.pods("worker")) == 1)
+    pod = site.pods("worker")[0]["metadata"]["name"]
+    before, name = identities(site, "worker"), names()
+    send_signal(site, pod, "QUIT")
+    wait_for("the restart", lambda: identities(site, "worker") != before)
+    wait_for("the crash report", lambda: has_logged(site, pod, "previous process crashed"))
+    wait_for("the worker", lambda: is_ready(site.get("pod", pod)))
+    assert len(name) == 1, f"the pod had the workers {name}"
+    assert names() == name, "the worker restarted under a new name"
+
+
 def delete_all(site: Installation) -> None:
     site.kubectl("delete", "pods", "--all")
 
@@ -196,6 +211,7 @@ SCENARIOS = {
     "evict": Scenario(evict_last),
     "delete-leader": Scenario(delete_leader),
     "crash-leader": Scenario(crash_leader),
+    "crash-worker": Scenario(crash_worker),
     "delete-all": Scenario(delete_all, min_ready=0),
     "replace-volume": Scenario(replace_volume),
     "roll-back": Scenario(roll_back),
