@@ -60,7 +60,7 @@ install_module() {
     return
   fi
 
-  # "go install PACKAGE@VERSION" rejects a module that has a replace directive.
+  # "go install PACKAGE@VERSION" needs a tag; see install_tagged_advisor.
   quietly "$GO" mod edit -tool "$path/cmd/escapement-advisor"
 
   # A nested module must work with the oldest and the newest root it allows.
@@ -73,6 +73,15 @@ install_module() {
   fi
   quietly "$GO" get "$root@$(version_query "$1" "$root")"
   build
+}
+
+# Tags a copy of the repository as for a release, and resolves the advisor from it.
+install_tagged_advisor() {
+  echo "install the advisor from its tag"
+  git clone -q "$work/origin.git" "$work/tagged"
+  quietly "$work/tagged/scripts/tag-releases.sh"
+  GOMODCACHE=$work/tagged-modcache GIT_CONFIG_KEY_0=url.file://$work/tagged.insteadOf \
+    quietly "$GO" install -n "$root/ai/cmd/escapement-advisor@latest"
 }
 
 # Usage: version_query SOURCE MODULE_PATH
@@ -108,6 +117,7 @@ export GOMODCACHE=$work/modcache GOWORK=off GONOSUMDB=$root GOFLAGS="${GOFLAGS:-
 export GOPROXY=$proxies GONOPROXY=$root GIT_ALLOW_PROTOCOL=file
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$work/origin.git.insteadOf GIT_CONFIG_VALUE_0=https://$root
 for module in "${modules[@]}"; do install_module git "$module"; done
+install_tagged_advisor
 
 # The go command has created the zips that a proxy would serve. Remove every
 # other copy: with GONOPROXY set, a cached root module would hide a nested one.

@@ -8,6 +8,7 @@
 # On main, ai requires the root module at a v0.0.0 pseudo-version, which works without
 # tags but sorts below all of them. Each ai tag therefore gets its own commit on top of
 # the release, which requires the root's tag. Otherwise Go would keep an older root.
+# That commit also drops the replace directive, which "go install PACKAGE@VERSION" rejects.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -38,7 +39,9 @@ plan_tag() {
 ai_commit() (
   set -e
   export GIT_INDEX_FILE=$work/index
-  blob=$(git show "$2:ai/go.mod" | sed "s|$root v[^ ]*|$root $1|" | git hash-object -w --stdin)
+  edits=(-e "s|$root v[^ ]*|$root $1|")
+  [[ $1 == v0.[0-6].* ]] || edits+=(-e "\|^replace $root |d") # earlier tags must keep their hashes
+  blob=$(git show "$2:ai/go.mod" | sed "${edits[@]}" | git hash-object -w --stdin)
   git read-tree "$2"
   git update-index --cacheinfo "100644,$blob,ai/go.mod"
   tree=$(git write-tree)
