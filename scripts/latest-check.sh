@@ -11,7 +11,7 @@ GO=${GO:-go}
 
 # Later versions of armon/go-metrics declare another module path. raft-boltdb 2.3.1
 # imports a package that hashicorp/go-metrics 0.7 removed, and Raft 1.8 requires 0.7.
-held=(github.com/armon/go-metrics@v0.4.1 github.com/hashicorp/go-metrics@v0.6.1 github.com/hashicorp/raft@v1.7.3 "$@")
+held=(github.com/armon/go-metrics@v0.4.1 github.com/hashicorp/raft-boltdb/v2@v2.3.0 "$@")
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -42,7 +42,7 @@ check() {
   "$GO" test "$@"
 }
 
-check . . ./store ./store/boltstore ./cluster/boltlog ./internal/test/releasedata ./internal/test/archtest \
+check . . ./cluster ./store ./store/boltstore ./cluster/boltlog ./internal/test/releasedata ./internal/test/archtest \
   ./internal/schedule/icalendar ./internal/schedule/importer ./internal/schedule/schedfile \
   ./internal/backup/objstore ./offsite ./encryption ./internal/telemetry ./internal/service ./internal/cli ./worker/remote
 check ai ./mcp ./openai

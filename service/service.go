@@ -47,14 +47,14 @@ type App struct {
 	// shutdown begins, while handlers and requests may still be running.
 	Setup func(ctx context.Context, p *Process) error
 
-	// Build, if set, opens the application's resources and returns what depends on them. It is
+	// Build, if set, opens the application's resources and returns the parts that use them. It is
 	// called once, after flags are parsed and before the node or worker is created, but not for
 	// --help or --probe. An error ends the program, and the parts are then ignored. ctx is
-	// like that of Setup.
+	// canceled when shutdown begins.
 	Build func(ctx context.Context) (Parts, error)
 }
 
-// Parts are what [App].Build adds to an application. All fields are optional.
+// Parts are the result of [App].Build. All fields are optional.
 type Parts struct {
 	// Handlers, Declarations and Setup apply after the [App]'s fields of the same names.
 	Handlers     []scheduler.Option

@@ -21,7 +21,7 @@ const startupHold = 5 * time.Second
 // A builtinRoute marks a handler that is not the application's.
 type builtinRoute struct{ http.Handler }
 
-// mountConsole serves the console under path, beside the application's routes.
+// mountConsole serves the console under path, along with the application's routes.
 func mountConsole(mux *http.ServeMux, path string, h http.Handler) error {
 	if tryHandle(mux, path, builtinRoute{h}) == nil {
 		return nil
