@@ -9,6 +9,7 @@ import (
 // A BroadcastPolicy specifies what a [Broadcast] does when a worker is lost before
 // its shard has finished. A worker is lost when it shuts down, restarts, or stays
 // disconnected for its lease timeout. The shard may have been partially executed.
+// A site is lost when its shard expires, or if it is removed before it takes the shard.
 type BroadcastPolicy string
 
 const (
@@ -27,7 +28,7 @@ const (
 
 // A ShardResult is the outcome of one shard of a [Broadcast].
 type ShardResult[Out any] struct {
-	Worker string `json:"worker"`        // node ID or remote worker name
+	Worker string `json:"worker"`        // node ID, or the name of a remote worker or site
 	Lost   bool   `json:"lost,omitzero"` // see [SkipIfLost]; Value is then zero
 	Value  Out    `json:"value,omitzero"`
 }
@@ -46,6 +47,10 @@ type ShardResult[Out any] struct {
 // The run itself executes briefly before and after its shards, without calling the
 // handler, and waits if no matching Go worker is available. A broadcast requires
 // format level 2; see [ErrFormatLevel].
+//
+// At a hub, a broadcast that requires the label "site" executes at every matching site, and
+// a node coordinates it. The shard of an offline site waits for it, up to any
+// [ExpireAfter]. This requires format level 6.
 //
 // Using the returned task fails with [ErrInvalid] if the policy is unknown, and with
 // an [*OptionConflictError] if task is already a broadcast.

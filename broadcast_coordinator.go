@@ -21,7 +21,8 @@ const maxReconnectWaits = 30
 // withBroadcast lets a task's handler h serve broadcasts too. A run created with
 // [Broadcast] executes [coordinateBroadcast], and any other run executes h.
 // Coordinating through a separate built-in task would not work. Remote workers never
-// execute built-in tasks, and a cluster may have only remote workers.
+// execute built-in tasks, and a cluster may have only remote workers. Only a broadcast to
+// sites, whose task the hub may lack, falls back on the handler of [StepsTask].
 func withBroadcast(h worker.Handler) worker.Handler {
 	coordinate := handler(coordinateBroadcast)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -71,7 +72,7 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	// them to reconnect. Any still disconnected may be alive, so they are selected too.
 	run := c.flow.attempt.Run()
 	recorded := run.Steps() != nil && run.Steps().Added > 0
-	uncertain := slices.ContainsFunc(targets, func(t runspec.BroadcastTarget) bool { return !t.Connected })
+	uncertain := slices.ContainsFunc(targets, func(t runspec.BroadcastTarget) bool { return !t.Connected && !t.Site })
 	if !recorded && (len(targets) == 0 || uncertain && run.Snoozes < maxReconnectWaits) {
 		return worker.Snooze(time.Second)
 	}
@@ -104,11 +105,12 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 	}
 
 	for i, shard := range shards {
-		if r := publicFinishedRun(shard); !r.lostShard() || shard.Steps() != nil && shard.Steps().AtMostOnce {
+		missed := c.missedSite(i, shard)
+		if r := publicFinishedRun(shard); !r.lostShard() && !missed || shard.Steps() != nil && shard.Steps().AtMostOnce {
 			continue
 		}
 		// Waiting marks the failure as handled, so that RetryNow does not repeat it.
-		if _, err := c.flow.Wait(ctx, shard.ID); !errors.Is(err, ErrWorkerLost) {
+		if _, err := c.flow.Wait(ctx, shard.ID); !errors.Is(err, ErrWorkerLost) && !errors.Is(err, ErrExpired) {
 			return nil, err
 		}
 		if ids[i], err = c.declareShard(ctx, fmt.Sprintf("shard %d reassigned", i), i, labels); err != nil {
@@ -144,11 +146,17 @@ func (c *broadcastCoordinator) join(ctx context.Context, shards []*store.Run) ([
 	for i, shard := range shards {
 		results[i].Worker = shard.Worker
 		results[i].Value, errs[i] = waitForStep[json.RawMessage](ctx, c.flow, RunID(shard.ID))
-		if c.policy == SkipIfLost && errors.Is(errs[i], ErrWorkerLost) {
+		lost := errors.Is(errs[i], ErrWorkerLost) || c.missedSite(i, shard)
+		if c.policy == SkipIfLost && lost {
 			results[i].Worker, results[i].Lost, errs[i] = c.workers[i].Name, true, nil
 		}
 	}
 	return results, errors.Join(errs...)
+}
+
+// missedSite reports whether shard i expired while it waited for its site.
+func (c *broadcastCoordinator) missedSite(i int, shard *store.Run) bool {
+	return c.workers[i].Site && shard.State == store.Expired
 }
 
 func (r *Run) lostShard() bool { return r.State == Canceled && r.Error == runspec.LostShardError }

@@ -75,6 +75,12 @@ func (s *runSettings) apply(opts []RunOption) {
 	s.check(s.checkDebounce(s.debounce))
 	_, err := runspec.Resolve(&s.spec, s.attempts)
 	s.check(err)
+
+	if s.spec.SiteDefaults != 0 && s.err == nil { // opts override the site's defaults too
+		own := newSettings(s.spec.Task)
+		own.apply(opts)
+		s.spec.SiteDefaults &= runspec.Unset(&own.spec, own.own)
+	}
 }
 
 // parsedOptions returns an option that applies options in their text form.

@@ -83,7 +83,7 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 	}
 
 	return &Execution{
-		pool: p, run: a.Run, handler: p.cfg.Handlers[a.Run.Spec.Task], fence: a.Fence,
+		pool: p, run: a.Run, handler: p.handlerFor(a.Run.Spec), fence: a.Fence,
 		due: due, readyAt: max(due, now), class: min(a.Run.Spec.Priority, store.Critical),
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -251,9 +252,18 @@ func (p *Pool) setHandlers(handlers map[string]Handler) {
 	maps.Copy(p.cfg.Handlers, handlers)
 	for _, x := range p.live {
 		if x.state == stateWaiting {
-			x.handler = p.cfg.Handlers[x.run.Spec.Task]
+			x.handler = p.handlerFor(x.run.Spec)
 		}
 	}
+}
+
+// handlerFor returns the handler of a run, or nil. It requires mu.
+func (p *Pool) handlerFor(spec *store.Spec) Handler {
+	h := p.cfg.Handlers[spec.Task]
+	if h == nil && spec.BroadcastsToSites() { // the run only declares its shards
+		return p.cfg.Handlers[format.StepsTask]
+	}
+	return h
 }
 
 // growSlots raises Config.Slots to n.

@@ -39,7 +39,7 @@ func newUnits(all []store.Use) resourceAllocator {
 // take allocates an attempt's resources, such as GPUs, or returns false if they are in use.
 func (u *resourceAllocator) take(x *Execution) bool {
 	uses := x.run.Spec.Uses
-	if len(uses) == 0 {
+	if len(uses) == 0 || x.run.Spec.BroadcastsToSites() { // only its shards use them
 		return true
 	}
 	for _, use := range uses {

@@ -150,6 +150,10 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 		}
 		d.timers.queries.retryNow()
 	case store.EventSessionEnded:
+		if ses := d.tracker.sessions[e.Session]; ses != nil && ses.Site != nil {
+			d.tracker.loadSessions(st)
+			d.ready.setWorkers(d.tracker.workers)
+		}
 		d.tracker.sessionForgotten(e.Session)
 		delete(d.shards.detachedAt, e.Session)
 	default: // irrelevant to dispatch

@@ -72,8 +72,7 @@ func (w *runHeap) prefetch() prefetchPolicy {
 // inputFor builds the [runStartCandidate] that is used to check whether a run may
 // start. It works from the run's options, so the run need not be queued yet. For a
 // queued run, see [readyQueue.headInput]. The caller must set the result's due time.
-func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, class isolationClass, now clockReading) runStartCandidate {
-	needs := b.index.requirementsOf(spec, id, class)
+func (b *readyQueue) inputFor(spec *store.Spec, needs *workerRequirements, key store.KeyID, crashes uint32, now clockReading) runStartCandidate {
 	l := runStartCandidate{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
 	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
 	l.cost, l.lastAttempt = spec.Cost, spec.LastChance(crashes)
@@ -84,7 +83,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 
 // inputOf builds the [runStartCandidate] of a stored run, wherever it is queued.
 func (b *readyQueue) inputOf(r *store.Run, now clockReading) runStartCandidate {
-	l := b.inputFor(r.ID, r.Spec, r.KeyID(), r.Crashes, isolationOf(r), now)
+	l := b.inputFor(r.Spec, b.index.requirementsOfRun(r), r.KeyID(), r.Crashes, now)
 	l.clock, l.due = r.Clock, r.Due
 	l.debouncing, l.avoidSession = r.Debouncing(), sessionToAvoid(r)
 	l.at.activates = l.queue.activates(r)
@@ -366,6 +365,10 @@ func (l *runStartCandidate) busy() string {
 		}
 		if w.held < w.effectiveSlots && l.isolated(w) {
 			return l.isolationReason()
+		}
+		if l.group.spreads {
+			slots += w.effectiveSlots
+			continue
 		}
 		if slots += w.slots; l.class == store.Critical {
 			slots += w.reserved

@@ -167,7 +167,8 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 		since = queuedSince(r.id, r.spec, since, g.clockReading)
 	}
 	if g.last.spec != r.spec || len(g.index.canaries.byTask) > 0 { // consecutive runs usually share a spec
-		g.input = g.ready.inputFor(r.id, r.spec, r.key, 0, initialIsolation(r.spec), g.clockReading)
+		needs := g.index.requirementsOf(r.spec, r.id, initialIsolation(r.spec), false)
+		g.input = g.ready.inputFor(r.spec, needs, r.key, 0, g.clockReading)
 	} else if g.input.queue.Keyed() {
 		g.input.setKey(g.ready.limits, r.key)
 	}

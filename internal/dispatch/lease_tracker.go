@@ -108,7 +108,7 @@ func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
 
 // loadSessions copies the worker sessions in st into the tracker. Call it before
 // [readyQueue.setWorkers], which needs the capabilities that each session lists. It
-// reports whether the tasks or slots of a worker changed.
+// reports whether the tasks or slots of a worker, or the sites, changed.
 func (r *leaseTracker) loadSessions(st *store.State) (changed bool) {
 	if r.sessions == nil {
 		r.sessions = make(map[uint64]*store.Session)
@@ -127,7 +127,7 @@ func (r *leaseTracker) loadSessions(st *store.State) (changed bool) {
 			changed = changed || ses.Updated
 		}
 	}
-	return changed
+	return r.ready.index.sites.load(st, r.sessions) || changed
 }
 
 // lostAfter returns how long (ns) a disconnected session keeps its leases.

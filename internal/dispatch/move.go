@@ -63,7 +63,7 @@ func (r *leaseTracker) moveFrom(e *logEntryBuilder, from *workerState, h *heartb
 	}
 
 	for _, run := range r.movableRuns(e, from) {
-		l := r.ready.inputFor(run.ID, run.Spec, run.KeyID(), run.Crashes, isolationOf(run), e.clockReading)
+		l := r.ready.inputFor(run.Spec, r.ready.index.requirementsOfRun(run), run.KeyID(), run.Crashes, e.clockReading)
 		to := r.destination(&l, run, targets)
 		if to == nil {
 			continue

@@ -149,7 +149,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 }
 
 func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *concurrencyKeyUsage) runPartitionKey {
-	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOf(r.Spec, r.ID, isolationOf(r)), q.activates(r)}
+	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOfRun(r), q.activates(r)}
 }
 
 func (b *readyQueue) push(r *store.Run, now clockReading) {

@@ -45,8 +45,11 @@ func (s *broadcastShardTracker) track(r *store.Run) {
 }
 
 // lost reports whether a session's worker has stopped accepting runs or has been
-// disconnected for its lease timeout.
+// disconnected for its lease timeout. A site is lost only once it is removed.
 func (s *broadcastShardTracker) lost(ses *store.Session, elapsed int64) bool {
+	if ses.Site != nil {
+		return false
+	}
 	if ses.Ended || ses.Stops {
 		return true
 	}
@@ -114,13 +117,13 @@ func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec
 	}
 	needs := &workerRequirements{labels: runspec.ReplaceLabel(r.Spec.Labels, runspec.BroadcastLabel), uses: r.Spec.Uses}
 	for ses := range st.Sessions() {
-		if ses.Site != nil {
+		isSite := ses.Site != nil
+		if isSite && !d.index.sites.canBroadcast {
 			continue
 		}
-		w := workerState{capabilities: &ses}
-		if ses.Slots > 0 && slices.Contains(ses.Tasks, r.Spec.Task) && w.satisfies(needs) && !d.shards.lost(&ses, now.elapsed) {
+		if ses.Slots > 0 && slices.Contains(ses.Tasks, r.Spec.Task) && d.index.sites.satisfies(&ses, needs) && !d.shards.lost(&ses, now.elapsed) {
 			targets = append(targets, runspec.BroadcastTarget{
-				WorkerID: runspec.WorkerID{Name: ses.Node, Remote: ses.Worker}, Session: ses.ID, Connected: d.tracker.workers[ses.ID] != nil,
+				WorkerID: runspec.WorkerID{Name: ses.Node, Remote: ses.Worker, Site: isSite}, Session: ses.ID, Connected: d.tracker.workers[ses.ID] != nil,
 			})
 		}
 	}

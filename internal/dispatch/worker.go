@@ -75,13 +75,23 @@ func (w *workerState) accepts(l *runStartCandidate) bool {
 		return !w.draining()
 	}
 	early := l.left() > 0
-	if w.retired || !w.hasFree(l.at.uses()) || l.isolated(w) {
+	hasResources := l.group.coordinates || w.hasFree(l.at.uses())
+	if w.retired || !hasResources || l.isolated(w) {
 		return false
 	}
 	if early && (len(w.early) >= maxEarly || w.loadedBytes >= maxLoadedBytes) {
 		return false
 	}
 	limit, slots := w.capacity, w.effectiveSlots
+	switch {
+	case w.capabilities.Site == nil:
+	case l.group.spreads && l.class != store.Critical:
+		if w.held >= slots { // including runs that are not yet due
+			return false
+		}
+	default: // the site queues them, so that they continue offline
+		slots = w.slots
+	}
 	if l.class == store.Critical {
 		limit, slots = limit+w.reserved, slots+w.reserved
 	}

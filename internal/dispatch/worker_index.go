@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -22,6 +23,7 @@ type workerIndex struct {
 	trials   *trialPlanner
 	crashing crashingTasks
 	failures failureTracker
+	sites    siteIndex
 
 	workers      []*workerState // sorted by session
 	workerSlots  int            // total
@@ -66,20 +68,27 @@ func (x *workerIndex) group(task string, n *workerRequirements) *workerGroup {
 	if len(workers) == 0 {
 		workers = x.eligible(task, n, false)
 	}
+	coordinates := x.sites.needsNode(task, n, len(workers) > 0)
+	if coordinates {
+		workers = slices.DeleteFunc(x.eligible(format.StepsTask, nil, false), func(w *workerState) bool { return w.capabilities.Worker })
+	}
+	spreads := len(workers) > 0 && x.sites.spreads(task, n)
 	workers = x.failures.of(task).withoutPaused(workers)
 	var uses []store.Use
-	if n != nil && len(workers) > 0 { // unschedulable runs share one group
+	if n != nil && len(workers) > 0 && !coordinates { // unschedulable runs share one group
 		uses = sizeClass(n.uses)
 	}
 
 	locks := task == store.Locks
 	class, restriction := x.crashing.classify(task, (&runPartitionKey{requires: n}).isolation())
 	i := slices.IndexFunc(x.groups, func(c *workerGroup) bool {
-		return c.locks == locks && c.class == class && slices.Equal(c.workers, workers) && slices.Equal(c.sizeClass, uses)
+		sameKind := c.locks == locks && c.class == class && c.spreads == spreads && c.coordinates == coordinates
+		return sameKind && slices.Equal(c.workers, workers) && slices.Equal(c.sizeClass, uses)
 	})
 	if i < 0 {
 		i = len(x.groups)
 		x.groups = append(x.groups, &workerGroup{workers: workers, sizeClass: uses, locks: locks, class: class, restriction: restriction, trials: x.trials})
+		x.groups[i].spreads, x.groups[i].coordinates = spreads, coordinates
 		if len(uses) > 0 && !x.slotsOnly {
 			x.groups[i].measure = dominantShare
 		}
@@ -126,12 +135,26 @@ func (c *workerGroup) tiers() iter.Seq[*priorityTier] {
 func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease bool) (workers []*workerState) {
 	c := x.canaries.byTask[task]
 	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
-	for _, w := range x.workers {
-		if w.tasks[task] && w.satisfies(n) && (!byRelease || !w.draining() && c.of(w.capabilities) == (n.release == canaryRelease)) {
+	for _, w := range x.candidates(n) {
+		if w.tasks[task] && x.sites.satisfies(w.capabilities, n) && (!byRelease || !w.draining() && c.of(w.capabilities) == (n.release == canaryRelease)) {
 			workers = append(workers, w)
 		}
 	}
 	return workers
+}
+
+// candidates returns the workers that may meet n. A broadcast has a shard for each worker, so
+// checking them all would take quadratic time.
+func (x *workerIndex) candidates(n *workerRequirements) []*workerState {
+	if n == nil {
+		return x.workers
+	}
+	session, pinned := runspec.PinnedSession(n.labels)
+	if !pinned {
+		return x.workers
+	}
+	i, _ := slices.BinarySearchFunc(x.workers, session, func(w *workerState, id uint64) int { return cmp.Compare(w.session, id) })
+	return x.workers[i:min(i+1, len(x.workers))]
 }
 
 // A workerGroup is a set of workers and the pending runs that they can execute. Runs
@@ -143,6 +166,9 @@ type workerGroup struct {
 	measure   usageMeasure   // orders the tenants
 	locks     bool           // lock runs need no slot, so they must not queue behind runs that do
 	aging     []*priorityAgingGroup
+
+	spreads     bool // see [siteIndex.spreads]
+	coordinates bool // see [siteIndex.needsNode]; the runs need only a slot
 
 	class       isolationClass
 	restriction taskRestriction // zero unless the runs need a trial
@@ -179,18 +205,24 @@ type workerRequirements struct {
 	groupOf map[string]*workerGroup // by task
 
 	isolation isolationClass // see isolationOf
+	broadcast siteBroadcastPhase
 
 	index *workerIndex
 }
 
+func (x *workerIndex) requirementsOfRun(r *store.Run) *workerRequirements {
+	return x.requirementsOf(r.Spec, r.ID, isolationOf(r), r.Steps() != nil)
+}
+
 // requirementsOf returns the interned requirements of a run.
-func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID, class isolationClass) *workerRequirements {
+func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID, class isolationClass, hasSteps bool) *workerRequirements {
 	of := x.canaries.releaseOf(spec, id)
 	if len(spec.Labels)+len(spec.Uses) == 0 && of == anyRelease && class.kind == ordinaryRuns {
 		return nil
 	}
 
-	name := []byte{byte(of), byte(class.kind)}
+	broadcast := siteBroadcastPhaseOf(spec, hasSteps)
+	name := []byte{byte(of), byte(class.kind), byte(broadcast)}
 	if class.needsTrial() {
 		name = append(name, fmt.Sprintf("%v\x02", class)...)
 	}
@@ -202,7 +234,7 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID, class iso
 	}
 	n := x.interned[string(name)]
 	if n == nil {
-		n = &workerRequirements{labels: spec.Labels, uses: spec.Uses, release: of, isolation: class, groupOf: make(map[string]*workerGroup), index: x}
+		n = &workerRequirements{labels: spec.Labels, uses: spec.Uses, release: of, isolation: class, broadcast: broadcast, groupOf: make(map[string]*workerGroup), index: x}
 		x.interned[string(name)] = n
 	}
 	return n
@@ -225,14 +257,6 @@ func sizeClass(uses []store.Use) []store.Use {
 		class[i].N -= u.N % step
 	}
 	return class
-}
-
-// satisfies reports whether w has the required labels and resources, ignoring its load.
-func (w *workerState) satisfies(n *workerRequirements) bool {
-	if n == nil {
-		return w.capabilities.Site == nil
-	}
-	return w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
 }
 
 func (w *workerState) hasFree(uses []store.Use) bool {
@@ -275,7 +299,7 @@ func (l *runStartCandidate) lacking() (gate string, what health.Text) {
 			if !w.tasks[l.at.task] {
 				continue
 			}
-			if able++; w.capabilities.Labeled(n.labels) {
+			if able++; n.index.sites.labeled(w.capabilities, n.labels) {
 				labeled = append(labeled, w)
 			}
 		}
@@ -306,7 +330,7 @@ func (l *runStartCandidate) lacking() (gate string, what health.Text) {
 func (l *runStartCandidate) lacksSiteLabel() bool {
 	if n := l.at.requires; n != nil {
 		_, pinned := runspec.PinnedSession(n.labels)
-		if pinned || slices.ContainsFunc(n.labels, func(p store.Pair) bool { return p.Key == store.SiteLabel }) {
+		if pinned || runspec.RequiresSite(n.labels) {
 			return false
 		}
 	}

@@ -42,6 +42,7 @@ type BroadcastTarget struct {
 type WorkerID struct {
 	Name   string `json:"name"`
 	Remote bool   `json:"remote,omitempty"`
+	Site   bool   `json:"site,omitempty"`
 }
 
 // BroadcastPolicy returns what a run that fans out to all workers does if it loses one:

@@ -17,12 +17,12 @@ var describedFields = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptio
 })
 
 // Describe returns the options of spec that differ from [Default], for
-// scheduler.Run.Options, or nil if there are none.
+// scheduler.Run.Options, or nil if there are none. It omits those that a site supplies.
 func Describe(spec *store.Spec) (options map[string]any) {
 	t := &RunTemplate{Spec: spec}
 	for i := range describedFields {
 		f := &describedFields[i]
-		if f.equal(t, &builtInDefaults) {
+		if f.equal(t, &builtInDefaults) || f.leftToSite(spec) {
 			continue
 		}
 		if value, ok := f.render(t); ok {
@@ -71,6 +71,9 @@ func DescribeDefaults(d *store.TaskDefaults) map[string]any {
 		options["at"] = asDecodedJSON(time.Unix(0, d.Due).UTC())
 	default:
 		options["in"] = time.Duration(d.Due).String()
+	}
+	if len(options) == 0 {
+		return nil
 	}
 	return options
 }

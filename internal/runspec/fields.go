@@ -30,8 +30,8 @@ type RunOptionField struct {
 }
 
 // AllFields lists the run options. The JSON encoding of a step's options is hashed to
-// detect schedule changes, so keep this order, and leave any new option out of the JSON
-// when it is unset.
+// detect schedule changes, and runs store indexes (see siteBits), so keep this order, and
+// leave any new option out of the JSON when it is unset.
 var AllFields = []RunOptionField{
 	{
 		"queue", anywhere, "reports", nameCodec("queue name", func(t *RunTemplate) *string { return &t.Queue }),

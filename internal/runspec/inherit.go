@@ -71,6 +71,14 @@ func Inherit(own *store.Spec, set store.ByName, d *store.TaskDefaults) (*store.S
 
 	t.AtMostOnce = t.AtMostOnce || from.AtMostOnce
 
+	switch {
+	case own.SiteDefaults != 0: // a schedule's step, which does not store the marked options
+		t.SiteDefaults &= from.SiteDefaults
+		return AtSite(t.Spec, d)
+	case from.SiteDefaults != 0 && set&store.OwnFileFields == 0:
+		t.SiteDefaults = Unset(own, set)
+	}
+
 	var attempts uint32
 	if set&store.OwnAttempts != 0 {
 		attempts = own.Retry.Attempts

@@ -11,7 +11,7 @@ import (
 // each switch that v sets to null.
 func (v OptionValues) LegacyDefaults(defaults store.Spec) store.Spec {
 	legacy := RunTemplate{Spec: defaults.Copy()}
-	for _, name := range []string{"attempts", "backoff", "max_backoff", "backoff_factor", "backoff_jitter"} {
+	for _, name := range retryOptions {
 		if f, _ := Lookup(name); v[name] != nil && !f.Ignores(v[name]) {
 			legacy.Retry = builtInDefaults.Retry
 		}

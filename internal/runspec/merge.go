@@ -19,6 +19,9 @@ type OptionValues map[string]any
 func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTemplate, field string, err error) {
 	t = *cmp.Or(old, &defaults)
 	t.Spec = t.Copy()
+	if old != nil && defaults.SiteDefaults != 0 && !RequiresSite(old.Labels) { // v may send it to a site
+		t.SiteDefaults = equalOptions(old, &defaults)
+	}
 
 	for i := range AllFields {
 		f := &AllFields[i]
@@ -31,6 +34,10 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 		}
 		if err := f.apply(&t, &defaults, value); err != nil {
 			return t, f.Name, err
+		}
+		t.SiteDefaults &^= siteBits[f.Name]
+		if value == nil || value == "" {
+			t.SiteDefaults |= defaults.SiteDefaults & siteBits[f.Name]
 		}
 	}
 

@@ -40,6 +40,9 @@ var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptio
 // they imply. For example, AtMostOnce limits the run to one attempt. attempts is the
 // attempt limit that the user set, or 0 if none. On an error, field names the option.
 func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
+	if spec.SiteDefaults != 0 && !RequiresSite(spec.Labels) {
+		spec.SiteDefaults = 0
+	}
 	for i := range fieldsWithRules {
 		if err := fieldsWithRules[i].rule(spec, attempts); err != nil {
 			return fieldsWithRules[i].Name, err
@@ -51,13 +54,13 @@ func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 // MarshalOver renders the task, the input and the options as a schedule's fields that
 // recreate t for a task with the given defaults.
 func (t RunTemplate) MarshalOver(defaults RunTemplate) (json.RawMessage, error) {
-	return t.marshal(func(f *RunOptionField) (any, bool) { return f.override(&t, &defaults) })
+	return t.marshal(&defaults, func(f *RunOptionField) (any, bool) { return f.override(&t, &defaults) })
 }
 
 // MarshalStep returns the stored form of a step that was built from the options set and
 // its task's defaults. The format must not change: a schedule's hash covers it.
 func (t RunTemplate) MarshalStep(set OptionValues, defaults RunTemplate) (json.RawMessage, error) {
-	return t.marshal(func(f *RunOptionField) (any, bool) {
+	return t.marshal(&defaults, func(f *RunOptionField) (any, bool) {
 		switch {
 		case !f.isPlacement:
 			return f.render(&t)
@@ -74,6 +77,9 @@ func (t RunTemplate) StepOverrides(defaults RunTemplate) map[string]any {
 	fields := make(map[string]any)
 	for i := range Fields {
 		f := &Fields[i]
+		if t.SiteDefaults&defaults.SiteDefaults != 0 && siteBits[f.Name] != 0 { // stored if set
+			continue
+		}
 		_, stored := f.render(&t)
 		if value, ok := f.override(&t, &defaults); ok && !stored && !f.isPlacement {
 			fields[f.Name] = value
@@ -94,7 +100,7 @@ func (f *runOptionCodec) override(t, defaults *RunTemplate) (value any, present 
 }
 
 // marshal encodes the task, the input and the options in [Fields] order.
-func (t RunTemplate) marshal(render func(*RunOptionField) (any, bool)) ([]byte, error) {
+func (t RunTemplate) marshal(defaults *RunTemplate, render func(*RunOptionField) (any, bool)) ([]byte, error) {
 	b, err := json.Marshal(struct {
 		Task  string          `json:"task,omitempty"`
 		Input json.RawMessage `json:"input,omitempty"`
@@ -107,6 +113,9 @@ func (t RunTemplate) marshal(render func(*RunOptionField) (any, bool)) ([]byte, 
 	for i := range Fields {
 		f := &Fields[i]
 		value, ok := render(f)
+		if t.SiteDefaults != 0 && siteBits[f.Name] != 0 {
+			value, ok = f.renderForSite(&t, defaults)
+		}
 		if !ok {
 			continue
 		}

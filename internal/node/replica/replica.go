@@ -58,6 +58,8 @@ type Replica struct {
 	storage Storage
 	waiting waitingAttempts // see [Replica.TrackWait]
 
+	hubDefaults sync.Map // markedDefaults by task
+
 	discardedFence atomic.Uint64 // of the last attempt whose discarded stream items were logged
 
 	// id and raft are written only during startup, so only readers that can run

@@ -48,14 +48,35 @@ func (r *Replica) currentDefaults(ctx context.Context, task string) (*store.Task
 
 func (r *Replica) lookUpDefaults(task string) (d *store.TaskDefaults, known bool) {
 	_, now := r.Now()
+	isHub := false
 	r.View(func(st *store.State) {
 		d = st.TaskDefaults(task, now)
 		known = d != nil || st.KnownTask(task)
+		isHub = st.HasSites() && format.SiteDefaults.Open(st)
 	})
 	if d == nil {
 		d = r.cfg.Defaults(task)
 	}
+	if d != nil && isHub {
+		d = r.markForSites(d)
+	}
 	return d, known
+}
+
+// markedDefaults caches [runspec.ForHub], since callers detect changes by comparing pointers.
+type markedDefaults struct{ source, marked *store.TaskDefaults }
+
+func (r *Replica) markForSites(d *store.TaskDefaults) *store.TaskDefaults {
+	if own := r.cfg.Defaults(d.Task); own != nil && own.Spec != nil && runspec.RequiresSite(own.Spec.Labels) {
+		return d // the hub's own definition is meant for sites
+	}
+	entry, _ := r.hubDefaults.Load(d.Task)
+	cached, _ := entry.(markedDefaults)
+	if cached.source != d {
+		cached = markedDefaults{d, runspec.ForHub(d)}
+		r.hubDefaults.Store(d.Task, cached)
+	}
+	return cached.marked
 }
 
 // ApplyDefaults completes the runs in e that name their task without its definition.

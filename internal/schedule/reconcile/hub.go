@@ -49,6 +49,43 @@ func (r *Reconciler) NewHubRequest(ctx context.Context, file WorkerFile) (*Worke
 	return q, nil
 }
 
+// TrackPaused makes q pause or resume the schedules whose paused field has changed. before is
+// its result for the last applied request: the set of IDs that were declared as paused. If
+// that is nil, nothing counts as changed, since the values may predate an operator's action.
+func (q *WorkerRequest) TrackPaused(before map[string]bool) map[string]bool {
+	_, now := q.r.node.Replica.Now()
+	paused := make(map[string]bool)
+	for id := range before {
+		if q.r.stored(id) != nil || q.r.tombstone(id).Restorable(now) {
+			paused[id] = true
+		}
+	}
+
+	for _, d := range q.definitions() {
+		sc := &d.Schedule
+		if before != nil && before[sc.ID] != sc.Paused {
+			q.pauseEdits = append(q.pauseEdits, d)
+		}
+		delete(paused, sc.ID)
+		if sc.Paused {
+			paused[sc.ID] = true
+		}
+	}
+	return paused
+}
+
+func (q *WorkerRequest) applyPauseEdits(ctx context.Context) error {
+	for _, d := range q.pauseEdits {
+		if sc := q.r.stored(d.Schedule.ID); sc == nil || sc.Paused == d.Schedule.Paused {
+			continue
+		}
+		if err := q.r.applyPaused(ctx, d); err != nil {
+			return fmt.Errorf("schedule %q: %w", d.Schedule.ID, err)
+		}
+	}
+	return nil
+}
+
 // PauseHubSchedules pauses the schedules that a site received from its hub.
 func (r *Reconciler) PauseHubSchedules(ctx context.Context) error {
 	inCode := r.cfg.InCode().ids()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/dag"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/store"
@@ -13,7 +14,7 @@ import (
 // StepsTask names the built-in task that runs a workflow for a schedule. The task's
 // input is the list of workflow steps, and every node has its handler. Each run gets
 // its own copy of the input, so editing the schedule does not affect runs in progress.
-const StepsTask = "schedule.steps"
+const StepsTask = format.StepsTask
 
 // A WorkflowDefinition holds the workflow steps that a schedule runs. It is stored
 // as the input of the built-in [StepsTask].
@@ -58,7 +59,10 @@ func ReadSteps(input []byte) (*WorkflowDefinition, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(Config).buildWorkflow(entry) // task defaults were applied when encoding
+
+	// Task defaults were applied when encoding, except for those that a site supplies.
+	builtIn := func(task string) *store.TaskDefaults { return runspec.ForHub(&store.TaskDefaults{Task: task}) }
+	return (&Config{registered: builtIn}).buildWorkflow(entry)
 }
 
 // buildWorkflow validates and orders a schedule's steps. Errors include their position.

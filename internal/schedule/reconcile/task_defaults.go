@@ -30,11 +30,17 @@ func (c *Config) taskDefaults(name string) *TaskDefaults {
 	if local != nil {
 		t = local
 	}
-	if c.registered != nil && (local == nil || c.adHoc) {
-		if d := c.registered(name); d != nil {
-			t = new(*t)
-			t.Spec, t.Meta, t.Command = *runspec.TemplateOf(d).Spec, d.Meta, cmp.Or(t.Command, d.Command)
-		}
+	if c.registered == nil {
+		return t
+	}
+	switch d := c.registered(name); {
+	case d == nil:
+	case local == nil || c.adHoc:
+		t = new(*t)
+		t.Spec, t.Meta, t.Command = *runspec.TemplateOf(d).Spec, d.Meta, cmp.Or(t.Command, d.Command)
+	case d.Spec != nil:
+		t = new(*local)
+		t.Spec.SiteDefaults = d.Spec.SiteDefaults
 	}
 	return t
 }
@@ -84,6 +90,14 @@ func (d *ScheduleDefinition) tasks() []string {
 	return names
 }
 
+// requiresSite reports whether d or one of its steps can go to a site.
+func (d *ScheduleDefinition) requiresSite() bool {
+	if d.steps == nil {
+		return runspec.RequiresSite(d.Schedule.Spec.Labels)
+	}
+	return slices.ContainsFunc(d.steps.All, func(s WorkflowStep) bool { return runspec.RequiresSite(s.Spec.Labels) })
+}
+
 // A defaultsFollower tracks the declared schedules of tasks that other processes handle.
 // Their defaults can change while this node runs, as when the first worker connects.
 type defaultsFollower struct {
@@ -116,7 +130,8 @@ func (r *Reconciler) follow(d *ScheduleDefinition, sum uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	remote := slices.DeleteFunc(d.tasks(), func(task string) bool { return r.cfg.localTask(task) != nil })
+	toSite := d.requiresSite()
+	remote := slices.DeleteFunc(d.tasks(), func(task string) bool { return r.cfg.localTask(task) != nil && !toSite })
 	if d.rebuild == nil || len(remote) == 0 || r.cfg.ofWorker {
 		delete(f.byID, d.Schedule.ID)
 		return

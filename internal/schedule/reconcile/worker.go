@@ -71,6 +71,8 @@ type WorkerRequest struct {
 	r        *Reconciler
 	files    *DeclaredSchedules
 	warnings strings.Builder // one log record per line
+
+	pauseEdits []*ScheduleDefinition // see [WorkerRequest.TrackPaused]
 }
 
 // NewWorkerRequest decodes and checks the declarations w of the worker with the session
@@ -195,7 +197,13 @@ func (q *WorkerRequest) Apply(ctx context.Context) (pending string, err error) {
 	if err := r.node.Replica.DeclareQueues(ctx, slices.Collect(maps.Values(r.cfg.Queues)), r.cfg.App, r.cfg.Generation); err != nil {
 		return "", err
 	}
+	if err := q.applyPauseEdits(ctx); err != nil {
+		return "", err
+	}
 	if _, err := r.declareAll(ctx, defs, &r.codeDeferred); err != nil {
+		return "", err
+	}
+	if err := q.applyPauseEdits(ctx); err != nil { // of schedules that have just returned
 		return "", err
 	}
 
