@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -57,6 +58,9 @@ func (c *hubConn) detach(r *store.Run) (*store.Run, error) {
 	r = new(*r)
 	r.More = new(*r.More)
 	_, now := c.node.Replica.LeaderNow()
+	if err := c.applySiteDefaults(r, now); err != nil {
+		return nil, err
+	}
 	for _, deadline := range []*int64{&r.More.ExpireAt, &r.More.EndBy} {
 		if *deadline != 0 {
 			*deadline = cmp.Or(*deadline-now, -1)
@@ -81,6 +85,51 @@ func (c *hubConn) detach(r *store.Run) (*store.Run, error) {
 		r.Input = source.More.Result
 	}
 	return r, nil
+}
+
+// applySiteDefaults gives r the defaults that its site has registered, for the options that
+// its caller did not set. The hub does this so that it works for sites of any release.
+func (c *hubConn) applySiteDefaults(r *store.Run, now int64) error {
+	if r.Spec.SiteDefaults == 0 {
+		return nil
+	}
+	if c.node.Replica.Meta().Fence < r.Fence { // this node may lack the site's last edit too
+		if err := c.node.Replica.AwaitAllWrites(c.ctx); err != nil {
+			return err
+		}
+	}
+	defaults := &store.TaskDefaults{Task: r.Spec.Task}
+	c.node.Replica.View(func(st *store.State) {
+		ses, _ := st.Session(r.Session)
+		defaults = cmp.Or(st.SessionDefaults(&ses, r.Spec.Task), defaults)
+	})
+
+	spec, err := runspec.AtSite(r.Spec, defaults)
+	if err != nil { // one run must not block the link
+		c.node.Logger().Warn("a site's task defaults conflict with a run's options; using the hub's", keySite, r.Worker, keyError, err)
+		spec = r.Spec.Copy()
+	}
+	spec.SiteDefaults = 0
+	r.More.ExpireAt = moveDeadline(r.More.ExpireAt, r.Spec.ExpireAfter, spec.ExpireAfter, now)
+	r.More.EndBy = moveDeadline(r.More.EndBy, r.Spec.EndAfter, spec.EndAfter, now)
+	r.Spec = spec
+	return nil
+}
+
+// moveDeadline returns a deadline after its time limit has changed. Zero means none, and a
+// new deadline counts from now.
+func moveDeadline(deadline, oldLimit, limit, now int64) int64 {
+	switch {
+	case limit == oldLimit:
+		return deadline
+	case limit == 0:
+		return 0
+	}
+	start := now
+	if deadline != 0 {
+		start = deadline - oldLimit
+	}
+	return start + min(limit, store.Never-max(start, 0))
 }
 
 func isGone(err error) bool {
