@@ -64,7 +64,8 @@
 //   - Queries: [Scheduler.Get], [Task.Find], [Watch], [Scheduler.Runs], [Scheduler.Count],
 //     [Scheduler.Ticks], [Scheduler.Logs], [Scheduler.Events]
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
-//     [Scheduler.Lint], [WithMeterProvider], [WithTracerProvider], [SharedTrace]
+//     [Scheduler.Lint], [Scheduler.CompareWithLastSuccess], [WithMeterProvider],
+//     [WithTracerProvider], [SharedTrace]
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany],

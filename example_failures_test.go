@@ -210,3 +210,32 @@ func ExampleBreaker() {
 	fmt.Println(before)
 	// Output: circuit breaker of queue "bank" tripped after 3 of 3 attempts failed
 }
+
+func ExampleScheduler_CompareWithLastSuccess() {
+	ctx := context.Background()
+	export := scheduler.NewJob[string]("export")
+	s := begin(scheduler.WithFunc(export, func(ctx context.Context, table string) error {
+		output := scheduler.Current(ctx).Output()
+		fmt.Fprintln(output, "connected")
+		if table != "orders" {
+			fmt.Fprintln(output, "no such table:", table)
+			return scheduler.Permanent(errors.New("export aborted"))
+		}
+		return nil
+	}))
+	defer s.Shutdown(ctx)
+
+	var last scheduler.RunID
+	for _, table := range []string{"orders", "ordres"} {
+		f, err := export.Enqueue(ctx, s, table)
+		if err != nil {
+			log.Fatal(err)
+		}
+		_, _ = f.Wait(ctx)
+		last = f.ID()
+	}
+
+	c, err := s.CompareWithLastSuccess(ctx, last)
+	fmt.Println(c.NewLines, err)
+	// Output: [no such table: ordres] <nil>
+}

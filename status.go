@@ -44,6 +44,13 @@ type HealthProblem struct {
 	Reason   string `json:"reason"`           // a description in English
 }
 
+// SubjectType returns "task", "schedule" or "queue" if p.Subject names one, and
+// otherwise "". Later releases may add types.
+func (p HealthProblem) SubjectType() string {
+	resource, _ := health.Problem{Kind: p.Kind}.About()
+	return map[health.Resource]string{health.Task: "task", health.Schedule: "schedule", health.Queue: "queue"}[resource]
+}
+
 // OffsiteHealth is the status of the continuous backup to S3-compatible storage, which
 // the offsite package provides. It is zero on nodes other than the leader.
 type OffsiteHealth struct {

@@ -244,7 +244,7 @@ func allWrites() map[string]write {
 }
 
 // notWrites lists the methods and routes that change no replicated data on request.
-var notWrites = strings.Fields(`Scheduler.At Scheduler.Await Scheduler.Backup Scheduler.Calendar Scheduler.Calendars Scheduler.Codec
+var notWrites = strings.Fields(`Scheduler.At Scheduler.Await Scheduler.Backup Scheduler.Calendar Scheduler.Calendars Scheduler.Codec Scheduler.CompareWithLastSuccess
 Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Scheduler.Explain Scheduler.ExplainTick Scheduler.PlanRetry Scheduler.Export Scheduler.Forecast
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules

@@ -110,6 +110,10 @@ func chainCalls(ctx context.Context, s *scheduler.Scheduler, c scheduler.Client,
 			e, err := s.Explain(ctx, id)
 			return isLast(e.Run, err)
 		},
+		"CompareWithLastSuccess": func() (any, error) {
+			comparison, err := s.CompareWithLastSuccess(ctx, id)
+			return comparison.Run == last, err
+		},
 		"PlanRetry": func() (any, error) {
 			plan, err := s.PlanRetry(ctx, id)
 			return len(plan.Steps), err
