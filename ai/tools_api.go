@@ -47,6 +47,7 @@ var apiRoutes = map[string]apiRoute{
 	"runs/tally":                 {},
 	"runs/{id}":                  {},
 	"runs/{id}/command":          {noPayloads: true},
+	"runs/{id}/comparison":       {noPayloads: true},
 	"runs/{id}/explain":          {},
 	"runs/{id}/log":              {noPayloads: true},
 	"runs/{id}/retry-plan":       {},

@@ -49,6 +49,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 
 		newRoute("GET runs/{id}", Read, "Get a run with its input, result and attempts.", h.runs.get),
 		newRoute("GET runs/{id}/explain", Read, "Explain why a run is waiting or how it finished.", h.runs.explain),
+		newRoute("GET runs/{id}/comparison", Read, "Show what changed since the last success before a run.", h.runs.compare),
 		newRoute("GET runs/{id}/log", ReadInput, "Download or follow a run's log.", h.logs.get),
 		newRoute("GET runs/{id}/command", ReadInput, "Get the command that a run executes, if it is from a commands file.", h.runs.command),
 		newRoute("GET runs/{id}/watch", ReadInput, "Stream a run's published state as server-sent events, following ContinueAsNew.", h.logs.watch),

@@ -19,6 +19,7 @@ func (a *app) inspectCommands() []*cobra.Command {
 		a.buildCommand(apiCommand{use: "show RUN", route: "GET runs/{id}", short: "Show a run with its input, result, attempts and steps", run: a.showRun}),
 		a.buildCommand(apiCommand{use: "steps RUN", route: "GET runs/{id}", short: "List a workflow's steps in order", run: a.listSteps}),
 		a.buildCommand(apiCommand{use: "explain RUN", route: "GET runs/{id}/explain", renderer: sections(details("run", "gates"), gateTable)}),
+		a.buildCommand(apiCommand{use: "compare RUN", route: "GET runs/{id}/comparison", renderer: details()}),
 		a.buildCommand(apiCommand{
 			use: "causes", route: "GET causes", short: "Group failed and retrying runs by their error", runIDFlag: "parent",
 			example:  "  escapement runs causes --from -1h",

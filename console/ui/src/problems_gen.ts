@@ -63,6 +63,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'site_silent': 'SiteSilent',
   'site_refused': 'SiteRefused',
   'site_problem': 'SiteProblem',
+  'site_problem/clock': 'SiteClockOffset',
   'site_schedule_failed': 'SiteScheduleFailed',
   'site_schedule_failed/ongoing': 'SiteProblem',
   'hub_unreachable': 'HubUnreachable',

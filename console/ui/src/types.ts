@@ -805,6 +805,16 @@ export type Run = {
   worker?: string;
 };
 
+export type RunComparison = {
+  changes?: Array<Change>;
+  last_success?: string;
+  logs_hidden?: boolean;
+  logs_incomplete?: boolean;
+  new_lines?: Array<string>;
+  omitted_lines?: number;
+  succeeded_at?: string;
+};
+
 export type RunPage = {
   next?: string;
   runs: Array<Run>;

@@ -16,6 +16,7 @@ import { approvalButtons } from './approval';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Command } from './command';
+import { Comparison } from './comparison';
 import { deleteButton } from './deletion';
 import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Log } from './log';
@@ -64,7 +65,7 @@ export function Run({ id }: { id: string }) {
     r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r }) : ' '),
     resolutionNote(r),
     lateResultNotes(r),
-    error && h('div.stack.loose.run-error', error, advice),
+    error && h('div.stack.loose.run-error', error, h(Comparison, { id: r.id }), advice),
     continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
     !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: clock(end) })].filter(Boolean).map(x => ` · ${x}`))),
