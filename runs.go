@@ -127,7 +127,8 @@ func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), true)
 }
 
-// ResumeRun undoes [Scheduler.PauseRun].
+// ResumeRun undoes [Scheduler.PauseRun]. It also releases an [AtMostOnce] run that a
+// restored hub has paused because a site may have executed it.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or is paused only by
 // [PauseOnFailure].

@@ -74,6 +74,9 @@ func (r *Run) mergeSiteAttempt(a sitestatus.Attempt) {
 // have executed them: retry or resolve each. If the site returns, it is refused, cancels
 // those runs and pauses the hub's schedules. It can attach again under another name.
 //
+// It also lets a site rejoin that the hub refuses because its disk was restored: unless the
+// removed site was connected, an older copy of its disk takes the name and keeps its schedules.
+//
 // Errors: [ErrNotFound], [ErrNoLeader], [ErrFormatLevel], or the context's error.
 func (s *Scheduler) RemoveSite(ctx context.Context, name string) (err error) {
 	defer annotate(&err, "remove site %q", name)
@@ -83,7 +86,7 @@ func (s *Scheduler) RemoveSite(ctx context.Context, name string) (err error) {
 	if err := runspec.CheckName("site name", name); err != nil {
 		return err
 	}
-	return componentsOf(s).node.Replica.Call(ctx, store.Command{Kind: store.KindRemoveSite, RemoveSite: name})
+	return componentsOf(s).node.RemoveSite(ctx, name)
 }
 
 // The default and the largest number of runs that a site holds at once.

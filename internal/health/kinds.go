@@ -99,6 +99,8 @@ var (
 	SiteScheduleFailed  = define("site_schedule_failed", Warning, Site, message.SiteScheduleFailed)
 	SiteScheduleFailing = define("site_schedule_failed/ongoing", Warning, Site, message.SiteProblem)
 
+	RestoredRunsHeld = define("restored_runs_held", Warning, Cluster, message.RestoredRunsHeld)
+
 	HubUnreachable       = define("hub_unreachable", Warning, Cluster, message.HubUnreachable)
 	HubRefused           = define("hub_refused", Warning, Cluster, message.HubRefused)
 	HubSyncFailed        = define("hub_sync_failed", Warning, Cluster, message.HubSyncFailed)

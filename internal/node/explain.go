@@ -163,6 +163,8 @@ func (r *RunService) pauseReason(run *store.Run) (reason string) {
 	r.replica.View(func(st *store.State) {
 		switch by := st.PausedBy(run); {
 		case by == nil:
+		case st.HeldFor(run) != nil:
+			reason = fmt.Sprintf(message.RunHeldAfterRestore, listSites(st.HeldFor(run)))
 		case by.ID == run.ID:
 			reason = message.RunPaused
 		case by.FailurePause() != nil:

@@ -54,8 +54,12 @@ func (r *RunService) silentSitesReason(ctx context.Context, run *store.Run) stri
 	if len(names) == 0 {
 		return ""
 	}
+	return fmt.Sprintf(message.RunAwaitsSilentSite, listSites(names))
+}
+
+func listSites(names []string) string {
 	if len(names) > maxNamedSites {
 		names = append(names[:maxNamedSites], "…")
 	}
-	return fmt.Sprintf(message.RunAwaitsSilentSite, strings.Join(names, ", "))
+	return strings.Join(names, ", ")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/store"
@@ -56,6 +57,25 @@ func (p *PeerClient) Connected(ctx context.Context, session uint64) (bool, error
 	}
 	res, err := p.request(ctx, "", peerRequest{Connected: session})
 	return res.Connected, nodeerr.CallError(err)
+}
+
+// RemoveSite removes a site from this hub; see [store.Command].SiteOffline.
+func (n *Node) RemoveSite(ctx context.Context, name string) error {
+	if err := n.Replica.AwaitAllWrites(ctx); err != nil { // waits for a leader
+		return err
+	}
+	var ses store.Session
+	n.Replica.View(func(st *store.State) { ses, _ = st.Site(name) })
+
+	c := store.Command{Kind: store.KindRemoveSite, RemoveSite: name}
+	if ses.ID != 0 && format.SiteRestores.Open(n.Replica) {
+		connected, err := n.Peers.Connected(ctx, ses.ID)
+		if err != nil {
+			return err
+		}
+		c.SiteOffline = !connected
+	}
+	return n.Replica.Call(ctx, c)
 }
 
 // LocateLogs returns, for those of the runs that have logs, the reachable nodes that store

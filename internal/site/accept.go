@@ -24,8 +24,11 @@ type assignment struct {
 // copyRetention (ns) lets a finished copy outlast an outage of a month.
 const copyRetention = int64(35 * 24 * time.Hour)
 
+var errForgotten = errors.New("the site has no record of a run that it claimed")
+
 func (c *connection) accept(ctx context.Context) error {
 	return c.assigned.consume(ctx, func(ctx context.Context, pending []assignment) (err error) {
+		pending, err = c.claim(ctx, pending)
 		for len(pending) > 0 && err == nil {
 			pending, err = c.acceptSome(ctx, pending)
 		}
@@ -69,7 +72,8 @@ func (c *connection) plan(ctx context.Context, a *assignment, held *store.HubLea
 		Lease: store.HubLease{Run: r.ID, Fence: r.Fence, Attempt: r.Attempt}, Cancel: r.More.Site.Cancel,
 		ExpireIn: a.timeLeft(r.More.ExpireAt), EndIn: a.timeLeft(r.More.EndBy),
 	}
-	if held != nil && held.Fence == r.Fence {
+	stored := held != nil && held.Fence == r.Fence
+	if stored && !held.Reserved {
 		plan.Lease = *held
 		return plan, nil
 	}
@@ -83,6 +87,8 @@ func (c *connection) plan(ctx context.Context, a *assignment, held *store.HubLea
 	plan.Source = c.sourceOf(r, target)
 	switch {
 	case err != nil:
+	case r.More.Site.Claimed && !stored && !isCurrentCopy(target.existing, r):
+		err = errForgotten
 	case target.existing == nil:
 		plan.New = c.newCopy(a, target.checkpoint)
 	case needsRetry(r, target.existing):
@@ -92,7 +98,7 @@ func (c *connection) plan(ctx context.Context, a *assignment, held *store.HubLea
 	// These errors are permanent, and must not keep the site from accepting other runs.
 	failed := store.AcceptedRun{Lease: store.HubLease{Run: r.ID, Fence: r.Fence}}
 	switch {
-	case errors.Is(err, store.ErrCorrupt): // reported as an unknown outcome
+	case errors.Is(err, store.ErrCorrupt), errors.Is(err, errForgotten): // reported as an unknown outcome
 		return failed, nil
 	case errors.Is(err, store.ErrConflict):
 		failed.Lease.Error = worker.CutError(fmt.Sprintf("site %q cannot retry the run: %v", c.Node.Site(), err))

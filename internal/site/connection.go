@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -64,7 +65,8 @@ func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
 		_ = c.conn.Close()
 	})
 
-	held := c.leases()
+	// The hub repeats the assignments that are not listed.
+	held := slices.DeleteFunc(c.leases(), func(l *store.HubLease) bool { return l.Reserved })
 	if err := c.attach(held); err != nil {
 		return false, err
 	}
@@ -74,6 +76,7 @@ func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
 	for _, lease := range held {
 		c.watch(ctx, *lease)
 	}
+	c.tasks.Go(func() { c.reconcile(ctx) })
 	for _, loop := range []func(context.Context) error{c.write, c.maintain, c.accept, c.report, c.sendLogs, c.forget, c.sync} {
 		c.tasks.Go(func() { c.fail(loop(ctx)) })
 	}

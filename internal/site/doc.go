@@ -16,6 +16,8 @@
 //
 //   - A lease and its copy are committed together, and the lease is deleted only after the
 //     hub has acknowledged its report and log. Everything else is rebuilt on each connection.
+//   - An at-most-once run gets its copy only after the site has reserved the lease and the
+//     hub has recorded that claim, so a site that was restored since cannot start it again.
 //   - Any message may be repeated or delayed. An assignment that finds its copy gets that
 //     copy's outcome, unless the hub has retried the run since.
 //   - A request to cancel is the same assignment with a reason. At the hub the run stays

@@ -16,10 +16,11 @@ type Refusal string //nolint:errname // also a protocol value
 
 // The reasons for a refusal.
 const (
-	Removed   Refusal = "removed"
-	NameTaken Refusal = "name_taken"
-	Cloned    Refusal = "cloned"
-	Connected Refusal = "connected" // normal for a few seconds after a connection breaks
+	Removed    Refusal = "removed"
+	NameTaken  Refusal = "name_taken"
+	Cloned     Refusal = "cloned"
+	Superseded Refusal = "superseded" // see [Link.rejoin]
+	Connected  Refusal = "connected"  // normal for a few seconds after a connection breaks
 )
 
 // Error implements error.
@@ -30,7 +31,9 @@ func (r Refusal) Error() string {
 	case NameTaken:
 		return "the name belongs to a site with other data, as after a wipe or restore; remove that site from the hub, or use another name"
 	case Cloned:
-		return "another copy of the site's data directory has connected since; stop this copy, or give it an empty data directory and another name"
+		return "another copy of the site's data directory has connected since; stop this copy or, if it was restored and replaces the other, remove the site from the hub so that it can rejoin"
+	case Superseded:
+		return "the site's disk was restored; upgrade all of its nodes so that it can rejoin"
 	case Connected:
 		return "the site is already connected"
 	}
@@ -39,6 +42,7 @@ func (r Refusal) Error() string {
 
 var refusals = map[store.Code]Refusal{
 	store.CodeSessionGone: Removed, store.CodeConflict: NameTaken, store.CodeStale: Cloned, store.CodeOverlap: Connected,
+	store.CodeOutdated: Superseded,
 }
 
 // errBothRoles rejects a cluster that is configured as a site and as a hub.
@@ -84,7 +88,7 @@ func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
 	})
 	if code != store.OK { // a refused site retries forever, so this must not reach the log
 		refusal := refusals[code]
-		if q.Refused {
+		if q.Refused && refusal != Superseded { // that site is about to rejoin
 			r := &sitestatus.Refusal{Site: q.Node, Reason: string(refusal), Text: refusal.Error(), Session: current.ID}
 			_, _ = h.node.Sites.Update(ctx, &node.SiteUpdate{Refusal: r}) // the site repeats its request
 		}

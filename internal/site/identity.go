@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,7 @@ type identity struct {
 	Epoch   uint64 `json:"epoch"`
 	Token   uint64 `json:"token,string"`
 	Pending bool   `json:"pending,omitzero"` // the hub has not acknowledged the epoch
+	Suffix  string `json:"suffix,omitzero"`  // of the cluster ID; see [Link.rejoin]
 }
 
 // open presents a new epoch to the hub. A pending epoch must be repeated first, since the
@@ -40,17 +42,20 @@ func (l *Link) open(ctx context.Context, profile store.OpenSession, attached boo
 		token := rand.Uint64() | 1
 		id, err := l.updateIdentity(ctx, func(id *identity) {
 			if !id.Pending {
-				*id = identity{Name: id.Name, Epoch: id.Epoch + 1, Token: token, Pending: true}
+				*id = identity{Name: id.Name, Suffix: id.Suffix, Epoch: id.Epoch + 1, Token: token, Pending: true}
 			}
 		})
 		if err != nil {
 			return Session{}, err
 		}
 
-		profile.Site = &store.SiteBinding{Cluster: l.Node.Replica.Meta().Cluster, Epoch: id.Epoch, Token: id.Token}
+		profile.Site = &store.SiteBinding{Cluster: l.Node.Replica.Meta().Cluster + id.Suffix, Epoch: id.Epoch, Token: id.Token}
 		ses, err := l.Transport.Open(ctx, &OpenRequest{OpenSession: profile, Attached: attached, Refused: l.refused})
 		refusal, refused := errors.AsType[Refusal](err)
 		l.refused = refused && refusal != Connected
+		if refusal == Superseded && format.SiteRestores.Open(l.Node.Replica) {
+			return Session{}, cmp.Or(l.rejoin(ctx, id), errRejoining)
+		}
 		if err != nil {
 			return Session{}, err
 		}
@@ -60,6 +65,22 @@ func (l *Link) open(ctx context.Context, profile store.OpenSession, attached boo
 			return ses, err
 		}
 	}
+}
+
+var errRejoining = errors.New("the restored site is rejoining its hub")
+
+// rejoin gives a restored disk an identity of its own, as restoring a backup would. It can
+// then take the free name, while the copy that the hub removed stays refused.
+func (l *Link) rejoin(ctx context.Context, refused identity) error {
+	if err := l.cancelCopies(ctx); err != nil { // the removal failed their runs
+		return err
+	}
+	_, err := l.updateIdentity(ctx, func(id *identity) {
+		if *id == refused { // otherwise the request was a former leader's
+			id.Suffix = fmt.Sprintf("-%x", rand.Uint64())
+		}
+	})
+	return err
 }
 
 func (l *Link) checkRole(ctx context.Context) error {

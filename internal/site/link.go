@@ -23,6 +23,7 @@ import (
 type Transport interface {
 	Open(ctx context.Context, q *OpenRequest) (Session, error)
 	Dial(ctx context.Context) (session.Conn, error)
+	Claim(ctx context.Context, q *ClaimRequest) (ClaimResponse, error)
 	Report(ctx context.Context, reports []store.Report) error
 	SendLogs(ctx context.Context, chunks []runlog.Chunk) error
 	Sync(ctx context.Context, q *SyncRequest) (SyncResponse, error)

@@ -109,17 +109,9 @@ func (s sitesServer) OpenSite(ctx context.Context, q *pb.OpenSiteRequest) (*pb.O
 func (s sitesServer) SyncSite(ctx context.Context, q *pb.SyncSiteRequest) (*pb.SyncSiteResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	ses, err := s.sessionOfCluster(ctx, q.Session, q.Cluster)
-	if err == nil {
-		err = s.admitAs(ctx, Access{Method: "Work", Worker: ses.Node, Tasks: ses.Tasks})
-	}
-	switch {
-	case err != nil:
+	ses, err := s.admitSite(ctx, q.Session, q.Cluster)
+	if err != nil {
 		return nil, statusOf(err)
-	case ses.Site == nil:
-		return nil, statusOf(scheduler.ErrNotFound)
-	case s.hub == nil:
-		return nil, statusOf(errNotHub)
 	}
 
 	res, err := s.hub.Sync(ctx, ses.Node, &site.SyncRequest{
@@ -133,4 +125,21 @@ func (s sitesServer) SyncSite(ctx context.Context, q *pb.SyncSiteRequest) (*pb.S
 		Resend: res.Resend, PollInterval: int64(res.PollInterval),
 		FileName: f.Name, FileVersion: f.Version, FileData: f.Data, FileError: f.Error,
 	}, nil
+}
+
+// admitSite authorizes a call on a site's session.
+func (s *service) admitSite(ctx context.Context, session uint64, cluster string) (store.Session, error) {
+	ses, err := s.sessionOfCluster(ctx, session, cluster)
+	if err == nil {
+		err = s.admitAs(ctx, Access{Method: "Work", Worker: ses.Node, Tasks: ses.Tasks})
+	}
+	switch {
+	case err != nil:
+		return ses, err
+	case ses.Site == nil:
+		return ses, scheduler.ErrNotFound
+	case s.hub == nil:
+		return ses, errNotHub
+	}
+	return ses, nil
 }

@@ -42,6 +42,8 @@ export const messagesZh: Record<MessageID, string> = {
   RunRetriedAtSite: '站点已进行到第 {a} 次尝试，上次错误：{b}',
   RunCancelAwaitsSite: '取消请求正在等待站点响应',
   RunLacksSiteLabel: '只有站点能处理此任务，但该运行未指定站点',
+  RunHeldAfterRestore: '中心集群已从备份恢复，此至多一次运行已暂停，直到手动恢复或以下站点报告是否持有它：{a}',
+  RestoredRunsHeld: '中心集群从备份恢复后暂停的至多一次运行：{a} 个，例如 {b}，它将等到手动恢复或以下站点报告是否持有它：{c}',
   RunAwaitsSilentSite: '所有匹配的站点均已断开连接：{a}',
   NoMatchingWorker: '此任务的在线 worker 均不满足所需的标签或资源：{a}',
   ResourceTooLarge: '运行需要 {a} 个单位的资源 {b}，但此任务的在线 worker 最多只有 {c}',

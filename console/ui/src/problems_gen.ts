@@ -66,6 +66,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'site_problem/clock': 'SiteClockOffset',
   'site_schedule_failed': 'SiteScheduleFailed',
   'site_schedule_failed/ongoing': 'SiteProblem',
+  'restored_runs_held': 'RestoredRunsHeld',
   'hub_unreachable': 'HubUnreachable',
   'hub_refused': 'HubRefused',
   'hub_sync_failed': 'HubSyncFailed',

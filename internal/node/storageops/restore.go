@@ -184,6 +184,13 @@ func initCluster(db cluster.Storage, id string, from Provenance, initLog func(at
 
 	meta := restoredMeta(img.Meta, time.Now())
 	meta.Fence, meta.Session = max(meta.Fence, from.Issued.Fence), max(meta.Session, from.Issued.Session) // the clock may be behind
+	err = img.Sessions(func(ses *store.Session) error {
+		meta.RestoredHub = meta.RestoredHub || ses.Site != nil
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
 	if from.Copy {
 		meta.Origin.Index = 0 // see archive.IsCopy
 	}

@@ -54,20 +54,8 @@ type siteExecution struct {
 func simulateSites(t *testing.T, seed uint64, rounds int) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &siteSimulation{
-			t: t, rng: rand.New(rand.NewPCG(seed, 0)), release: make(chan struct{}),
-			net:     sim.NewNetwork(seed, sim.LinkConfig{Latency: apitest.LinkLatency}),
-			retries: make(map[scheduler.RunID]int), executions: make(map[scheduler.RunID][]siteExecution),
-		}
-		skew := pickOne(w.rng, time.Hour, -time.Hour)
-		w.hub = w.newCluster("hub", 3, 0)
-		w.sites = []*simCluster{w.newCluster("region", 3, skew), w.newCluster("shop", 1, -skew)}
-		defer func() {
-			w.powerOff()
-			time.Sleep(time.Hour) // lets background goroutines exit
-		}()
-		w.heal()
-		time.Sleep(10 * time.Second)
+		w := newSiteSimulation(t, seed, 3)
+		defer w.close()
 
 		w.injectFaults(rounds)
 		w.longOutage()
@@ -79,11 +67,35 @@ func simulateSites(t *testing.T, seed uint64, rounds int) {
 		close(w.release)
 		found.await(11*time.Minute, w.unfinishedWork) // a suspect may pause for ten
 		t.Logf("seed %d: %v", seed, w.check(&found))
-		if len(found) > 0 {
-			t.Logf("timeline of seed %d:\n%s", seed, strings.Join(w.timeline.Take(), "\n"))
-			t.Errorf("seed %d violates invariants:\n%s", seed, strings.Join(found[:min(len(found), 20)], "\n"))
-		}
+		w.report(seed, found)
 	})
+}
+
+func newSiteSimulation(t *testing.T, seed uint64, hubNodes int) *siteSimulation {
+	t.Helper()
+	w := &siteSimulation{
+		t: t, rng: rand.New(rand.NewPCG(seed, 0)), release: make(chan struct{}),
+		net:     sim.NewNetwork(seed, sim.LinkConfig{Latency: apitest.LinkLatency}),
+		retries: make(map[scheduler.RunID]int), executions: make(map[scheduler.RunID][]siteExecution),
+	}
+	skew := pickOne(w.rng, time.Hour, -time.Hour)
+	w.hub = w.newCluster("hub", hubNodes, 0)
+	w.sites = []*simCluster{w.newCluster("region", 3, skew), w.newCluster("shop", 1, -skew)}
+	w.heal()
+	time.Sleep(10 * time.Second)
+	return w
+}
+
+func (w *siteSimulation) close() {
+	w.powerOff()
+	time.Sleep(time.Hour) // lets background goroutines exit
+}
+
+func (w *siteSimulation) report(seed uint64, found siteViolations) {
+	if len(found) > 0 {
+		w.t.Logf("timeline of seed %d:\n%s", seed, strings.Join(w.timeline.Take(), "\n"))
+		w.t.Errorf("seed %d violates invariants:\n%s", seed, strings.Join(found[:min(len(found), 20)], "\n"))
+	}
 }
 
 func (w *siteSimulation) logf(format string, args ...any) {
