@@ -22,7 +22,6 @@ type connection struct {
 	conn    session.Conn
 	session Session
 	sent    store.OpenSession // the profile that the hub has; owned by maintain
-	offered int               // the capacity that the hub has; owned by write
 	began   time.Time
 
 	assigned  *queue[assignment]
@@ -33,6 +32,7 @@ type connection struct {
 	contested chan struct{} // capacity 1
 	synced    chan struct{} // closed once offset is set
 	offset    atomic.Int64  // the hub's wall clock minus the site's, in ns
+	completed atomic.Int64  // runs since the last call of slots
 	roundTrip atomic.Int64  // ns
 
 	logBacklog atomic.Int64 // finished copies whose log the hub lacks
@@ -85,8 +85,7 @@ func (c *connection) serve(ctx context.Context) (attached bool, _ error) {
 }
 
 func (c *connection) attach(held []*store.HubLease) error {
-	c.offered = c.capacity()
-	hello := &session.WorkerHandshakeRequest{Session: c.session.ID, Capacity: c.offered}
+	hello := &session.WorkerHandshakeRequest{Session: c.session.ID} // write sends the capacity
 	for _, l := range held {
 		hello.Held = append(hello.Held, session.Lease{Run: l.Run, Fence: l.Fence})
 	}
@@ -157,6 +156,7 @@ func (c *connection) capacity() int {
 func (c *connection) write(ctx context.Context) error {
 	next := time.NewTimer(0)
 	defer next.Stop()
+	var offered session.WorkerCapacityUpdate
 	for stopping := c.Node.Stopping(); ; {
 		select {
 		case <-ctx.Done():
@@ -167,9 +167,10 @@ func (c *connection) write(ctx context.Context) error {
 			next.Reset(pingInterval)
 		}
 
-		if capacity := c.capacity(); capacity != c.offered {
-			c.offered = capacity
-			if err := c.conn.Send(&session.WorkerCapacityUpdate{Capacity: capacity}); err != nil {
+		update := session.WorkerCapacityUpdate{Capacity: c.capacity(), Slots: c.slots()}
+		if update != offered {
+			offered = update
+			if err := c.conn.Send(&update); err != nil {
 				return err
 			}
 		}

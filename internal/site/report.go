@@ -84,6 +84,7 @@ func (c *connection) acknowledge(o *outcome) {
 
 func (c *connection) forget(ctx context.Context) error {
 	return c.reported.consume(ctx, func(ctx context.Context, leases []store.HubLease) error {
+		c.completed.Add(int64(len(leases)))
 		_, err := c.commit(ctx, &store.AcceptRuns{Reported: leases})
 		return err
 	})

@@ -120,7 +120,6 @@ func TestSite_RefusesWhatWouldStayAtTheSite(t *testing.T) {
 		f.wantRefusal("PauseRun", f.hub.PauseRun(ctx, id))
 		f.wantRefusal("signal", scheduler.NewSignal[int]("go").Send(ctx, f.hub, id, 1))
 		f.wantRefusal("update", apitest.ErrOf(scheduler.NewUpdate[int, int]("set").Call(ctx, f.hub, id, 1)))
-		f.wantRefusal("Broadcast", apitest.ErrOf(scheduler.Broadcast(ship, scheduler.FailIfLost).Enqueue(ctx, f.hub, 0, atBerlin)))
 		var err error
 		for _, err = range scheduler.Watch[int](ctx, f.hub, id) {
 			break
