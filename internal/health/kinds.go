@@ -101,6 +101,8 @@ var (
 
 	RestoredRunsHeld = define("restored_runs_held", Warning, Cluster, message.RestoredRunsHeld)
 
+	SiteFilesUnused = define("site_files_unused", Warning, Self, message.SiteFilesUnused)
+
 	HubUnreachable       = define("hub_unreachable", Warning, Cluster, message.HubUnreachable)
 	HubRefused           = define("hub_refused", Warning, Cluster, message.HubRefused)
 	HubSyncFailed        = define("hub_sync_failed", Warning, Cluster, message.HubSyncFailed)

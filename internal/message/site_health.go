@@ -7,6 +7,7 @@ const (
 	SiteProblem        = "site %q reports: %s"
 	SiteClockOffset    = "the clock of site %q differs from the hub's by %v"
 	SiteScheduleFailed = "schedule %q of site %q failed at %s: %s"
+	SiteFilesUnused    = "schedule files that no site uses (%d): %s; name each after a site, as NAME.yaml or NAME.yml"
 	MoreSilentSites    = "additional silent sites: %d"
 	MoreRefusedSites   = "additional rejected sites: %d"
 	MoreSiteFailures   = "additional schedules that failed at sites: %d"

@@ -6,13 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
-const fileKey = "file"
+const (
+	fileKey   = "file"
+	pausedKey = "paused" // see [reconcile.WorkerRequest.TrackPaused]
+)
 
 // A fileRecord is the replicated state of a site's schedule file.
 type fileRecord struct {
@@ -50,9 +54,10 @@ func (a *fileApplier) apply(ctx context.Context, f File, defaults *store.SetDefa
 		a.applied = nil
 	}
 
-	lostOwnFile := stored.OwnFile == a.node.Site()+".yaml" && f.Name != stored.OwnFile
+	own := ownFiles(a.node.Site())
+	lostOwnFile := slices.Contains(own, stored.OwnFile) && !slices.Contains(own, f.Name)
 	if lostOwnFile && f.Version != stored.Version {
-		return fmt.Errorf("the hub no longer has %s; restore it, or make it a copy of %s to switch to that file", stored.OwnFile, f.Name)
+		return fmt.Errorf("the hub no longer has %s; restore it, or create the empty file %s to switch to %s", stored.OwnFile, a.node.Site()+useDefault, f.Name)
 	}
 	if f.Name == stored.Name && reflect.DeepEqual(a.applied, defaults) {
 		return nil
@@ -72,16 +77,24 @@ func (a *fileApplier) declare(ctx context.Context, name string, record fileRecor
 		return err
 	}
 	record.OwnFile = ""
-	if name != defaultFile {
+	if !slices.Contains(defaultFiles, name) && name != a.node.Site()+useDefault {
 		record.OwnFile = name
 	}
 	if err := saveRecord(ctx, a.node, fileKey, record); err != nil {
 		return err
 	}
 
+	paused, err := loadRecord[map[string]bool](a.node, pausedKey)
+	if err != nil {
+		return err
+	}
+	paused = req.TrackPaused(paused)
 	pending, err := req.Apply(ctx)
 	if err != nil {
 		return err
+	}
+	if err := saveRecord(ctx, a.node, pausedKey, paused); err != nil {
+		return fmt.Errorf("record which of its schedules are paused: %w", err)
 	}
 	if pending != "" {
 		return errors.New(pending)

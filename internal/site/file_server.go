@@ -1,25 +1,19 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/settle"
-)
-
-const (
-	defaultFile = "default.yaml"
-	maxFileName = 255 // bytes
+	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 // A File is a hub's response to a request for a schedule file. Zero means no file.
@@ -41,12 +35,16 @@ func (s *fileServer) fetch(ctx context.Context, site, version string) (File, err
 	if s.dir == "" {
 		return File{}, nil
 	}
-	name := s.selectFile(site)
+	name := selectFile(s.dir, site)
 	if name == "" {
 		_, err := os.Stat(s.dir)
 		return File{}, err
 	}
-	entry, _ := s.files.LoadOrStore(name, newServedFile(filepath.Join(s.dir, name)))
+	source := name
+	if name == site+useDefault {
+		source = cmp.Or(firstFile(s.dir, defaultFiles), defaultFiles[0])
+	}
+	entry, _ := s.files.LoadOrStore(source, newServedFile(filepath.Join(s.dir, source)))
 	served := entry.(*servedFile)
 
 	f, settled, err := served.read(version)
@@ -56,29 +54,8 @@ func (s *fileServer) fetch(ctx context.Context, site, version string) (File, err
 	if !settled {
 		return File{}, fmt.Errorf("%s %w: it is still changing", served.path, settle.ErrIncomplete)
 	}
+	f.Name = name
 	return f, err
-}
-
-// confirm declares that the files are complete; see [settle.Reader.Confirm].
-func (s *fileServer) confirm() {
-	for _, entry := range s.files.Range {
-		served := entry.(*servedFile)
-		served.reader.Confirm(served.path)
-	}
-}
-
-// selectFile returns the name of a site's file, or "". An unreadable file or a dangling
-// link counts as present, so that it causes an error rather than a fallback.
-func (s *fileServer) selectFile(site string) string {
-	for _, name := range []string{site + ".yaml", defaultFile} {
-		if !filepath.IsLocal(name) || strings.ContainsAny(name, `/\`) || len(name) > maxFileName {
-			continue
-		}
-		if _, err := os.Lstat(filepath.Join(s.dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return name
-		}
-	}
-	return ""
 }
 
 // A servedFile is a file that sites have requested.
@@ -93,7 +70,7 @@ type servedFile struct {
 
 func newServedFile(path string) *servedFile {
 	s := &servedFile{path: path, reader: settle.Reader{ReadFile: schedfile.ReadFile}}
-	s.reader.Accept(s.reader.Read()) // sites may be running, so the file counts as added rather than read at startup
+	s.reader.EndStartup() // sites may be running, so an open file waits until it is closed
 	return s
 }
 
@@ -101,7 +78,7 @@ func newServedFile(path string) *servedFile {
 func (s *servedFile) read(version string) (f File, settled bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f = File{Name: filepath.Base(s.path), Version: version}
+	f = File{Version: version}
 	if version == s.version && time.Since(s.readAt) < settle.PollInterval {
 		return f, true, nil
 	}
@@ -113,17 +90,18 @@ func (s *servedFile) read(version string) (f File, settled bool, err error) {
 	}
 	f.Version = fmt.Sprintf("%.8x", sha256.Sum256(data))
 	if f.Version != version {
+		// A hub reads a file only on request and keeps no copy across restarts, so it cannot
+		// tell a cut from an edit as a watcher can.
+		text, _ := textparse.UTF8(data) // the site reports an invalid encoding
+		if settle.EndsMidLine(text) {
+			return File{}, reading.Settled, fmt.Errorf("%s %w: it must end with a newline", s.path, settle.ErrIncomplete)
+		}
 		if !reading.Settled || reading.Incomplete != nil {
 			return File{}, reading.Settled, reading.Incomplete
 		}
 		f.Data = data
 	}
 
-	if f.Version != s.version {
-		if _, err := schedfile.Parse(f.Name, data); err == nil { // the site reports an invalid file
-			s.reader.Accept(reading)
-		}
-	}
 	s.version, s.readAt = f.Version, time.Now()
 	return f, true, nil
 }

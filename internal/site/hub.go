@@ -57,8 +57,9 @@ type OpenRequest struct {
 
 // A Hub serves sites on one node. It is safe for concurrent use.
 type Hub struct {
-	node  *node.Node
-	files *fileServer
+	node   *node.Node
+	files  *fileServer
+	unused *unusedFileCheck
 }
 
 // NewHub returns a hub that serves the schedule files in a directory, which may be "".
@@ -67,8 +68,9 @@ func NewHub(n *node.Node, schedules string) *Hub {
 		n.Logger().Error("cannot accept sites", keyError, errBothRoles)
 	}
 	files := &fileServer{dir: schedules}
-	n.OnFilesConfirmed(files.confirm)
-	return &Hub{node: n, files: files}
+	unused := &unusedFileCheck{node: n, dir: schedules}
+	n.AddHealthCheck(unused.problems)
+	return &Hub{node: n, files: files, unused: unused}
 }
 
 // Open opens or updates a site's session and returns its ID. Errors include a [Refusal].
@@ -130,6 +132,7 @@ func (h *Hub) Sync(ctx context.Context, site string, q *SyncRequest) (SyncRespon
 		return SyncResponse{}, err
 	}
 
+	h.unused.refresh()
 	file, err := h.files.fetch(ctx, site, q.FileVersion)
 	if err != nil {
 		file = File{Error: err.Error()}

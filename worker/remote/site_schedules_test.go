@@ -196,17 +196,87 @@ func TestLongSiteSchedules_BadFileDeletesNothing(t *testing.T) {
 	})
 }
 
-func TestLongSiteSchedules_RenamedFileNeedsNoNewline(t *testing.T) {
+func TestLongSiteSchedules_CutFileIsNeverServed(t *testing.T) {
 	fleetTest(t, func(f *fleetFixture) {
 		f.startHub()
+		f.write("berlin.yaml", fleetFile("a", "b"))
 		site := f.startSite("berlin", f.TempDir())
-		for _, id := range []string{"abc", "ab"} {
-			f.write("new", "schedules:\n  - task: job\n    every: 24h\n    id: "+id)
-			apitest.NoError(f.T, os.Rename(filepath.Join(f.dir, "new"), filepath.Join(f.dir, "berlin.yaml")))
-			f.wantSchedules(site, id)
-		}
+		f.wantSchedules(site, "a", "b")
+
+		cut := strings.TrimSuffix(fleetFile("a"), "2\n")
+		f.write("berlin.yaml", cut)
+		time.Sleep(11 * time.Minute)
+		f.wantSchedules(site, "a", "b")
+
+		f.startHub()
+		f.wantSchedules(site, "a", "b")
+
+		f.remove("berlin.yaml") // as Git does before it writes
+		f.write("berlin.yaml", cut)
+		f.wantSchedules(site, "a", "b")
+		f.wantProblems(site, "hub_schedules_rejected")
+
 		f.write("berlin.yaml", "schedules:\n#  - task: job\n")
 		f.wantSchedules(site)
+	})
+}
+
+func TestLongSiteSchedules_AppliesEditsOfPaused(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		const paused = "    paused: true\n"
+		f.startHub()
+		dir := f.TempDir()
+		site := f.startSite("berlin", dir)
+		edit := func(text string, want ...string) {
+			f.Helper()
+			f.write("default.yaml", text)
+			f.wantSchedules(site, want...)
+		}
+		edit(fleetFile("a"), "a")
+		edit(strings.Replace(fleetFile("b", "a"), "job", "unknown", 1)+paused, "a")
+		edit(fleetFile("a")+paused, "a paused")
+		edit(fleetFile("a"), "a")
+		edit(fleetFile("a")+paused, "a paused")
+		edit(fleetFile("b"), "b")
+		edit(fleetFile("a"), "a")
+		edit(fleetFile("a")+paused, "a paused")
+
+		apitest.NoError(f.T, site.ResumeSchedule(f.Context(), "a"))
+		apitest.Shutdown(f.T, site)
+		site = f.startSite("berlin", dir)
+		edit(fleetFile("b", "a")+paused, "a", "b")
+	})
+}
+
+func TestLongSiteSchedules_FileNames(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		rename := func(from, to string) {
+			apitest.NoError(f.T, os.Rename(filepath.Join(f.dir, from), filepath.Join(f.dir, to)))
+		}
+		f.startHub()
+		f.write("README.md", "")
+		f.write("default.yml", fleetFile("common"))
+		f.write("berlni.yml", fleetFile("own"))
+		site := f.startSite("berlin", f.TempDir())
+		f.wantSchedules(site, "common")
+		f.wantProblems(f.hub, "site_files_unused")
+
+		rename("berlni.yml", "berlin.yml")
+		f.wantSchedules(site, "own")
+		f.wantProblems(f.hub)
+
+		f.write("berlin.yaml", fleetFile("first"))
+		f.wantSchedules(site, "first")
+		f.wantProblems(f.hub, "site_files_unused")
+
+		f.remove("berlin.yml")
+		rename("berlin.yaml", "berlin.default")
+		f.wantSchedules(site, "common")
+		f.wantProblems(f.hub)
+
+		f.remove("berlin.default")
+		f.write("default.yml", fleetFile("next"))
+		f.wantSchedules(site, "next")
 	})
 }
 

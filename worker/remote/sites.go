@@ -22,7 +22,8 @@ import (
 // schedules is a directory of schedule files, or "" for none. Each site applies NAME.yaml,
 // or else default.yaml, and runs those schedules itself. It deletes those that leave the
 // file, unless that has "prune: false". An invalid or missing file changes nothing. Give
-// every node the same files.
+// every node the same files. The extension .yml works too. To return a site to the default
+// file, rename its own to NAME.default.
 func AcceptSites(schedules string) ServerOption {
 	return func(s *service) { s.hub = site.NewHub(s.node, schedules) }
 }

@@ -484,6 +484,7 @@ export const messagesZh: Record<MessageID, string> = {
   MoreUndeclaredLimits: '另有 {a} 个队列和租户不在命令文件中',
   MoreUndeclared: '另有 {a} 个计划不在文件中',
   MoreWorkerWarnings: '另有 {a} 个工作节点报告了问题',
+  SiteFilesUnused: '没有站点使用的调度文件（{a} 个）：{b}；请按站点名称命名为 NAME.yaml 或 NAME.yml',
   SiteSilent: '站点 {a} 至少自 {b} 起失联',
   SiteRefused: '站点 {a} 被拒绝：{b}',
   SiteProblem: '站点 {a} 报告：{b}',
