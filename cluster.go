@@ -131,9 +131,12 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 		return nil, err
 	}
 
-	n := componentsOf(s).node
-	workers := n.Peers.Workers(ctx)
-	reports := n.Sites.Reports(ctx, workers)
+	return s.describeWorkers(ctx, componentsOf(s).node.Peers.Workers(ctx)), nil
+}
+
+// describeWorkers converts workers, and fetches the status of those that are sites.
+func (s *Scheduler) describeWorkers(ctx context.Context, workers []node.WorkerInfo) (list []Worker) {
+	reports := componentsOf(s).node.Sites.Reports(ctx, workers)
 	for _, w := range workers {
 		info := s.publicWorker(&w)
 		if report, ok := reports[w.ID]; ok {
@@ -141,7 +144,7 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 		}
 		list = append(list, info)
 	}
-	return list, nil
+	return list
 }
 
 func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {

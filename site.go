@@ -25,6 +25,10 @@ type SiteStatus struct {
 	// failed. They are sorted by latest failure, then by ID.
 	Schedules []SiteSchedule `json:"schedules,omitempty"`
 	Omitted   int            `json:"omitted,omitzero"` // schedules beyond the report's limit of 64 KiB
+
+	// Access is what the site grants the hub's users: "none", "read" or "operate"; see
+	// console.GrantHub. It is empty if the site's release is older than 0.7.0.
+	Access string `json:"access,omitzero"`
 }
 
 // A SiteSchedule summarizes the runs of a site's schedule. Failures are counted from the
@@ -43,6 +47,7 @@ type SiteSchedule struct {
 
 func publicSiteStatus(r sitestatus.Report) *SiteStatus {
 	out := &SiteStatus{
+		Access:   r.Status.Access,
 		LastSeen: r.Received, ClockOffset: r.ClockOffset, File: r.Status.File, FileVersion: r.Status.FileVersion, Omitted: r.Status.Omitted,
 	}
 	for _, p := range r.Status.Problems {

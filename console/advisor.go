@@ -37,6 +37,9 @@ func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	q, end := p.admission.begin(route, w, r)
 	defer end()
 	err := p.admission.check(q)
+	if r.URL.Query().Has(siteParam) {
+		err = errNotForwarded
+	}
 	if err == nil {
 		err = cmp.Or(rejectAsOf(q), checkPreconditions(q, nil, nil))
 	}

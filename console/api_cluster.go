@@ -45,6 +45,11 @@ type Node struct {
 	Health *scheduler.Health `json:"health,omitempty"` // the node's own report, without leader_since, volatile and pressure
 }
 
+type clusterQuery struct {
+	tenantsOption
+	OmitSites *bool `query:"omit_sites"` // leave out the workers that are sites, which may be very many
+}
+
 type nodePathParams struct {
 	ID string `path:"id"`
 }

@@ -25,7 +25,11 @@ func bind(r *http.Request, in any) error {
 		}
 	}
 
-	err := httpbind.Request(r, in)
+	return bodyError(httpbind.Request(r, in))
+}
+
+// bodyError converts an error from reading or decoding a request, which may be nil.
+func bodyError(err error) error {
 	if e, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return fmt.Errorf("%w: request body exceeds %d bytes", scheduler.ErrPayloadTooLarge, e.Limit)
 	}

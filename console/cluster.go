@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 )
 
 type clusterHTTPHandler struct {
@@ -25,7 +26,7 @@ func (h *clusterHTTPHandler) health(q *apiRequest, _ noContent) (scheduler.Healt
 	return health, nil
 }
 
-func (h *clusterHTTPHandler) get(q *apiRequest, in tenantsOption) (out Cluster, err error) {
+func (h *clusterHTTPHandler) get(q *apiRequest, in clusterQuery) (out Cluster, err error) {
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
@@ -36,10 +37,11 @@ func (h *clusterHTTPHandler) get(q *apiRequest, in tenantsOption) (out Cluster, 
 	}
 	addMemberStatus(out.Nodes, reports)
 	out.Alerts = healthAlerts(&alertRuleInput{health: reports})
-	if out.Workers, err = h.sched.Workers(q.ctx()); err != nil {
+	workers, err := h.findWorkers(q, func(w *node.WorkerInfo) bool { return w.Site == nil || !isTrue(in.OmitSites) })
+	if err != nil {
 		return out, err
 	}
-	maskSiteErrors(out.Workers)
+	out.Workers = h.describeWorkers(q, workers)
 	if out.Health.OK { // a hung disk must not block this page
 		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Storage.Disk()
 	}

@@ -119,6 +119,10 @@ type Target struct {
 	Schedule string
 	Node     string
 	Count    int // number of runs or schedules, for [Bulk]
+
+	// Site is set if a hub forwards the request to that site. The action must be allowed
+	// both with only this field set, and on the resource at the site.
+	Site string
 }
 
 // A Scope lists the tenants and queues a user can access. An empty list grants access

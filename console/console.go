@@ -23,18 +23,12 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		internals.Node(s).AddHealthCheck(func() []health.Problem { return []health.Problem{health.ConsoleOpen.New("")} })
 	}
 
-	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[denialDedupKey]map[string]int)}}
-	rt.admission = &authAndLimitsMiddleware{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
-
-	for i, r := range rt.live.routes {
-		rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
-	}
+	rt := newRouter(s, &c, func(*apiRoute) bool { return true })
 	if c.Advisor != nil {
 		rt.mux.Handle("/api/v1/advisor/", &aiAdvisorProxy{
 			sched: s, admission: rt.admission, denials: rt.denials, next: http.StripPrefix("/api/v1/advisor", c.Advisor),
 		})
 	}
-	rt.mux.HandleFunc("/api/", notFound)
 	rt.mux.HandleFunc("/", rt.serveUI)
 	return rt
 }
@@ -49,6 +43,24 @@ type router struct {
 	admission *authAndLimitsMiddleware
 	denials   *accessDenialLog
 	live      *apiHandlers
+}
+
+// newRouter returns a router for the API routes that serves selects.
+func newRouter(s *scheduler.Scheduler, c *Config, serves func(*apiRoute) bool) *router {
+	rt := &router{config: c, mux: http.NewServeMux(), live: newLiveView(s, c), denials: &accessDenialLog{sched: s, repeats: make(map[denialDedupKey]map[string]int)}}
+	budget := &cacheRefreshBudget{spawn: newSpawner(s), log: internals.Node(s).Logger()}
+	rt.admission = &authAndLimitsMiddleware{sched: s, config: c, redact: &redactor{c}, budget: budget}
+
+	var served []apiRoute
+	for i, r := range rt.live.routes {
+		if serves(&r) {
+			served = append(served, r)
+			rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
+		}
+	}
+	rt.mux.HandleFunc("/api/", notFound)
+	rt.live.meta.features = listFeatures(s, served, c.Advisor != nil)
+	return rt
 }
 
 func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -81,14 +93,23 @@ func (rt *router) routeHandler(i int) http.HandlerFunc {
 		q, end := rt.admission.begin(rt.live.routes[i], w, r)
 		defer end()
 
-		out, err := rt.dispatch(q, i)
-		if err != nil {
+		if err := rt.serve(q, i); err != nil {
 			rt.denials.record(q, err)
 			toProblem(hideConflictingRun(q, rt.live.sched, err)).write(w)
-			return
 		}
+	}
+}
+
+// serve responds to q, unless it returns an error.
+func (rt *router) serve(q *apiRequest, i int) error {
+	if q.http.URL.Query().Has(siteParam) {
+		return rt.forward(q)
+	}
+	out, err := rt.dispatch(q, i)
+	if err == nil {
 		q.respond(out)
 	}
+	return err
 }
 
 func (rt *router) dispatch(q *apiRequest, i int) (any, error) {

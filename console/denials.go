@@ -137,7 +137,7 @@ func deniedTarget(target Target) string {
 	if !target.Run.IsZero() {
 		return target.Run.String()
 	}
-	return fmt.Sprintf("%.255s", cmp.Or(target.Schedule, target.Queue, target.Node, target.Task, target.Tenant))
+	return fmt.Sprintf("%.255s", cmp.Or(target.Schedule, target.Queue, target.Node, target.Task, target.Tenant, target.Site))
 }
 
 const (

@@ -36,6 +36,9 @@ func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 	if !q.scope.unrestricted() {
 		m.Features = slices.DeleteFunc(slices.Clone(h.features), func(f string) bool { return slices.Contains(globalFeatures, f) })
 	}
+	if q.scope.unrestricted() && hasSites(h.sched) {
+		m.Features = append(slices.Clip(m.Features), "hub")
+	}
 	for _, action := range actions {
 		if q.authorize(action, Target{}) == nil {
 			m.Allowed = append(m.Allowed, action)

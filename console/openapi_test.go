@@ -197,6 +197,9 @@ func (d *document) operation(r *apiRoute) object {
 			"description": "Return the state at this time; requires WithBackups",
 		})
 	}
+	if r.forwarded() {
+		params = append(params, object{"name": siteParam, "in": "query", "schema": object{"type": "string", "minLength": 1}, "description": "At a hub, forward the request to this site"})
+	}
 	op["parameters"] = slices.Concat(params, prefixParameters(params), headerParameters(r))
 
 	response := object{"description": "Success"}

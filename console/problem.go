@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
+	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/typederr"
 )
 
@@ -87,6 +88,9 @@ var problemKinds = []struct {
 
 	// ErrOutcomeUnknown may wrap one of the errors below.
 	{"outcome-unknown", http.StatusGatewayTimeout, message.TitleOutcomeUnknown, scheduler.ErrOutcomeUnknown},
+	{"site-offline", http.StatusServiceUnavailable, message.TitleSiteOffline, forward.ErrOffline},
+	{"site-outdated", http.StatusConflict, message.TitleSiteOutdated, forward.ErrOutdated},
+	{"site-reply", http.StatusBadGateway, message.TitleSiteReply, forward.ErrResponse},
 	{"too-large", http.StatusRequestEntityTooLarge, message.TitleTooLarge, scheduler.ErrPayloadTooLarge},
 	{"unknown-task", http.StatusUnprocessableEntity, message.TitleUnknownTask, scheduler.ErrUnknownTask},
 	{"duplicate", http.StatusConflict, message.TitleDuplicate, scheduler.ErrDuplicate},

@@ -124,6 +124,9 @@ func (rd *redactor) maskJSONOrText(task, text string) string {
 // payloadReader returns a function that returns a run's input and result, redacted.
 // Both are nil if the user who sent r may not read them.
 func (rd *redactor) payloadReader(r *http.Request) func(*scheduler.Run) (input, result json.RawMessage) {
+	if caller := hubCallerOf(r); caller != nil && caller.Masks { // the run may be a copy of the hub's
+		rd = caller.redactor(*rd.config)
+	}
 	canRead := rd.config.runAuthorizer(r, ReadInput)
 	authorize := func(action Action, target Target) error { return rd.config.authorize(r, action, target) }
 	return func(run *scheduler.Run) (input, result json.RawMessage) {

@@ -57,7 +57,7 @@ var assets = sync.OnceValue(func() map[string]*staticAsset {
 const mountPlaceholder = "/__mount__/" // replaced in index.html
 
 // pages lists the first segments of the paths that ui/src/app.ts routes.
-var pages = []string{"", "runs", "schedules", "workflows", "queues", "advisor", "audit", "cluster"}
+var pages = []string{"", "runs", "schedules", "workflows", "queues", "advisor", "audit", "cluster", "sites"}
 
 // serveUI serves an asset, or index.html for any other path; pages are routed in
 // the browser. The status is 404 if the path is not a page, which is also the case

@@ -23,16 +23,18 @@ type streamResponse struct {
 }
 
 func (s *streamResponse) send(q *apiRequest) {
-	h := q.w.Header()
+	s.setHeaders(q.w.Header())
+	w := deadlineWriter{q.w, http.NewResponseController(q.w)}
+	_ = s.write(w, w.flush) // the status is already sent, so errors cannot be reported
+}
+
+func (s *streamResponse) setHeaders(h http.Header) {
 	h.Set("Content-Type", s.mediaType)
 	h.Set("Cache-Control", "no-store")
 	if s.filename != "" {
 		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": s.filename}))
 	}
 	h.Set("X-Accel-Buffering", "no") // disable nginx response buffering
-
-	w := deadlineWriter{q.w, http.NewResponseController(q.w)}
-	_ = s.write(w, w.flush) // the status is already sent, so errors cannot be reported
 }
 
 // A deadlineWriter sets a deadline for each write and clears it afterward, because

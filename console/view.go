@@ -45,7 +45,6 @@ type apiHandlers struct {
 
 func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
 	v := newView(s, c, time.Now)
-	v.meta.features = listFeatures(s, v.routes, c.Advisor != nil)
 
 	readOnly := *c
 	readOnly.ReadOnly = true

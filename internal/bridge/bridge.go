@@ -111,6 +111,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Query func(Scheduler, *Filter) *store.Query
 	Run   func(Scheduler, *store.Run) Run
 
+	// Workers returns a []scheduler.Worker, with the status of those that are sites.
+	Workers func(context.Context, Scheduler, []node.WorkerInfo) any
+
 	Lookup func(Scheduler) RunLookup[Run]
 
 	// Error returns the public form of a node error, prefixed with the formatted

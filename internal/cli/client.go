@@ -37,6 +37,7 @@ type apiClient struct {
 
 	// Flag values.
 	url, caFile, context string
+	site                 string
 	headers              []string
 	timeout              time.Duration
 
@@ -61,6 +62,8 @@ func newGetRequest(path string, query url.Values) *apiRequest {
 func (c *apiClient) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.url, "url", "", "URL of the console (default $ESCAPEMENT_URL)")
 	flags.StringVar(&c.context, "context", "", "`name` of the context to connect with (default $ESCAPEMENT_CONTEXT)")
+	// ESCAPEMENT_SITE is no default: on a site's own machine, it is the name that serve attaches with.
+	flags.StringVar(&c.site, "site", "", "`name` of the site to which the hub forwards the command")
 	flags.StringVar(&c.caFile, "ca-file", "", "PEM file of trusted certificate authorities (default $ESCAPEMENT_CA_FILE)")
 	flags.StringArrayVarP(&c.headers, "header", "H", nil, "additional request header, as `'Name: value'`")
 	flags.DurationVar(&c.timeout, "request-timeout", 40*time.Second, "time limit per request, except for logs and backups")
@@ -101,6 +104,14 @@ func (c *apiClient) configure() error {
 	base.Path = strings.TrimSuffix(strings.TrimRight(base.Path, "/"), "/api/v1") + "/api/v1"
 	c.base = base
 	return nil
+}
+
+// invocation returns the start of a suggested command, so that it addresses the same site.
+func (c *apiClient) invocation() string {
+	if c.site == "" {
+		return "escapement"
+	}
+	return "escapement --site " + shellWord(c.site)
 }
 
 // parseConsoleURL returns nil unless text is an absolute http or https URL.
@@ -197,8 +208,13 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 			return nil, err
 		}
 	}
+	query := url.Values{}
+	maps.Copy(query, r.query)
+	if c.site != "" {
+		query.Set("site", c.site)
+	}
 	target := c.base.JoinPath(r.path)
-	target.User, target.RawQuery = nil, r.query.Encode()
+	target.User, target.RawQuery = nil, query.Encode()
 	req, err := http.NewRequestWithContext(ctx, r.method, target.String(), &body)
 	if err != nil {
 		return nil, err
@@ -248,7 +264,7 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType s
 
 	switch {
 	case problem.Run != nil:
-		return exit.Errorf(exit.OutcomeUnknown, "%w; check with: escapement runs show %v", err, problem.Run)
+		return exit.Errorf(exit.OutcomeUnknown, "%w; check with: %s runs show %v", err, c.invocation(), problem.Run)
 	case errors.Is(err, scheduler.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
 		return r.lostResponseError(err)
 	case res.StatusCode == http.StatusUnauthorized:

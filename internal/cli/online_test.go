@@ -123,7 +123,7 @@ func TestUsage_RejectsBadInput(t *testing.T) {
 func TestSites_OmitsOtherWorkers(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		sh.run("sites list --json", 0, `"sites": \[\]`)
-		sh.run("sites list", 0, `NAME +CONNECTED .* PROBLEMS\n$`)
+		sh.run("sites list", 0, `NAME +CONNECTED .* PROBLEMS +ACCESS\n$`)
 		sh.run("sites remove a -y", 3, `not found`)
 	})
 }

@@ -114,7 +114,7 @@ func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (str
 	case 1:
 		return formatCell(jsonField(page.Runs[0], "id")), nil
 	}
-	return "", exit.Errorf(exit.Usage, "%q is ambiguous; list the matches with: escapement runs list --id %[1]s", text)
+	return "", exit.Errorf(exit.Usage, "%q is ambiguous; list the matches with: %s runs list --id %[1]s", text, a.client.invocation())
 }
 
 func (a *app) listRunsCommand() *cobra.Command {
@@ -177,7 +177,7 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 		a.notef("Enqueued run %s.", id)
 		err := a.waitForRun(ctx, newGetRequest("runs/"+id, nil))
 		if exit.Code(err) == exit.Unavailable { // that code would invite a second enqueue
-			return exit.Errorf(exit.OutcomeUnknown, "%w; continue with: escapement runs wait %s", err, id)
+			return exit.Errorf(exit.OutcomeUnknown, "%w; continue with: %s runs wait %s", err, a.client.invocation(), id)
 		}
 		return err
 	}

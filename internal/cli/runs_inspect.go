@@ -48,7 +48,7 @@ func (a *app) showRun(ctx context.Context, r *apiRequest, _ []string) error {
 		return err
 	}
 	if page.Next != "" {
-		defer a.notef("Only the latest steps are shown. List all with: escapement runs steps %s", formatCell(jsonField(run, "id")))
+		defer a.notef("Only the latest steps are shown. List all with: %s runs steps %s", a.client.invocation(), formatCell(jsonField(run, "id")))
 	}
 	steps, err := json.Marshal(page)
 	if err != nil {

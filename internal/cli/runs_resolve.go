@@ -34,8 +34,8 @@ func (a *app) resolveRun(ctx context.Context, r *apiRequest, args []string) (err
 	case string(jsonField(response, "continued")) == "true":
 		defer a.notef("The workflow continues.")
 	default:
-		defer a.notef("The workflow was not retried. See: escapement runs retry %s --dry-run\n"+
-			"If it was compensated, that did not cover this step: revert the step's work yourself.", a.outermostRun(ctx, formatCell(parent)))
+		defer a.notef("The workflow was not retried. See: %s runs retry %s --dry-run\n"+
+			"If it was compensated, that did not cover this step: revert the step's work yourself.", a.client.invocation(), a.outermostRun(ctx, formatCell(parent)))
 	}
 	return a.print(response, func(json.RawMessage) [][]string { return table("", "id", "task", "state")(run) })
 }

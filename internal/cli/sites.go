@@ -22,17 +22,19 @@ func siteTable(doc json.RawMessage) [][]string {
 	if len(rows) == 0 {
 		return nil
 	}
-	rows[0] = append(rows[0], "CLOCK", "PROBLEMS")
+	rows[0] = append(rows[0], "CLOCK", "PROBLEMS", "ACCESS")
 	for i, site := range jsonElements(jsonPath(doc, "sites")) {
 		var status struct {
 			LastSeen    string        `json:"last_seen"`
 			ClockOffset time.Duration `json:"clock_offset"`
 			Problems    []struct{}    `json:"problems"`
+			Alerts      []string      `json:"alerts"`
 		}
 		cells := []string{"-", "-"}
 		if err := json.Unmarshal(jsonPath(site, "site"), &status); err == nil && status.LastSeen != "" {
-			cells = []string{status.ClockOffset.Round(time.Millisecond).String(), strconv.Itoa(len(status.Problems))}
+			cells = []string{status.ClockOffset.Round(time.Millisecond).String(), strconv.Itoa(len(status.Problems) + len(status.Alerts))}
 		}
+		cells = append(cells, formatCell(jsonPath(site, "site.access")))
 		rows[i+1] = append(rows[i+1], cells...)
 	}
 	return rows

@@ -57,6 +57,9 @@ func (s *apiSpec) operation(method, path string) (summary string, flags []*apiFl
 		if p.In != "query" || p.Schema.Type == "object" { // an object duplicates "name.{key}"
 			continue
 		}
+		if p.Name == "site" { // the client adds it to every request of a command
+			continue
+		}
 		name, isMap := strings.CutSuffix(p.Name, ".{key}")
 		p.Schema.Description = p.Description
 		if isMap {

@@ -34,7 +34,7 @@ func (a *app) statusCommand() *cobra.Command {
 				return err
 			}
 			nodes := table("nodes", "node=id", "status", "role=health.role", "voter", "contact", "behind", "clock=clock_offset", "level=health.level")
-			if err := a.print(doc, nodes, backupTable(status.Nodes), alertTable("alerts")); err != nil {
+			if err := a.print(doc, nodes, backupTable(status.Nodes), a.alertTable("alerts")); err != nil {
 				return err
 			}
 
@@ -84,7 +84,7 @@ func backupTable(nodes []console.Node) tableRenderer {
 }
 
 // alertTable returns a renderer for the alerts at path. Each has its details below it.
-func alertTable(path string) tableRenderer {
+func (a *app) alertTable(path string) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
 		var alerts []console.Need
 		if json.Unmarshal(jsonPath(doc, path), &alerts) != nil || len(alerts) == 0 {
@@ -97,7 +97,7 @@ func alertTable(path string) tableRenderer {
 				since = n.Since.Format(time.RFC3339)
 			}
 			rows = append(rows, []string{n.Level, since, n.Title})
-			for _, line := range []string{n.Text, message.Display(n.Proof), nextCommand(&n)} {
+			for _, line := range []string{n.Text, message.Display(n.Proof), a.nextCommand(&n)} {
 				if line != "" {
 					rows = append(rows, []string{"", "", "  " + line})
 				}
@@ -108,12 +108,12 @@ func alertTable(path string) tableRenderer {
 }
 
 // nextCommand returns the command that shows more about an alert, if there is one.
-func nextCommand(n *console.Need) string {
+func (a *app) nextCommand(n *console.Need) string {
 	switch {
 	case n.Values.Cause != "":
-		return "See: escapement runs list --cause " + n.Values.Cause
+		return "See: " + a.client.invocation() + " runs list --cause " + n.Values.Cause
 	case !n.Values.Run.IsZero():
-		return "See: escapement runs explain " + n.Values.Run.String()
+		return "See: " + a.client.invocation() + " runs explain " + n.Values.Run.String()
 	}
 	return ""
 }

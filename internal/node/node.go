@@ -39,6 +39,7 @@ type Node struct {
 	Triggers      *TriggerService
 	RemoteWorkers *RemoteWorkerService
 	Sites         *SiteMonitor
+	SiteCalls     *SiteCalls
 
 	cfg       Config
 	tel       *telemetry.Telemetry
@@ -100,6 +101,7 @@ func New(cfg Config) (*Node, error) {
 	n.worker = &localWorker{replica: r, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
 	n.Peers = &PeerClient{replica: r, worker: n.worker}
 	n.Sites = &SiteMonitor{replica: r, peers: n.Peers}
+	n.SiteCalls = &SiteCalls{peers: n.Peers}
 	n.trouble = &troubleMonitor{replica: r, sites: n.Sites, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}
 	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers), sites: n.Sites, trouble: n.trouble, tel: tel}
 	n.Workflows = workflowops.New(r, n.Runs, n.Peers, cfg.Codec)

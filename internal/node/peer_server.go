@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -47,7 +48,11 @@ type peerRequest struct {
 
 	SiteUpdate  *SiteUpdate `json:"site_update,omitempty"`
 	SiteReports []uint64    `json:"site_reports,omitempty"` // of these sessions
-	SiteAlerts  bool        `json:"site_alerts,omitempty"`
+
+	TroubledSites []uint64         `json:"troubled_sites,omitempty"` // which of these sessions report problems
+	SiteTicket    *forward.Ticket  `json:"site_ticket,omitempty"`    // any node
+	SiteMessage   *forward.Message `json:"site_message,omitempty"`   // any node; a repetition is rejected
+	SiteAlerts    bool             `json:"site_alerts,omitempty"`
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -88,6 +93,10 @@ type peerResponse struct {
 	SiteRuns     map[uint64]int      `json:"site_runs,omitempty"`     // with Workers
 	SiteProblems []health.Problem    `json:"site_problems,omitempty"` // with Trouble
 
+	TroubledSites []uint64          `json:"troubled_sites,omitempty"`
+	SiteLink      forward.LinkState `json:"site_link,omitempty"`
+	SiteReply     forward.Reply     `json:"site_reply,omitzero"`
+
 	LossProblems []health.Problem `json:"loss_problems,omitempty"` // with Trouble
 }
 
@@ -103,6 +112,7 @@ type peerServer struct {
 	storage   *storageops.Service
 	trouble   *troubleMonitor
 	sites     *SiteMonitor
+	siteCalls *forward.Router
 	health    func() MemberHealth
 	task      func(*TaskQuery) *TaskReport
 
@@ -186,6 +196,15 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.SiteReports != nil {
 		res.SiteReports = p.sites.localReports(req.SiteReports)
+	}
+	if req.TroubledSites != nil {
+		res.TroubledSites = p.sites.localTroubled(req.TroubledSites)
+	}
+	if req.SiteTicket != nil {
+		res.SiteLink = p.siteCalls.Announce(*req.SiteTicket)
+	}
+	if req.SiteMessage != nil {
+		res.SiteReply = p.siteCalls.Deliver(req.SiteMessage)
 	}
 	if req.History != nil {
 		var err error

@@ -133,6 +133,28 @@ func (m *SiteMonitor) localReports(sessions []uint64) []sitestatus.Report {
 	return nil
 }
 
+// Troubled returns the sessions of those sites that report problems or alerts.
+func (m *SiteMonitor) Troubled(ctx context.Context, sites []WorkerInfo) ([]uint64, error) {
+	var sessions []uint64
+	for i := range sites {
+		sessions = append(sessions, sites[i].ID)
+	}
+	if m.replica.Raft().Leading() {
+		return m.localTroubled(sessions), nil
+	}
+	res, err := m.peers.request(ctx, "", peerRequest{TroubledSites: sessions})
+	return res.TroubledSites, nodeerr.CallError(err)
+}
+
+func (m *SiteMonitor) localTroubled(sessions []uint64) (troubled []uint64) {
+	for _, r := range m.localReports(sessions) {
+		if len(r.Status.Problems)+len(r.Status.Alerts) > 0 {
+			troubled = append(troubled, r.Session)
+		}
+	}
+	return troubled
+}
+
 // Summary returns the health of the hub's sites. It is zero on a follower.
 func (m *SiteMonitor) Summary() sitestatus.Summary {
 	table := m.table.Load()

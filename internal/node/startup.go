@@ -111,8 +111,8 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
-		diagnostics: n.diagnostics,
-		replica:     n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
+		diagnostics: n.diagnostics, siteCalls: &n.SiteCalls.Router,
+		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
 		health: n.LocalHealth, task: n.reportTask, upcoming: n.Peers.upcoming, trouble: n.trouble, sites: n.Sites, deadlocks: n.Runs.deadlocks, storage: n.Storage,
 	}
 	setup := cluster.Setup{

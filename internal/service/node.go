@@ -60,6 +60,11 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	if routes := routesHidingConsole(mux, cfg.ConsolePath()); len(routes) > 0 {
 		app.Logger.Warn("routes hide part of the console or its API; move it with Process.Console.Path", keyRoutes, routes)
 	}
+	if cfg.site.access != console.HubNone { // otherwise a grant by Setup stands
+		if err := console.GrantHub(s, cfg.site.access, cfg.Console); err != nil {
+			return err
+		}
+	}
 	if cfg.autoscalerToken != "" { // grants access to this route only
 		api := console.New(s, console.Config{Path: "/autoscaler", Token: cfg.autoscalerToken, ReadOnly: true})
 		mux.Handle("GET /autoscaler/api/v1/demand", builtinRoute{api})

@@ -4,19 +4,22 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
 // siteConfig makes a node part of a site or of a hub.
 type siteConfig struct {
-	name  string
-	hub   []string
-	token string
+	name   string
+	hub    []string
+	token  string
+	access console.HubAccess
 
 	accept    bool
 	schedules string
@@ -27,6 +30,7 @@ func loadSite(env *Env, cfg *Config) siteConfig {
 		name:      env.Get("SITE"),
 		hub:       splitList(env.Get("HUB")),
 		token:     cmp.Or(env.Get("HUB_TOKEN"), cfg.grpc.token),
+		access:    cmp.Or(console.HubAccess(env.Get("HUB_ACCESS")), console.HubNone),
 		accept:    env.flag("ACCEPT_SITES"),
 		schedules: env.Get("SITE_SCHEDULES"),
 	}
@@ -36,6 +40,10 @@ func loadSite(env *Env, cfg *Config) siteConfig {
 
 	env.requiredBy("SITE", "HUB")
 	env.requiredBy("HUB", "SITE")
+	env.requiredBy("HUB", "HUB_ACCESS")
+	if !slices.Contains([]console.HubAccess{console.HubNone, console.HubRead, console.HubOperate}, c.access) {
+		env.errorf("HUB_ACCESS must be none, read or operate, got %q", c.access)
+	}
 	switch {
 	case c.accept && c.name != "":
 		env.errorf("a site cannot also be a hub: set either HUB or ACCEPT_SITES")

@@ -44,6 +44,7 @@ var Variables = []Variable{
 	{"WORKER_DIR", "`directory` in which a worker keeps its name and undelivered results across a restart"},
 	{"HUB", "`addresses` of the hub that this node's cluster attaches to as a site"},
 	{"SITE", "`name` of this site at its hub"},
+	{"HUB_ACCESS", "`level` of access that the hub's users have to this site: none (default), read or operate"},
 	{"ACCEPT_SITES", "be a hub: let sites attach at GRPC_ADDR"},
 	{"SITE_SCHEDULES", "`directory` of schedule files for sites: NAME.yaml, or else default.yaml"},
 	{"GRPC_TLS_CERT", "PEM `file` with the node's certificate"},

@@ -19,7 +19,7 @@ import (
 // status is constant.
 func collectStatus(n *node.Node, failures map[uint64]failureCount) sitestatus.Status {
 	file, _ := loadRecord[fileRecord](n, fileKey) // fileApplier reports the error
-	s := sitestatus.Status{File: file.Name, FileVersion: file.Version}
+	s := sitestatus.Status{Access: n.SiteCalls.Access(), File: file.Name, FileVersion: file.Version}
 	for _, p := range n.Health().Problems {
 		if p.Severity != health.Info && !p.Is(health.NodeShuttingDown) {
 			s.Problems = append(s.Problems, describeProblem(n, p))

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -172,6 +173,7 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 type frameDecoder struct {
 	runs      session.RunAssignmentDecoder
 	fragments messageReassembler
+	siteCalls *forward.Server // nil unless the worker is a site
 }
 
 func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
@@ -193,6 +195,10 @@ func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 	case *pb.FromLeader_Pong:
 		p := f.Pong
 		return &session.Pong{Sent: p.Sent, SentWall: p.SentWall, Got: p.Got, GotWall: p.GotWall, At: p.At, Contested: p.Contested}, nil
+	case *pb.FromLeader_SiteCall:
+		if r.siteCalls != nil {
+			r.siteCalls.Accept(toTicket(f.SiteCall))
+		}
 	case *pb.FromLeader_Retired:
 		return new(session.DrainResponse), nil
 	}

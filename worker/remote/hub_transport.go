@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/site"
+	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -25,9 +26,9 @@ type hubTransport struct {
 	roundTrip *atomic.Int64 // ns; estimated by the last Open
 }
 
-func newHubTransport(nodes *failoverConn) hubTransport {
+func newHubTransport(nodes *failoverConn, calls *forward.Server) hubTransport {
 	return hubTransport{roundTrip: new(atomic.Int64), worker: &Worker{
-		isSite: true, client: newClient(Config{}, nodes),
+		isSite: true, siteCalls: calls, client: newClient(Config{}, nodes),
 		log:        slog.New(slog.DiscardHandler), // a discarded report is only a duplicate
 		streamLoop: nodes.stalls.Loop("receiving runs"), logLoop: nodes.stalls.Loop("uploading logs"),
 	}}

@@ -57,8 +57,9 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 		return nil, errorOf(err)
 	}
 
+	decoder := &frameDecoder{siteCalls: w.siteCalls}
 	return &leaderConn{
-		grpcStreamConn: grpcStreamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: w.pack, unpack: new(frameDecoder).fromLeader, cancel: end},
+		grpcStreamConn: grpcStreamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: w.pack, unpack: decoder.fromLeader, cancel: end},
 		failOver:       func() { w.client.nodes.failOver(conn) },
 		loop:           w.streamLoop,
 	}, nil
@@ -70,6 +71,7 @@ func (w *Worker) pack(f session.Frame) *pb.FromWorker {
 	if attach := m.GetAttach(); attach != nil {
 		attach.Cluster = w.cluster
 		attach.Site = w.isSite
+		attach.SiteCalls = w.siteCalls != nil
 	}
 	return m
 }

@@ -43,6 +43,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	pb.RegisterSchedulesServer(to, schedulesServer{service: svc})
 	pb.RegisterSitesServer(to, sitesServer{service: svc})
 	pb.RegisterSiteClaimsServer(to, siteClaimsServer{service: svc})
+	pb.RegisterSiteCallsServer(to, siteCallsServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
 	pb.RegisterStreamsServer(to, streamsServer{service: svc})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -11,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/site"
+	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -65,7 +67,12 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		}
 		defer nodes.close()
 
-		link := &site.Link{Node: root.Node(s), Schedules: root.Reconciler(s), Transport: newHubTransport(nodes), Labels: labels, Capacity: capacity}
+		calls := forward.NewServer(root.Node(s).SiteCalls.Grant.Load, nodes.exchange)
+		var serving sync.WaitGroup
+		defer serving.Wait()
+		serving.Go(func() { calls.Run(ctx) })
+
+		link := &site.Link{Node: root.Node(s), Schedules: root.Reconciler(s), Transport: newHubTransport(nodes, calls), Labels: labels, Capacity: capacity}
 		if console, ok := bridge.Find[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]](); ok {
 			link.NewAlertSource = func() sitestatus.AlertSource { return console.NewAlertSource(s) }
 		}

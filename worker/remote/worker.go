@@ -26,6 +26,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -35,17 +36,18 @@ import (
 
 // A Worker executes runs outside the cluster. Handlers behave as they do on a node.
 type Worker struct {
-	name     string
-	patience time.Duration // 0 leaves the lease timeouts to the cluster
-	pool     *worker.Pool  // set by Run
-	spool    *runResultSpool
-	logs     *runlog.Sender
-	opts     node.Config
-	client   *Client
-	tel      *telemetry.Telemetry
-	log      *slog.Logger
-	process  uint64 // random ID that makes Open idempotent
-	isSite   bool   // see [hubTransport]
+	name      string
+	patience  time.Duration // 0 leaves the lease timeouts to the cluster
+	pool      *worker.Pool  // set by Run
+	spool     *runResultSpool
+	logs      *runlog.Sender
+	opts      node.Config
+	client    *Client
+	tel       *telemetry.Telemetry
+	log       *slog.Logger
+	process   uint64          // random ID that makes Open idempotent
+	siteCalls *forward.Server // set with isSite
+	isSite    bool            // see [hubTransport]
 
 	declarations *pb.DeclareRequest // without a session; nil if there are none
 	pending      string             // why some declarations must be repeated, if they must

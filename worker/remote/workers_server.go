@@ -109,7 +109,8 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 	ctx, end := context.WithCancelCause(stream.Context())
 	records := new(atomic.Bool)
 	heartbeats := &heartbeatWarner{log: w.node.Logger()}
-	out := &fragmentingStream{Workers_WorkServer: stream}
+	tickets := &announcingStream{Workers_WorkServer: stream}
+	out := &fragmentingStream{Workers_WorkServer: tickets}
 	l := &grpcStreamConn[pb.FromWorker, pb.FromLeader]{
 		stream:    out,
 		sendGrace: out.sendGrace,
@@ -143,6 +144,9 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 			hello.Tasks, hello.Slots = ses.Tasks, int(ses.Slots)
 			if a := m.GetAttach(); !a.HeartbeatTimeouts && !a.AssignedHeartbeatTimeouts {
 				heartbeats.worker.Store(&ses.Node)
+			}
+			if err == nil && ses.Site != nil {
+				tickets.attach(ctx, &w.node.SiteCalls.Router, ses.ID, m.GetAttach().SiteCalls)
 			}
 			records.Store(m.GetAttach().Records)
 			out.enabled.Store(m.GetAttach().Fragments)

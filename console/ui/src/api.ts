@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import { api, asOf } from './router';
+import { apiURL, asOf, site } from './router';
 import { exactNow } from './time';
 import type { Warning } from './types';
 
@@ -51,12 +51,14 @@ type Options = { headers?: Record<string, string>; signal?: AbortSignal; lines?:
 
 export async function call<T>(method: string, path: string, body?: unknown, options: Options = {}): Promise<T> {
   const headers: Record<string, string> = { Accept: 'application/json', ...options.headers };
-  if (index) headers['Escapement-Index'] = String(index);
+  const url = apiURL(options.lines ? path : dated(path));
+  const sameLog = !site || new URL(url).searchParams.has('site'); // the hub's indexes mean nothing at a site
+  if (index && sameLog) headers['Escapement-Index'] = String(index);
   if (method !== 'GET') headers['Content-Type'] = 'application/json';
 
   let answer: Response;
   try {
-    answer = await fetch(`${api}${options.lines ? path : dated(path)}`, {
+    answer = await fetch(url, {
       method,
       headers,
       body: method === 'GET' || method === 'DELETE' ? undefined : JSON.stringify(body ?? {}),
@@ -69,7 +71,7 @@ export async function call<T>(method: string, path: string, body?: unknown, opti
   lost.value = 0;
 
   const shown = BigInt(answer.headers.get('Escapement-Index') ?? 0);
-  if (shown > index) index = shown;
+  if (shown > index && sameLog) index = shown;
 
   const text = await answer.text();
   if (answer.ok) {

@@ -12,6 +12,7 @@ import { Run } from './pages/run';
 import { Runs } from './pages/runs';
 import { Schedule } from './pages/schedule';
 import { Schedules } from './pages/schedules';
+import { Sites } from './pages/sites';
 import { Workflow } from './pages/workflow';
 import { Workflows } from './pages/workflows';
 import { missing, pageHead } from './parts';
@@ -39,6 +40,8 @@ function page(): Kids {
       return id === 'settings' ? h(Settings) : h(Audit, { key: route.value.query.get('target') });
     case 'cluster':
       return h(Cluster);
+    case 'sites':
+      return h(Sites);
     default:
       return missing();
   }

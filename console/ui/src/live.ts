@@ -1,7 +1,7 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { dated, get, lost, Problem, seen } from './api';
-import { api, asOf } from './router';
+import { apiURL, asOf } from './router';
 
 // What a page shows is asked for again when the event stream says that it has changed, and every few seconds where there is no stream.
 // Nothing is drawn again by that: Preact changes the texts that differ, so focus, scroll and what is unfolded stay.
@@ -33,7 +33,7 @@ function connect() {
   }
 
   // What has changed since the page was answered is told at once.
-  const stream = new EventSource(`${api}events?topics=${encodeURIComponent(wanted)}&after=${seen()}`);
+  const stream = new EventSource(apiURL(`events?topics=${encodeURIComponent(wanted)}&after=${seen()}`));
   source = stream;
   stream.onopen = () => {
     streaming.value = true;

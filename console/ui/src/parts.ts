@@ -7,7 +7,7 @@ import type { Data } from './live';
 import { mark } from './marks';
 import { prefs } from './prefs';
 import { complaint } from './reasons';
-import { mount, to } from './router';
+import { homeOf, mount, site, to } from './router';
 import { has } from './session';
 import { clock, full, now, relative, span } from './time';
 import { type Key, t } from './words';
@@ -107,7 +107,7 @@ export const missing = () =>
     'div.empty',
     h('h1', t('Page not found')),
     h('p', t('Check the address. Finished runs are deleted after the retention period.')),
-    h('a.btn', { href: mount }, t('Go to overview')),
+    h('a.btn', { href: homeOf(site) }, t('Go to overview')),
   );
 
 export function trouble(err: Error, again: () => unknown) {
@@ -124,7 +124,8 @@ export function trouble(err: Error, again: () => unknown) {
 export const failed = (err: unknown) => toast([h('b', t('Action failed')), ': ', complaint(err)]);
 
 // Snippet shows the same call in Go and over HTTP, to be copied. Users of "escapement serve" get only the latter.
-export function Snippet({ go, http }: { go: string; http: string }) {
+export function Snippet({ go, http: local }: { go: string; http: string }) {
+  const http = site ? local.replace(/^[A-Z]+ .*/, line => `${line}${line.includes('?') ? '&' : '?'}site=${encodeURIComponent(site)}`) : local;
   const which = useSignal('Go');
   const text = which.value === 'Go' ? go : http;
   if (has('serve')) return http ? h('div.always.code-box', h('pre.code.wrap', { tabindex: 0 }, http), copy(http)) : null;

@@ -67,6 +67,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'site_schedule_failed': 'SiteScheduleFailed',
   'site_schedule_failed/ongoing': 'SiteProblem',
   'restored_runs_held': 'RestoredRunsHeld',
+  'site_files_unused': 'SiteFilesUnused',
   'hub_unreachable': 'HubUnreachable',
   'hub_refused': 'HubRefused',
   'hub_sync_failed': 'HubSyncFailed',

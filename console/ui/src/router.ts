@@ -6,6 +6,21 @@ export const mount = document.querySelector<HTMLMetaElement>('meta[name=mount]')
 // api is where the API is. It has a host, since a page whose address has a password may ask for no path alone.
 export const api = `${location.origin}${mount}api/v1/`;
 
+// site is the site to which the hub forwards this page's requests, or ''. Another site is another page load, so that no cached
+// data, log index or open dialog carries over.
+const siteIn = (search: string): string => new URLSearchParams(search).get('site') ?? '';
+export const site = siteIn(location.search);
+
+/** Returns the address of a top-level page at a site, or at the hub if name is ''. */
+export const homeOf = (name: string, page = ''): string => mount + encodeURIComponent(page) + (name && `?site=${encodeURIComponent(name)}`);
+
+/** Returns the URL of an API path at the selected site. Only the list of sites always comes from the hub. */
+export function apiURL(path: string): string {
+  const url = new URL(api + path);
+  if (site && !path.startsWith('sites?')) url.searchParams.set('site', site);
+  return url.href;
+}
+
 export type Route = { path: string[]; query: URLSearchParams };
 
 const read = (): Route => ({
@@ -35,6 +50,7 @@ export function to(...parts: (string | Exclude<Query, string>)[]): string {
 function addressOf(path: string, query: URLSearchParams, past: string): string {
   if (past) query.set('as_of', past);
   else query.delete('as_of');
+  if (site) query.set('site', site);
   const text = query.toString();
   return path + (text ? `?${text}` : '');
 }
@@ -58,6 +74,7 @@ addEventListener('click', ev => {
   if (!link || ev.defaultPrevented || ev.button || ev.ctrlKey || ev.metaKey || ev.shiftKey || ev.altKey) return;
   if (link.target || link.hasAttribute('download') || link.origin !== location.origin) return;
   if (!link.pathname.startsWith(mount) || link.pathname.startsWith(`${mount}api/`) || link.hash) return;
+  if (siteIn(link.search) !== site) return;
   ev.preventDefault();
   if (link.href !== location.href) go(link.href);
 });

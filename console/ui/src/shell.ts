@@ -10,8 +10,9 @@ import { openPalette } from './palette';
 import { link, skeleton, trouble } from './parts';
 import { places } from './places';
 import { keep, prefs } from './prefs';
-import { asOf, mount, route, seenAt, to } from './router';
+import { asOf, homeOf, mount, route, seenAt, site, to } from './router';
 import { meta, open, refusal } from './session';
+import { SiteSelector } from './siteselector';
 import { date, hm, hms, minuteOf, ms, now, serverZone, weekday, zone, zoneText } from './time';
 import { Track } from './track';
 import type { Pulse } from './types';
@@ -61,7 +62,7 @@ function Clock() {
 function Connection() {
   const then = ms(asOf());
   if (then)
-    return h('div.offline', { role: 'status' }, t('Historical view as of {day} {time}.', { day: `${weekday(then)} ${date(then)}`, time: hm(then) }), ' ', link(seenAt(0), t('Return to live view')), ' ', link(`${mount}api/v1/export?from=${asOf()}`, t('Export')));
+    return h('div.offline', { role: 'status' }, t('Historical view as of {day} {time}.', { day: `${weekday(then)} ${date(then)}`, time: hm(then) }), ' ', link(seenAt(0), t('Return to live view')), ' ', !site && link(`${mount}api/v1/export?from=${asOf()}`, t('Export')));
   if (held.value)
     return h('div.offline', { role: 'status' }, t('Live updates are paused.'), ' ', h('button.link', { type: 'button', onclick: () => (held.value = false) }, t('Resume')));
   // A single lost answer is no news: the next one may come.
@@ -73,11 +74,12 @@ const Header = () =>
   h(
     'header.header',
     meta.value?.unauthenticated && h('div.unauthenticated', { role: 'note' }, t('This console has no authentication. A proxy or tunnel on this machine would open it to anyone.')),
+    h(SiteSelector),
     h(Connection),
     h(Warnings),
     h(
       'div.bar',
-      h('a.brand', { href: mount }, h(Wheel), h('b', 'Escapement'), meta.value?.title && h('span.clip', meta.value.title)),
+      h('a.brand', { href: homeOf(site) }, h(Wheel), h('b', 'Escapement'), meta.value?.title && h('span.clip', meta.value.title)),
       h(
         'nav.nav',
         { 'aria-label': t('Pages') },
@@ -167,7 +169,7 @@ export function Shell({ page }: { page: () => Kids }) {
   // The title follows the page's heading, which may come with its data.
   const title = () => {
     const heading = document.querySelector('main h1:not(.sr)')?.textContent;
-    document.title = `${heading ? `${heading} · ` : ''}${meta.peek()?.title || 'Escapement'}`;
+    document.title = `${heading ? `${heading} · ` : ''}${site || meta.peek()?.title || 'Escapement'}`;
     if (heading) document.body.dataset.ready = route.peek().path.join('/') || 'overview'; // for tests
   };
   useEffect(() => {

@@ -481,6 +481,8 @@ export type NeedAbout = {
   schedule?: string;
   schedules?: number;
   signal?: string;
+  site?: string;
+  sites?: Array<string>;
   subject?: string;
   task?: string;
   usual?: string;
@@ -785,6 +787,7 @@ export type Run = {
   retrying?: boolean;
   schedule?: string;
   signal?: string;
+  site_attempt?: number;
   snoozes?: number;
   started?: string;
   state: string;
@@ -916,11 +919,15 @@ export type SiteSchedule = {
   last_error?: string;
   last_failure?: string;
   last_outcome?: string;
+  last_success?: string;
   paused?: boolean;
+  retrying?: boolean;
   runs: number;
 };
 
 export type SiteStatus = {
+  access?: string;
+  alerts?: Array<string>;
   clock_offset?: number;
   file?: string;
   file_version?: string;
@@ -931,7 +938,9 @@ export type SiteStatus = {
 };
 
 export type Sites = {
+  next?: string;
   sites: Array<Worker>;
+  total?: number;
 };
 
 export type Stats = {
@@ -1001,6 +1010,7 @@ export type Step = {
   retrying?: boolean;
   schedule?: string;
   signal?: string;
+  site_attempt?: number;
   snoozes?: number;
   started?: string;
   state: string;
@@ -1117,8 +1127,10 @@ export type Tally = {
 export type Task = {
   attempts?: number;
   defaults?: Record<string, unknown>;
+  description?: string;
   failed?: number;
   n: number;
+  params?: Record<string, string>;
   queue?: string;
   queues?: Array<string>;
   schedules?: Array<string>;

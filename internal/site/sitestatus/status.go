@@ -23,6 +23,7 @@ const (
 
 // A Status is a site's description of itself. Its JSON form is part of the protocol.
 type Status struct {
+	Access      string           `json:"access,omitzero"`
 	File        string           `json:"file,omitzero"`
 	FileVersion string           `json:"file_version,omitzero"`
 	Problems    []health.Problem `json:"problems,omitempty"`

@@ -12,11 +12,10 @@ import { can, has as hasFeature, meta } from '../session';
 import { goDuration, ms, span } from '../time';
 import type { Cluster as Answer, Need, Node, Worker } from '../types';
 import { type Key, num, size, t, tn, tx } from '../words';
-import { siteSummary } from './site';
 
 // Cluster answers whether a node may be lost: who leads, who hears whom, and whose clock is off.
 export function Cluster() {
-  const data = useData<Answer>('nodes?omit_tenants=true', 'health', 3000);
+  const data = useData<Answer>('nodes?omit_tenants=true&omit_sites=true', 'health', 3000);
   const c = data.value;
   if (!c) return waiting(data);
   const { health, stats } = c;
@@ -28,14 +27,14 @@ export function Cluster() {
     c.nodes.length > 1 && h('div.nodes', c.nodes.map(n => h(NodeCard, { key: n.id, node: n, cluster: c }))), // a lone one has nobody to compare with
     h(
       'section.section',
-      h('div.section-head', h('h2', t('Workers'))),
+      h('div.section-head', h('h2', t('Workers')), hasFeature('hub') && link(to('sites'), t('All sites'))),
       c.workers.length
         ? h(
             'table.table.workers',
             h('thead', h('tr', h('th', t('Worker')), h('th', t('Slots in use')), h('th', t('Tasks')), h('th.hide-s', t('Connected')))),
             h('tbody', c.workers.map((w, i) => worker(w, c.workers[i - 1]))),
           )
-        : h('p.muted', t('No workers are registered, so runs cannot start.')),
+        : h('p.muted', t(hasFeature('hub') ? 'The hub has no workers besides its sites.' : 'No workers are registered, so runs cannot start.')),
     ),
     h(
       'section.section',
@@ -103,7 +102,7 @@ const worker = (w: Worker, before: Worker | undefined) =>
   h(
     'tr',
     { key: w.node + w.since },
-    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w)), w.site && siteSummary(w.node, w.site)),
+    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w))),
     h('td.num.nowrap', t('{n} of {m}', { n: num(w.runs ?? 0), m: num(w.slots) })),
     h('td', !names(w) ? h('span.faint', t('none')) : names(w) === names(before) ? h('span.faint', t('same as above')) : h(Tasks, { list: w.tasks ?? [] })),
     h('td.hide-s', when(ms(w.since))),

@@ -4,7 +4,7 @@ import { getLines } from '../api';
 import { h } from '../h';
 import { usePoll } from '../live';
 import { input } from '../parts';
-import { api } from '../router';
+import { apiURL } from '../router';
 import { hms, ms, zoneText } from '../time';
 import type { LogLine } from '../types';
 import { t } from '../words';
@@ -62,7 +62,7 @@ export function Log({ id, final }: { id: string; final: boolean }) {
       !final && h('span.row.small.c-green', h('i.live'), t('live')),
       h('span.grow'),
       h('span.field', input(text, { type: 'search', 'aria-label': t('Search the log'), placeholder: t('Search the log') })),
-      h('a.btn.tiny.quiet', { href: `${api}runs/${id}/log?as=text`, download: '' }, t('View full log')),
+      h('a.btn.tiny.quiet', { href: apiURL(`runs/${id}/log?as=text`), download: '' }, t('View full log')),
     ),
     h(
       'ol.log',

@@ -117,7 +117,7 @@ const runsOf = (x: Need) => {
 
 function steps(x: Need): [text: Key, href: string][] {
   const v = x.values;
-  if (v.site) return [['View cluster', to('cluster')]];
+  if (v.site) return [['View sites', to('sites', { attention: 'true' })]];
   const list: [Key, string][] = [];
   if (v.cause || x.kind === 'no_worker') list.push(['View runs', runsOf(x)]);
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);

@@ -8,7 +8,7 @@ import { icon } from '../icons';
 import { useData } from '../live';
 import { spark } from '../marks';
 import { button, empty, failed, input, note, pageHead, snippet, waiting } from '../parts';
-import { mount, to } from '../router';
+import { mount, site, to } from '../router';
 import { gateWord } from '../reasons';
 import { can } from '../session';
 import { goDuration, span } from '../time';
@@ -189,7 +189,7 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
       snippet(`// SetQueue replaces all limits; omitted ones are removed\nerr := s.SetQueue(ctx, ${JSON.stringify(q.name)}, scheduler.Queue{${go}})`, `PATCH ${mount}api/v1/queues/${encodeURIComponent(q.name)}\n\n${JSON.stringify(body)}`),
     ),
     dialogFoot(
-      button(t('Delete settings'), remove, { kind: 'quiet danger' }),
+      !site && button(t('Delete settings'), remove, { kind: 'quiet danger' }),
       button(t('Go back'), close, { kind: 'quiet' }),
       button(t('Save limits'), save, { kind: 'primary', disabled: !right }),
     ),

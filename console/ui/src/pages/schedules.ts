@@ -6,7 +6,7 @@ import { useData } from '../live';
 import { legend, mark, strip } from '../marks';
 import { button, empty, pageHead, pending, waiting, when } from '../parts';
 import { sentence } from '../reasons';
-import { route, to } from '../router';
+import { route, site, to } from '../router';
 import { can } from '../session';
 import { clock, goDuration, hm, local, ms, now, relative, span } from '../time';
 import { latest, tickKind } from '../ticks';
@@ -37,7 +37,7 @@ export function Schedules() {
 
   const create = can('change_schedule') && h('a.btn.primary', { href: to('schedules', 'new', 'edit') }, icon('plus'), t('New schedule'));
   if (page && !page.schedules.length && !String(query)) return [pageHead(t('Schedules'), null, create), none()];
-  const bulk = can('bulk') && can('change_schedule') ? bulkButtons.filter(([action]) => filtered || action !== 'delete_schedules') : [];
+  const bulk = can('bulk') && can('change_schedule') ? bulkButtons.filter(([action]) => (filtered && !site) || action !== 'delete_schedules') : [];
 
   return h(
     'div',

@@ -9,17 +9,11 @@ import { mount } from '../router';
 import { can } from '../session';
 import { ms, span } from '../time';
 import type { SiteSchedule, SiteStatus } from '../types';
-import { num, t, tn } from '../words';
+import { num, t } from '../words';
 
-// siteSummary is a site's line in the list of workers.
-export function siteSummary(name: string, site: SiteStatus) {
-  const problems = site.problems?.length ?? 0;
-  const open = () => dialog(t('Site {name}', { name }), close => h(SiteDetails, { name, site, close }));
-  return h(
-    'div.small',
-    h('button.link', { type: 'button', onclick: open }, t('View site')),
-    problems > 0 && h('span.c-ruby', ' · ', tn('1 problem', '{n} problems', problems)),
-  );
+/** Opens a dialog with a site's latest report. */
+export function showSite(name: string, site: SiteStatus): void {
+  dialog(t('Site {name}', { name }), close => h(SiteDetails, { name, site, close }));
 }
 
 function SiteDetails({ name, site, close }: { name: string; site: SiteStatus; close: () => void }) {

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { getLines } from '../api';
 import { h, type Kids } from '../h';
 import { useData, usePoll } from '../live';
-import { api, asOf } from '../router';
+import { apiURL, asOf } from '../router';
 import type { RunStream, RunStreamItem, RunStreamList } from '../types';
 import { t, tn } from '../words';
 
@@ -32,7 +32,7 @@ export function Streams({ id, final }: { id: string; final: boolean }): Kids {
         : h('select.field', { 'aria-label': t('Stream'), value: stream.name, onchange: choose }, streams.map(s => h('option', { key: s.name, value: s.name }, s.name))),
       !final && h('span.row.small.c-green', h('i.live'), t('live')),
       h('span.grow'),
-      h('a.btn.tiny.quiet', { href: api + path, download: `${stream.name}.jsonl` }, t('Download all items')),
+      h('a.btn.tiny.quiet', { href: apiURL(path), download: `${stream.name}.jsonl` }, t('Download all items')),
     ),
     h(Items, { key: stream.name, path, stream, final }),
   );
