@@ -42,7 +42,7 @@ func TestLongSiteAlerts_OutlastOutageAndRestart(t *testing.T) {
 		var inbox, own fleetInbox
 		dir := f.TempDir()
 		f.startHub(inbox.option())
-		site := f.startSite("berlin", dir, own.option())
+		site := f.startSite("berlin", dir, own.option(), scheduler.WithTasks("echo"))
 		time.Sleep(fleetSyncTime)
 
 		f.cut()
@@ -72,6 +72,7 @@ func TestLongSiteAlerts_SameFailureIsOneMessage(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			f.startSite(name, f.TempDir(), asCommand())
 		}
+		time.Sleep(time.Second)
 		fail := func(site string) {
 			_, err := fleetJob.Enqueue(f.Context(), f.hub, 0, scheduler.Requires("site", site))
 			apitest.NoError(f.T, err)
@@ -126,6 +127,7 @@ func TestLongSiteStatus_ShowsRetriesAndRunsOfOfflineSite(t *testing.T) {
 				return "", scheduler.RetryAfter(errors.New("offline"), time.Hour)
 			}))
 		defer apitest.Shutdown(f.T, site)
+		time.Sleep(time.Second)
 		id := apitest.Enqueue(f.T, f.hub, echo, "", atBerlin).ID()
 		time.Sleep(45 * time.Second)
 		f.cut()

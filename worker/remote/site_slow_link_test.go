@@ -37,6 +37,7 @@ func TestLongSite_DeliversEverythingOverSlowLinkThatDrops(t *testing.T) {
 				dial := append(remotetest.Dial(f.network.Host("berlin")), grpc.WithChainUnaryInterceptor(throttle))
 				f.start(scheduler.WithDataDir(f.TempDir()), scheduler.WithHandler(ship, handler), scheduler.WithConcurrency(runs),
 					remote.WithHub(remote.Config{Name: "berlin", Addresses: []string{"passthrough:///hub:rpc"}, Dial: dial}))
+				time.Sleep(time.Second)
 				var ids []scheduler.RunID
 				for range runs {
 					ids = append(ids, f.ship(time.Minute))
@@ -69,8 +70,9 @@ func TestLongSite_StaysConnectedWithLongRoundTrip(t *testing.T) {
 			f.network.SetPath("hub", "berlin", sim.LinkConfig{Latency: roundTrip / 2})
 			var log apitest.LogBuffer
 			f.site("berlin", log.Capture(0))
+			time.Sleep(time.Minute)
 			id := f.ship(time.Second)
-			time.Sleep(3 * time.Minute)
+			time.Sleep(2 * time.Minute)
 			f.want(id, scheduler.Succeeded)
 			apitest.WantEqual(f.T, "connections", log.CountLines("site connected"), 1)
 		})
