@@ -32,6 +32,7 @@ type alertRuleInput struct {
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
 	proposals     []unreviewedAIProposal
 
+	sitesGrouped    bool // sites replaces the health problems of single sites
 	ticksIncomplete bool // more schedules may have ticks that did not run
 }
 

@@ -2,12 +2,26 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"strings"
+	"sync"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 )
+
+// loadHealth requests the health of all nodes and the alerts of all sites.
+func (in *alertRuleInput) loadHealth(ctx context.Context, s *scheduler.Scheduler) {
+	n := internals.Node(s)
+	var requests sync.WaitGroup
+	requests.Go(func() { in.sites = n.Sites.Alerts(ctx) })
+	in.health = n.MemberHealth(ctx)
+	requests.Wait()
+
+	in.node = n.Replica.ID()
+	in.sitesGrouped = len(in.sites) > 0 // the leader may be unreachable, or of an earlier release
+}
 
 // healthAlerts raises an alert for each of the nodes' errors and warnings.
 func healthAlerts(in *alertRuleInput) (alerts []Need) {
@@ -19,7 +33,8 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 			if p.Blames() || p.Urgent() || resource == health.Site { // a follower's copy may have older counts
 				identity = p.Key()
 			}
-			if p.Severity == health.Info || shared[identity] || sitestatus.Grouped(p) {
+			grouped := in.sitesGrouped && sitestatus.Grouped(p)
+			if p.Severity == health.Info || shared[identity] || grouped {
 				continue
 			}
 			shared[identity] = resource != health.Self

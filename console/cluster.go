@@ -57,7 +57,8 @@ func (h *clusterHTTPHandler) status(q *apiRequest, _ noContent) (out Status, err
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
-	in := &alertRuleInput{now: h.overview.now(), health: internals.Node(h.sched).MemberHealth(q.ctx())}
+	in := &alertRuleInput{now: h.overview.now()}
+	in.loadHealth(q.ctx(), h.sched)
 	if out.Nodes, err = clusterMembers(q, h.sched, in.health); err != nil {
 		return out, err
 	}

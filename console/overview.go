@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -41,11 +40,7 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 	s := &alertRuleInput{now: h.now()}
 	if q.scope.unrestricted() { // problems may name out-of-scope tasks and schedules
 		ctx, cancel := context.WithTimeout(q.ctx(), overviewPeerTimeout)
-		n := internals.Node(h.sched)
-		var requests sync.WaitGroup
-		requests.Go(func() { s.node, s.sites = n.Replica.ID(), n.Sites.Alerts(ctx) })
-		s.health = n.MemberHealth(ctx)
-		requests.Wait()
+		s.loadHealth(ctx, h.sched)
 		cancel()
 	}
 

@@ -69,7 +69,7 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
-	in := &alertRuleInput{now: time.Now()}
+	in := &alertRuleInput{now: time.Now(), sitesGrouped: true}
 	unavailable := make(map[string]bool)
 	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
 		unavailable[h.Node] = !h.OK
