@@ -143,7 +143,12 @@ func TestAlerts_UseExistingMetrics(t *testing.T) {
 	}
 }
 
-var _ = stopAfterDrain
+var _, _ = serveProbes, stopAfterDrain
+
+func serveProbes(mux *http.ServeMux, s *scheduler.Scheduler) {
+	mux.Handle("GET /readyz", s.ReadinessHandler())
+	mux.Handle("GET /livez", s.LivenessHandler())
+}
 
 func stopAfterDrain(server *http.Server) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, _ *scheduler.Scheduler) error {
