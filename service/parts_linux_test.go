@@ -169,3 +169,19 @@ func TestLongBuild_FailuresEndProgram(t *testing.T) {
 	g.wantLogAtExit("step close\nError: injected")
 	apitest.WantEqual(t, "close", fmt.Sprint(g.Err()), "exit status 1")
 }
+
+func TestLongRecordExit_ReachesNextStart(t *testing.T) {
+	dir := "--data-dir " + t.TempDir()
+	killed := startGreeter(t, dir)
+	killed.awaitReadiness(http.StatusOK)
+	killed.Kill()
+
+	t.Setenv("EXIT_STATUS", "KILL")
+	t.Setenv("SERVICE_RESULT", "oom-kill")
+	startGreeter(t, dir+" --record-exit").wantLogAtExit("^$")
+
+	next := startGreeter(t, dir)
+	next.awaitReadiness(http.StatusOK)
+	next.Signal(syscall.SIGTERM)
+	next.wantLogAtExit("previous process ran out of memory")
+}
