@@ -46,7 +46,8 @@
 //     [Execution.Checkpoint], [Execution.Logger]
 //   - Schedules: [WithCron], [WithSchedule], [WithScheduleFile], [Cron], [Every],
 //     [Except], [Overlap], [CatchUp], [Scheduler.Schedule], [Scheduler.Backfill]
-//   - A schedule per customer: [SchedulesOf], [Scheduler.FindSchedules]
+//   - A schedule per customer: [SchedulesOf] sets and deletes them from any client;
+//     [Scheduler.FindSchedules] and [Scheduler.PauseSchedules] take a filter
 //   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
 //   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
@@ -58,6 +59,7 @@
 //   - Limits: [WithConcurrency], [WithQueue], [Queue], [InQueue], [Key], [Priority],
 //     [WithTenant], [ForTenant], [Scheduler.PauseQueue], [Scheduler.Lock]
 //   - Placement: [Requires], [WithLabel], [Uses], [WithResource], [Broadcast]
+//   - Autoscaling: [Scheduler.Demand], [Scheduler.DemandAhead]
 //
 // To operate the scheduler:
 //
@@ -66,6 +68,7 @@
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
 //     [Scheduler.Lint], [Scheduler.CompareWithLastSuccess], [WithMeterProvider],
 //     [WithTracerProvider], [SharedTrace]
+//   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany],
@@ -75,10 +78,20 @@
 //   - Backups: [WithBackups], [WithSelfContainedBackups], [Scheduler.Backup], [Restore], [RestoreAt],
 //     [WithAutoRestore]
 //
-// Other packages add a web console and HTTP API (console), remote workers and clients
-// (worker/remote), programs, HTTP requests and containers as tasks (worker/exec),
-// enqueueing in a SQL transaction (outbox), backups to object storage (offsite) and
-// tests in virtual time (schedulertest).
+// # Other packages
+//
+// Package [github.com/escapement-go/scheduler/service] is a complete main function: give
+// it your handlers, and it runs a node or worker with flags, the console, metrics, health
+// checks and graceful shutdown.
+//
+// Package [github.com/escapement-go/scheduler/worker/remote] connects stateless workers
+// and clients over gRPC. It also attaches sites: clusters with their own data, such as
+// regions or shops, that take runs from a hub and keep working while offline. See its
+// WithHub and AcceptSites, and [Scheduler.RemoveSite].
+//
+// Others add a web console and HTTP API (console), programs, HTTP requests and containers
+// as tasks (worker/exec), enqueueing in a SQL transaction (outbox), backups to object
+// storage (offsite) and tests in virtual time (schedulertest).
 //
 // # Names that are easy to confuse
 //
