@@ -7,7 +7,9 @@ import (
 	"context"
 	"crypto/subtle"
 	"errors"
+	"log/slog"
 	"net/http"
+	"os"
 	"strings"
 
 	"github.com/escapement-go/scheduler"
@@ -62,8 +64,22 @@ func (s *server) setUp(_ context.Context, p *service.Process) error {
 }
 
 func (s *server) run(ctx context.Context, _ *scheduler.Scheduler) error {
+	s.logMCPStatus(ctx, slog.Default())
 	_ = s.advisor.Run(ctx) // it returns only the cause of the shutdown
 	return nil
+}
+
+// logMCPStatus reports whether agents can connect. MCP_TOKEN does not open the endpoint,
+// because it may be a job's credential for another server.
+func (s *server) logMCPStatus(ctx context.Context, log *slog.Logger) {
+	switch {
+	case getenv("MCP_TOKEN") != "":
+		log.InfoContext(ctx, "MCP is open", "path", "/mcp", "right", s.settings.mcpRight)
+	case os.Getenv("MCP_TOKEN") != "":
+		log.WarnContext(ctx, "MCP is closed and MCP_TOKEN is ignored; set ESCAPEMENT_MCP_TOKEN to open it")
+	default:
+		log.InfoContext(ctx, "MCP is closed; set ESCAPEMENT_MCP_TOKEN to open it")
+	}
 }
 
 func (s *server) agentCaller(_ context.Context, token string) (ai.Caller, error) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -50,6 +51,23 @@ func TestSettings_RejectInvalidValues(t *testing.T) {
 		apitest.NoError(t, s.flags.Parse(strings.Fields(args)))
 		if _, err := s.load(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error about %s", args, err, want)
+		}
+	}
+}
+
+func TestStartup_LogsWhetherMCPIsOpen(t *testing.T) {
+	for _, tc := range []struct{ prefixed, bare, want string }{
+		{"hunter2", "", `"MCP is open" path=/mcp right=propose`},
+		{"", "hunter2", `WARN msg="MCP is closed and MCP_TOKEN is ignored`},
+		{"\n", "", `INFO msg="MCP is closed;`},
+	} {
+		t.Setenv("ESCAPEMENT_MCP_TOKEN", tc.prefixed)
+		t.Setenv("MCP_TOKEN", tc.bare)
+		var out strings.Builder
+		s := &server{settings: newSettings()}
+		s.logMCPStatus(t.Context(), slog.New(slog.NewTextHandler(&out, nil)))
+		if got := out.String(); !strings.Contains(got, tc.want) || strings.Contains(got, "hunter2") {
+			t.Errorf("got %s, want %s and no token", got, tc.want)
 		}
 	}
 }
