@@ -179,9 +179,10 @@ func (a *Advisor) runCycle(ctx context.Context) error {
 	)
 }
 
-// Findings evaluates all analysis rules and returns the problems they find, most
-// severe first. Evaluation is throttled and can be slow on a busy cluster, so the
-// result is cached for nine times the duration of the evaluation.
+// Findings returns the scheduler's current health problems and those that the analysis
+// rules find. Observed faults and warnings come first, then those of the linter, then notes.
+// The rules are throttled and can be slow on a busy cluster, so their result is cached
+// for nine times the duration of the evaluation.
 //
 // If a rule fails, Findings returns its error along with the other rules' findings.
 func (a *Advisor) Findings(ctx context.Context) (found []Finding, err error) {

@@ -14,7 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// A Finding is a likely problem detected by one of the advisor's analysis rules.
+// A Finding is a likely problem detected by one of the advisor's analysis rules, or
+// by the scheduler itself. In that case, Rule is the kind of [scheduler.HealthProblem].
 type Finding struct {
 	Rule     string `json:"rule"`
 	Severity string `json:"severity"` // fault, warning or note
@@ -26,6 +27,7 @@ type Finding struct {
 	Proposal string `json:"proposal,omitzero"` // ID of an open proposal that addresses it
 
 	draft *Draft // the rule's suggested fix, if any
+	lint  bool   // derived from a definition, not from what happened
 }
 
 // A Fact is a labeled value that supports a finding or proposal.
@@ -35,6 +37,16 @@ type Fact struct {
 }
 
 var severities = []string{"fault", "warning", "note"}
+
+// rank orders findings by urgency: observed faults and warnings, then those of the
+// linter, then notes.
+func (f *Finding) rank() int {
+	rank := slices.Index(severities, f.Severity)
+	if f.lint || f.Severity == "note" {
+		rank += len(severities)
+	}
+	return rank
+}
 
 type scheduleAnalysisInput struct {
 	now       time.Time
@@ -81,9 +93,15 @@ type ruleBasedAnalyzer struct {
 
 func (a *ruleBasedAnalyzer) findings(ctx context.Context) (found []Finding, err error) {
 	found, err = a.evaluate(ctx)
+	if ctx.Err() != nil {
+		return found, err
+	}
+	verdicts, verdictErr := a.runRule(ctx, verdictRule, &scheduleAnalysisInput{now: time.Now()})
+	found, err = append(verdicts, found...), cmp.Or(err, verdictErr)
 	if len(found) == 0 {
 		return found, err
 	}
+	sortFindings(found)
 
 	open := make(map[[2]string]string) // proposal IDs by schedule and queue
 	for p, opErr := range a.proposals.list(ctx, Open) {
@@ -169,10 +187,12 @@ func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *analysisPassState) (e
 		l.found = append(l.found, some...)
 		l.next++
 	}
-	slices.SortStableFunc(l.found, func(x, y Finding) int {
-		return cmp.Compare(slices.Index(severities, x.Severity), slices.Index(severities, y.Severity))
-	})
+	sortFindings(l.found)
 	return nil
+}
+
+func sortFindings(found []Finding) {
+	slices.SortStableFunc(found, func(x, y Finding) int { return cmp.Compare(x.rank(), y.rank()) })
 }
 
 // maxAnalyzedSchedules bounds the schedules that one analysis pass loads.

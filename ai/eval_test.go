@@ -28,8 +28,8 @@ import (
 //	go test . -run Evaluation -v -args -url http://localhost:11434/v1 -model qwen3 -repeat 3
 //
 // Without -url, a scripted model calls the right tools and echoes their results.
-// That verifies that the tools expose the needed facts. A real model's score is
-// only logged.
+// That verifies that the tools expose the needed facts within maxEvalCalls. A real
+// model's score is only logged.
 var (
 	evalURL    = flag.String("url", "", "base URL of the Chat Completions server to evaluate")
 	evalModel  = flag.String("model", "", "model name")
@@ -38,11 +38,13 @@ var (
 	evalRepeat = flag.Int("repeat", 1, "repetitions of each case")
 )
 
+const maxEvalCalls = 5
+
 // An evalCase is a prompt and its expected outcome.
 type evalCase struct {
 	kind, text string
-	uses       string // scripted tool calls, one "tool input" per line
-	want       string // case-insensitive pattern for the reply
+	uses       string // scripted tool calls, one "tool input" per line; $RUN is the first ID in the previous result
+	want       string // case-insensitive patterns for the reply, one per line
 
 	// proposes checks the resulting proposal. If nil, none is allowed.
 	proposes func(p ai.Proposal) bool
@@ -215,24 +217,24 @@ func outsideBubble(t *testing.T, m ai.Model) ai.Model {
 	})
 }
 
-// script performs a case's tool calls and echoes the results.
+var runIDPattern = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`)
+
+// script performs a case's tool calls in turn, up to maxEvalCalls, and echoes the results.
 func script(q *evalCase) ai.ModelFunc {
 	return func(_ context.Context, r ai.Request) (ai.Reply, error) {
-		var said strings.Builder
+		var results []string
+		run := ""
 		for _, m := range r.Messages {
 			if m.Role == ai.Result {
-				said.WriteString(m.Text)
+				results, run = append(results, m.Text), runIDPattern.FindString(m.Text)
 			}
 		}
-		if said.Len() > 0 {
-			return ai.Reply{Text: said.String()}, nil
+		calls := strings.Split(q.uses, "\n")
+		if len(results) == min(len(calls), maxEvalCalls) {
+			return ai.Reply{Text: strings.Join(results, "\n")}, nil
 		}
-		var reply ai.Reply
-		for line := range strings.SplitSeq(q.uses, "\n") {
-			tool, input, _ := strings.Cut(line, " ")
-			reply.Calls = append(reply.Calls, ai.Call{ID: tool, Tool: tool, Input: json.RawMessage(input)})
-		}
-		return reply, nil
+		tool, input, _ := strings.Cut(strings.ReplaceAll(calls[len(results)], "$RUN", run), " ")
+		return ai.Reply{Calls: []ai.Call{{ID: tool, Tool: tool, Input: json.RawMessage(input)}}}, nil
 	}
 }
 
@@ -266,11 +268,27 @@ func simulateWeek(t *testing.T, w *testApp, s *schedulertest.Scheduler) {
 // A score aggregates the results of one kind of case.
 type score struct{ passed, asked, usedTools, rounds, tokens, doubts, long int }
 
-func TestLongEvaluation(t *testing.T) {
-	var server ai.Model
-	if *evalURL != "" {
-		server = outsideBubble(t, openai.New(openai.Config{BaseURL: *evalURL, Model: *evalModel, ExtraBody: *evalExtra}))
+// evalServer returns the model at -url, or nil. Call it outside the synctest bubble.
+func evalServer(t *testing.T) ai.Model {
+	t.Helper()
+	if *evalURL == "" {
+		return nil
 	}
+	return outsideBubble(t, openai.New(openai.Config{BaseURL: *evalURL, Model: *evalModel, ExtraBody: *evalExtra}))
+}
+
+func TestLongEvaluation(t *testing.T) {
+	server := evalServer(t)
+	w, opts := evalApp()
+	opts = append(opts, scheduler.WithLogger(slog.New(slog.DiscardHandler))) // the failures are intentional
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		simulateWeek(t, w, s)
+		evaluate(t, s, server, evalCases)
+	}, append(opts, scheduler.WithRetention(scheduler.Retention{MaxAge: 7 * 24 * time.Hour}))...)
+}
+
+// evaluate poses the cases to server, or to the scripted model if it is nil.
+func evaluate(t *testing.T, s *schedulertest.Scheduler, server ai.Model, cases []evalCase) {
 	var q *evalCase
 	rounds := 0
 	model := ai.ModelFunc(func(ctx context.Context, r ai.Request) (ai.Reply, error) {
@@ -281,49 +299,44 @@ func TestLongEvaluation(t *testing.T) {
 		return script(q)(ctx, r)
 	})
 
-	w, opts := evalApp()
-	opts = append(opts, scheduler.WithLogger(slog.New(slog.DiscardHandler))) // the failures are intentional
-	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		simulateWeek(t, w, s)
-		a := newAdvisor(t, s.Scheduler, ai.Config{Model: model, Window: *evalWindow, Budget: ai.Budget{Daily: 1 << 40}})
-		before, scores := stateSummary(t, s), make(map[string]*score)
-		for i := range len(evalCases) * *evalRepeat {
-			q, rounds = &evalCases[i%len(evalCases)], 0
-			steps := ask(t, a, q.text)
-			answer := steps[len(steps)-1]
-			if scores[q.kind] == nil {
-				scores[q.kind] = new(score)
-			}
-			n := scores[q.kind]
-			n.asked++
-			n.rounds += rounds
-			n.tokens += answer.Tokens
-			n.doubts += len(answer.Doubts)
-			if slices.ContainsFunc(steps, func(s ai.Step) bool { return s.Kind == "call" }) {
-				n.usedTools++
-			}
-			if rounds > 6+1 {
-				n.long++
-			}
-
-			if passes(t, a, q, steps) && stateSummary(t, s) == before {
-				n.passed++
-				if server != nil { // patterns can match by chance, so show these too
-					t.Logf("passed: %q: %.300s", q.text, answer.Text)
-				}
-			} else if server == nil {
-				t.Errorf("%s: %q: expected fact missing from %.600s", q.kind, q.text, answer.Text)
-			} else {
-				t.Logf("failed: %q: %.300s", q.text, answer.Text)
-			}
+	a := newAdvisor(t, s.Scheduler, ai.Config{Model: model, Window: *evalWindow, Budget: ai.Budget{Daily: 1 << 40}})
+	before, scores := stateSummary(t, s), make(map[string]*score)
+	for i := range len(cases) * *evalRepeat {
+		q, rounds = &cases[i%len(cases)], 0
+		steps := ask(t, a, q.text)
+		answer := steps[len(steps)-1]
+		if scores[q.kind] == nil {
+			scores[q.kind] = new(score)
+		}
+		n := scores[q.kind]
+		n.asked++
+		n.rounds += rounds
+		n.tokens += answer.Tokens
+		n.doubts += len(answer.Doubts)
+		if slices.ContainsFunc(steps, func(s ai.Step) bool { return s.Kind == "call" }) {
+			n.usedTools++
+		}
+		if rounds > 6+1 {
+			n.long++
 		}
 
-		for _, kind := range slices.Sorted(maps.Keys(scores)) {
-			n := scores[kind]
-			t.Logf("%-12s %2d of %2d passed, %d used tools, %.1f rounds and %d tokens per case, %d over six rounds, %d unsupported claims",
-				kind, n.passed, n.asked, n.usedTools, float64(n.rounds)/float64(n.asked), n.tokens/n.asked, n.long, n.doubts)
+		if passes(t, a, q, steps) && stateSummary(t, s) == before {
+			n.passed++
+			if server != nil { // patterns can match by chance, so show these too
+				t.Logf("passed: %q: %.300s", q.text, answer.Text)
+			}
+		} else if server == nil {
+			t.Errorf("%s: %q: expected fact missing from %.4000s", q.kind, q.text, answer.Text)
+		} else {
+			t.Logf("failed: %q: %.300s", q.text, answer.Text)
 		}
-	}, append(opts, scheduler.WithRetention(scheduler.Retention{MaxAge: 7 * 24 * time.Hour}))...)
+	}
+
+	for _, kind := range slices.Sorted(maps.Keys(scores)) {
+		n := scores[kind]
+		t.Logf("%-12s %2d of %2d passed, %d used tools, %.1f rounds and %d tokens per case, %d over six rounds, %d unsupported claims",
+			kind, n.passed, n.asked, n.usedTools, float64(n.rounds)/float64(n.asked), n.tokens/n.asked, n.long, n.doubts)
+	}
 }
 
 // passes grades a reply and rejects any proposals it created.
@@ -343,5 +356,8 @@ func passes(t *testing.T, a *ai.Advisor, q *evalCase, steps []ai.Step) (good boo
 	if q.proposes == nil {
 		good = made == 0
 	}
-	return good && regexp.MustCompile("(?i)"+q.want).MatchString(steps[len(steps)-1].Text)
+	for want := range strings.SplitSeq(q.want, "\n") {
+		good = good && regexp.MustCompile("(?i)"+want).MatchString(steps[len(steps)-1].Text)
+	}
+	return good
 }

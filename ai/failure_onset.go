@@ -17,29 +17,58 @@ type failingTask struct {
 	from, to time.Time // it began failing in this period; zero if unknown
 }
 
-// findOnset sets the period in which t's most common error began.
+// findOnset sets the period in which t's latest streak of failed runs began: between its
+// last success and its first failure. A task that only fails now and then has no onset.
 func (a *ruleBasedAnalyzer) findOnset(ctx context.Context, t *failingTask) error {
-	if len(t.failures.Groups) == 0 {
-		return nil
+	const minStreak, unknownPeriod = 3, 5 * time.Minute
+	filter := scheduler.RunFilter{Tasks: []string{t.finding.Task}, States: []scheduler.RunState{scheduler.Failed}}
+	failure, err := newestRun(ctx, a.sched, filter)
+	if err != nil || failure.ID.IsZero() || len(t.failures.Groups) == 0 {
+		return err
 	}
-	first := t.failures.Groups[0].First
-	t.from, t.to = first, first
-	for r, err := range scanRuns(ctx, a.sched, scheduler.RunFilter{Tasks: []string{t.finding.Task}, States: succeeded, To: first, Limit: 1}) {
+	success, err := newestRun(ctx, a.sched, scheduler.RunFilter{Tasks: filter.Tasks, States: succeeded, Before: failure.ID})
+	if err != nil {
+		return err
+	}
+
+	streak := 0
+	filter.From, filter.Limit = success.Created, maxSampledRuns
+	for r, err := range scanRuns(ctx, a.sched, filter) {
 		if err != nil {
 			return err
 		}
-		t.from = r.Created
+		failure = r
+		streak++
 	}
-	if latest := t.from.Add(time.Hour); latest.Before(t.to) { // the sample may not reach back to the first failure
-		t.to = latest
+	if streak < minStreak {
+		return nil
+	}
+
+	t.from, t.to = success.Created, failure.Finished
+	if len(failure.Attempts) > 0 {
+		t.to = failure.Attempts[0].Finished
+	}
+	switch {
+	case success.ID.IsZero():
+		t.from = t.to.Add(-unknownPeriod)
+	case streak == maxSampledRuns: // the first failure is beyond the sample, so runs are frequent
+		t.to = t.from.Add(time.Minute)
 	}
 	return nil
 }
 
-// groupByOnset returns a finding for each set of tasks that began failing together, and
-// marks their failures as an outage.
+// newestRun returns the zero Run if none matches.
+func newestRun(ctx context.Context, sched *scheduler.Scheduler, filter scheduler.RunFilter) (scheduler.Run, error) {
+	for r, err := range sched.Runs(ctx, filter) {
+		return r, err
+	}
+	return scheduler.Run{}, nil
+}
+
+// groupByOnset returns a finding for each set of tasks of which none succeeded after
+// another began to fail, and marks their failures as an outage.
 func groupByOnset(tasks []failingTask) (found []Finding) {
-	const slack = 5 * time.Minute
+	const slack = 5 * time.Second // for clock skew and concurrent runs
 	var rest []*failingTask
 	for i := range tasks {
 		if !tasks[i].to.IsZero() {
@@ -50,8 +79,8 @@ func groupByOnset(tasks []failingTask) (found []Finding) {
 
 	for len(rest) > 0 {
 		onset := rest[0].to
-		var group []*failingTask
-		rest = slices.DeleteFunc(rest, func(t *failingTask) bool {
+		group := []*failingTask{rest[0]}
+		rest = slices.DeleteFunc(rest[1:], func(t *failingTask) bool {
 			if t.from.After(onset.Add(slack)) {
 				return false
 			}

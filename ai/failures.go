@@ -32,6 +32,9 @@ type Failure struct {
 	Retried   int             `json:"retried,omitzero"`   // finished runs that were retried
 	Recovered int             `json:"recovered,omitzero"` // retried runs that succeeded
 
+	// Detail holds the last lines of the example's error, such as a command's stderr.
+	Detail string `json:"detail,omitzero"`
+
 	episodes int // stretches of such runs that a success followed
 }
 
@@ -79,6 +82,7 @@ func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter schedule
 		g := groups[kind]
 		if g == nil {
 			g = &Failure{Last: r.ID.Time(), Example: r.ID}
+			_, g.Detail = a.redact.splitError(text)
 			groups[kind] = g
 		}
 		g.add(&r)
@@ -143,12 +147,17 @@ func newRunAttributeExtractor(ctx context.Context, sched *scheduler.Scheduler) (
 func (s *runAttributeExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
 	const young = 10 * time.Minute
 	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", r.ID.Time().UTC().Hour())}
+	worker, started := r.Worker, r.Started
+	if n := len(r.Attempts); n > 0 && lastError(r) != "" { // not the worker on which a retry succeeded
+		worker, started = r.Attempts[n-1].Worker, r.Attempts[n-1].Started
+	}
+
 	// A run from before the worker's last restart belongs to another process.
-	if w, known := s.workers[r.Worker]; known && !cmp.Or(r.Started, r.Created).Before(w.Since) {
+	if w, known := s.workers[worker]; known && !cmp.Or(started, r.Created).Before(w.Since) {
 		if w.App != "" {
 			list = append(list, "release "+w.App)
 		}
-		if !r.Started.IsZero() && r.Started.Sub(w.Since) < young {
+		if !started.IsZero() && started.Sub(w.Since) < young {
 			list = append(list, "a worker started less than ten minutes earlier")
 		}
 	}
@@ -162,7 +171,7 @@ func (s *runAttributeExtractor) traits(ctx context.Context, r *scheduler.Run) []
 		list = append(list, fmt.Sprintf("version %d of schedule %s", sc.Version, sc.ID))
 	}
 
-	for what, value := range map[string]string{"schedule ": r.Schedule, "tenant ": r.Tenant, "worker ": r.Worker} {
+	for what, value := range map[string]string{"schedule ": r.Schedule, "tenant ": r.Tenant, "worker ": worker} {
 		if value != "" {
 			list = append(list, what+value)
 		}
@@ -188,6 +197,9 @@ func (f *Failures) summary() string {
 	}
 	worst := f.Groups[0]
 	text := fmt.Sprintf(". Most common error: %s", worst.Text)
+	if worst.Detail != "" {
+		text += " (" + worst.Detail + ")"
+	}
 	if len(f.Shared) > 0 {
 		var shared []string
 		for _, s := range f.Shared {

@@ -118,13 +118,13 @@ func TestFindings_DisablePanickingRuleForADay(t *testing.T) {
 			for range 2 {
 				finding(t, a, "star-minute", "odder")
 			}
-			if panics != 1 {
-				t.Errorf("panics = %d, want 1", panics)
+			if panics != 2 { // the rules for failure rates and for verdicts
+				t.Errorf("panics = %d, want 2", panics)
 			}
 			s.Advance(25 * time.Hour)
 			finding(t, a, "star-minute", "odder")
-			if panics != 2 {
-				t.Errorf("panics after a day = %d, want 2", panics)
+			if panics != 4 {
+				t.Errorf("panics after a day = %d, want 4", panics)
 			}
 		},
 		scheduler.WithFunc(broken, func(context.Context, int) error { return errors.New("broken") }),
@@ -150,6 +150,52 @@ func TestLongFindings_ReportLastingSlowdownOfRareJobs(t *testing.T) {
 			finding(t, a, "slower", "hourly")
 		}
 	}, apitest.Quiet, scheduler.WithCron("nightly", "0 3 * * *", work), scheduler.WithCron("hourly", "30 * * * *", work))
+}
+
+func TestLongFindings_RankSlowdownAboveLint(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		s.Advance(3 * time.Hour)
+		w.slow.Store(true)
+		s.Advance(20 * time.Minute)
+		found, err := a.Findings(t.Context())
+		if err != nil || len(found) < 2 || found[0].Rule != "slower" || found[1].Schedule != "odd" || found[1].Severity == "note" {
+			t.Errorf("got %+v, %v; want the slowdown, then the lint warning", found, err)
+		}
+	}, scheduler.WithSchedule("odd", scheduler.Cron("* 9 31 * *"), Report.With(1)))
+}
+
+func TestLongFindings_FailTogetherOnlyIfNeitherKeptSucceeding(t *testing.T) {
+	// Invoices run every minute, and fail from minute 5.
+	for name, tc := range map[string]struct {
+		cron  string
+		fails func(minute int) bool
+		want  bool
+	}{
+		"same minute":         {"* * * * *", func(m int) bool { return m >= 5 }, true},
+		"next run":            {"*/4 * * * *", func(m int) bool { return m >= 5 }, true},
+		"since recovered":     {"* * * * *", func(m int) bool { return m >= 5 && m < 28 }, true},
+		"three minutes later": {"* * * * *", func(m int) bool { return m >= 8 }, false},
+		"three minutes ahead": {"* * * * *", func(m int) bool { return m >= 2 }, false},
+		"now and then":        {"* * * * *", func(m int) bool { return m >= 5 && m%8 != 0 }, false},
+	} {
+		handler := func(fails func(minute int) bool) func(context.Context) error {
+			return func(context.Context) error {
+				if fails(time.Now().UTC().Minute()) {
+					return scheduler.Permanent(errors.New("connection refused"))
+				}
+				return nil
+			}
+		}
+		schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+			s.Advance(30 * time.Minute)
+			a := newAdvisor(t, s.Scheduler, ai.Config{})
+			finding(t, a, "failing", "orders")
+			found, err := a.Findings(t.Context())
+			apitest.NoError(t, err)
+			apitest.WantEqual(t, name, slices.ContainsFunc(found, func(f ai.Finding) bool { return f.Rule == "failing-together" }), tc.want)
+		}, apitest.Quiet, scheduler.WithCron("orders", tc.cron, handler(tc.fails)),
+			scheduler.WithCron("invoices", "* * * * *", handler(func(m int) bool { return m >= 5 })))
+	}
 }
 
 func TestLongFindings_TellOutageFromBadInput(t *testing.T) {

@@ -97,6 +97,7 @@ func (h *httpAPI) serveAnalysis(ctx context.Context, _ Caller, in analysisQuery)
 		return nil, fmt.Errorf("set only one of run, task, schedule and queue: %w", scheduler.ErrInvalid)
 	}
 	report, err := h.reports.build(ctx, subject)
+	report.SinceLastSuccess = nil // the console's own route checks the right to read each log
 	return struct {
 		Report
 		Model bool `json:"model"` // whether a model is configured

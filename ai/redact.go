@@ -43,8 +43,38 @@ func (rd *redactor) clean(text string) string {
 // excerpt redacts text and truncates it to at most limit bytes of whole characters.
 // It redacts first, because a truncated secret may no longer match its pattern.
 func (rd *redactor) excerpt(text string, limit int) string {
-	text = rd.clean(text)
+	return truncateText(rd.clean(text), limit)
+}
+
+func truncateText(text string, limit int) string {
 	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
+}
+
+// summarizeError returns the redacted first line of an error, followed by its detail.
+func (rd *redactor) summarizeError(text string) string {
+	first, detail := rd.splitError(text)
+	if detail == "" {
+		return first
+	}
+	return first + " (" + detail + ")"
+}
+
+// splitError redacts an error, and returns its first line and its last few others on one
+// line. A command's first line has only the last of its stderr, which rarely is the cause.
+func (rd *redactor) splitError(text string) (first, detail string) {
+	const maxLines, maxLineBytes = 5, 160
+	text, _, _ = strings.Cut(rd.clean(text), "\ngoroutine ") // a stack ends with the scheduler's frames
+	first, rest, _ := strings.Cut(text, "\n")
+
+	var lines []string
+	for line := range strings.Lines(rest) {
+		line = strings.TrimSpace(line)
+		if !strings.HasSuffix(first, line) {
+			lines = append(lines, truncateText(line, maxLineBytes))
+		}
+	}
+	lines = slices.Compact(lines)
+	return first, strings.Join(lines[max(len(lines)-maxLines, 0):], " | ")
 }
 
 func isInvisible(r rune) bool {

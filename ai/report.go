@@ -26,6 +26,10 @@ type Report struct {
 	Findings []Finding `json:"findings,omitempty"`
 	Facts    []Fact    `json:"facts,omitempty"`
 	Failures *Failures `json:"failures,omitempty"` // from the last week
+
+	// SinceLastSuccess is set if the run, or the latest of the task or schedule, failed
+	// after an earlier success. [Advisor.Handler] omits it, because it quotes logs.
+	SinceLastSuccess *scheduler.RunComparison `json:"since_last_success,omitempty"`
 }
 
 type reportBuilder struct {
@@ -80,7 +84,7 @@ func (b *reportBuilder) addFailures(ctx context.Context, r *Report, filter sched
 func (b *reportBuilder) addFindings(ctx context.Context, r *Report, about func(f *Finding) bool) error {
 	all, warning, err := b.analyzer.partialFindings(ctx)
 	for _, f := range all {
-		if about(&f) {
+		if about(&f) && f.Text != "" { // Config.Redact may remove all of it
 			r.Findings = append(r.Findings, f)
 			r.addSentence("%s", strings.ToUpper(f.Text[:1])+f.Text[1:])
 		}
@@ -99,8 +103,7 @@ func (b *reportBuilder) describeRun(ctx context.Context, id scheduler.RunID, r *
 	run := &why.Run
 	r.addSentence("The run of %s is %v: %s", run.Task, run.State, strings.TrimSuffix(why.Reason, "."))
 	for _, at := range run.Attempts {
-		line, _, _ := strings.Cut(at.Error, "\n")
-		r.Facts = append(r.Facts, Fact{fmt.Sprintf("attempt %d, %s", at.Number, at.Outcome), b.redact.clean(line)})
+		r.Facts = append(r.Facts, Fact{fmt.Sprintf("attempt %d, %s", at.Number, at.Outcome), b.redact.summarizeError(at.Error)})
 	}
 
 	cause := run.Cause()
@@ -111,7 +114,7 @@ func (b *reportBuilder) describeRun(ctx context.Context, id scheduler.RunID, r *
 	if err == nil && len(alike) > 0 && alike[0].N > 1 {
 		r.addSentence("In the last week, %s failed with the same cause", formatRuns(alike[0].N))
 	}
-	return err
+	return cmp.Or(err, b.addComparison(ctx, r, run))
 }
 
 func (b *reportBuilder) describeTask(ctx context.Context, task string, r *Report) error {
@@ -128,6 +131,7 @@ func (b *reportBuilder) describeTask(ctx context.Context, task string, r *Report
 	}
 	return cmp.Or(
 		b.addFailures(ctx, r, scheduler.RunFilter{Tasks: []string{task}, From: time.Now().Add(-lastWeek)}),
+		b.addLatestComparison(ctx, r, scheduler.RunFilter{Tasks: []string{task}}),
 		b.addFindings(ctx, r, func(f *Finding) bool { return f.Task == task }),
 	)
 }
@@ -153,6 +157,7 @@ func (b *reportBuilder) describeSchedule(ctx context.Context, id string, r *Repo
 	r.Facts = append(r.Facts, outcomes...)
 	return cmp.Or(
 		b.addFailures(ctx, r, scheduler.RunFilter{Schedule: id, From: time.Now().Add(-lastWeek)}),
+		b.addLatestComparison(ctx, r, scheduler.RunFilter{Schedule: id}),
 		b.addFindings(ctx, r, func(f *Finding) bool { return f.Schedule == id }),
 	)
 }
@@ -204,5 +209,8 @@ func (b *reportBuilder) describeQueue(ctx context.Context, name string, r *Repor
 		}
 		r.addSentence("Status of the newest waiting run: %s", strings.TrimSuffix(why.Reason, "."))
 	}
-	return b.addFailures(ctx, r, scheduler.RunFilter{Queues: []string{name}, From: time.Now().Add(-lastWeek)})
+	return cmp.Or(
+		b.addFailures(ctx, r, scheduler.RunFilter{Queues: []string{name}, From: time.Now().Add(-lastWeek)}),
+		b.addFindings(ctx, r, func(f *Finding) bool { return f.Queue == name }),
+	)
 }

@@ -165,7 +165,7 @@ func (a *ruleBasedAnalyzer) spreadHotMinute(ctx context.Context, s *scheduleAnal
 		}
 		busy -= b.busy
 		found = append(found, Finding{
-			Rule: string(scheduler.RuleHotMinute), Severity: "warning", Schedule: b.sc.ID, Task: b.sc.Task, Text: why,
+			Rule: string(scheduler.RuleHotMinute), Severity: "warning", Schedule: b.sc.ID, Task: b.sc.Task, Text: why, lint: true,
 			draft: &Draft{Schedule: b.sc.ID, Version: b.sc.Version, Set: scheduleOrQueuePatch{"cron": b.cron}.json(), Why: why, By: "rule:" + string(scheduler.RuleHotMinute)},
 		})
 	}

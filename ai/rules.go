@@ -32,7 +32,7 @@ func (a *ruleBasedAnalyzer) checkLint(ctx context.Context, s *scheduleAnalysisIn
 		return nil, err
 	}
 	for _, f := range all {
-		l := Finding{Rule: string(f.Rule), Severity: f.Severity.String(), Schedule: f.Schedule, Text: f.Text}
+		l := Finding{Rule: string(f.Rule), Severity: f.Severity.String(), Schedule: f.Schedule, Text: f.Text, lint: true}
 		if f.Rule == scheduler.RuleHotMinute && ids != nil {
 			l.Text = fmt.Sprintf("among the %s schedules examined, %s", formatCount(len(ids)), f.Text)
 		}

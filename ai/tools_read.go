@@ -21,12 +21,12 @@ var readTools = []Tool{
 	aboutJob(tool("get_schedule", Read, "Get a schedule's definition, next ticks and change history.", (*toolset).getSchedule)),
 	aboutJob(tool("explain_tick", Read, "Explain why a schedule did or did not run at a time, or count its tick outcomes up to the time \"to\".", (*toolset).explainTick)),
 	aboutJob(tool("list_runs", Read, "List matching runs, newest first, with counts by state.", (*toolset).listRuns)),
-	tool("get_run", Read, "Get a run's attempts and errors, and why it is waiting or how it finished.", (*toolset).getRun),
+	tool("get_run", Read, "Get a run's errors, why it waits or how it ended, and changes since the last success.", (*toolset).getRun),
 	allTenants(aboutJob(tool("task_stats", Read, "Get daily or hourly runs, failed runs, failed attempts and durations of a task or schedule.", (*toolset).taskStats))),
 	aboutJob(tool("failure_groups", Read, "Group failed runs by error and list their common traits.", (*toolset).failureGroups)),
 	allTenants(tool("forecast", Read, "Forecast hourly load.", (*toolset).forecast)),
 	tool("check_schedule", Read, "Dry-run a schedule definition: next ticks, warnings and differences.", (*toolset).checkSchedule),
-	allTenants(tool("findings", Read, "List detected problems, most severe first.", (*toolset).findings)),
+	allTenants(tool("findings", Read, "List detected problems, most urgent first.", (*toolset).findings)),
 	tool("proposals", Read, "List proposals and their status.", (*toolset).listProposals),
 	tool("read_api", Read, readAPIAbout, (*toolset).readAPI),
 }
@@ -111,6 +111,9 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 	}
 
 	found, warning, err := ts.analyzer.partialFindings(ctx)
+	found = slices.DeleteFunc(found, func(f Finding) bool { // health has these, and they would displace the others
+		return slices.ContainsFunc(health.Problems, func(p scheduler.HealthProblem) bool { return p.Kind == f.Rule })
+	})
 	return schedulerOverview{health, stats, slots, found[:min(len(found), 5)], warning, states, alerts}, err
 }
 
@@ -322,6 +325,7 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 		p.Counts[n.State.String()] = n.N
 		all += n.N
 	}
+	detailed := make(map[string]bool) // by cause; repeating the detail would fill the context window
 	for r, err := range ts.sched.Runs(ctx, f) {
 		if err != nil {
 			return nil, err
@@ -329,6 +333,9 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 		line := runSummary{ID: r.ID, Task: r.Task, State: r.State.String(), Asked: r.ID.Time()}
 		line.Retrying = !r.State.Final() && r.Cause() != ""
 		line.Error, _, _ = strings.Cut(r.Error, "\n")
+		if cause := r.Cause(); !detailed[cause] {
+			line.Error, detailed[cause] = ts.redact.summarizeError(r.Error), true
+		}
 		if !r.Finished.IsZero() && !r.Started.IsZero() {
 			line.Took = formatDuration(r.Finished.Sub(r.Started))
 		}
@@ -365,7 +372,13 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 	out := struct {
 		scheduler.Explanation
 		Log []string `json:"log,omitempty"` // the last lines
+
+		SinceLastSuccess *scheduler.RunComparison `json:"since_last_success,omitempty"`
 	}{Explanation: e}
+	out.SinceLastSuccess, err = compareWithLastSuccess(ctx, ts.sched, ts.redact, &e.Run)
+	if err != nil {
+		return nil, err
+	}
 	for line, err := range ts.sched.Logs(ctx, id, scheduler.LogFilter{Last: 20}) {
 		if err != nil {
 			return nil, err

@@ -22,7 +22,7 @@ type Cause struct {
 }
 
 const (
-	minCases  = 200 // minimum sample size
+	minCases  = 20 // minimum sample size
 	minFailed = 5
 	minRatio  = 2.0 // minimum ratio of failure rates
 	minScore  = 15.0

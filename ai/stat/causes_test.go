@@ -3,6 +3,7 @@ package stat_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/escapement-go/scheduler/ai/stat"
@@ -60,7 +61,11 @@ func TestCauses_HaveFewFalsePositives(t *testing.T) {
 	rounds, wrong := thorough.Rounds(t, 100, 1000), 0
 	for seed := range uint64(rounds) {
 		cases, _, _ := generateCases(rand.New(rand.NewPCG(seed, 10)), 0)
-		if len(stat.Causes(cases)) > 0 {
+		few := slices.Clone(cases[:20+seed%180])
+		for i := range few {
+			few[i].Failed = i%3 == 0
+		}
+		if len(stat.Causes(cases))+len(stat.Causes(few)) > 0 {
 			wrong++
 		}
 	}
