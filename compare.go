@@ -34,7 +34,8 @@ type RunComparison struct {
 
 // CompareWithLastSuccess returns what changed between a run and the newest earlier
 // success of its schedule or, if it has no schedule, of its task and queue. Both runs have
-// the same tenant, and the success is not one that [Scheduler.Resolve] recorded.
+// the same tenant, and the success is not one that [Scheduler.Resolve] recorded. A step
+// without a task of its own, such as an inline step, has no last success.
 //
 // It reads the log of each run's last attempt, or of the last unsuccessful one if the run
 // is retrying. Like [Scheduler.Logs], it does not redact the lines.
@@ -81,6 +82,10 @@ func (s *Scheduler) CompareWithLastSuccess(ctx context.Context, id RunID) (RunCo
 
 // findLastSuccess returns nil if there is none.
 func findLastSuccess(ctx context.Context, s *Scheduler, run *Run) (*store.Run, error) {
+	if run.StepKind != "" { // unrelated workflows share the task of such steps
+		return nil, nil
+	}
+
 	f := RunFilter{Schedule: run.Schedule, Tenants: []string{run.Tenant}, States: []RunState{Succeeded}, Before: run.ID}
 	if run.Schedule == "" {
 		f.Tasks, f.Queues = []string{run.Task}, []string{run.Queue}
