@@ -42,6 +42,14 @@ def map_body(ctx: HookContext, body: object) -> object:
     return minimal | {name: body[name] for name in fields}
 
 
+@schemathesis.hook
+def map_query(_ctx: HookContext, query: object) -> object:
+    """Remove the site, since the target has none and would only return 404."""
+    if not isinstance(query, dict):
+        return query
+    return {name: value for name, value in query.items() if name != "site"}
+
+
 @schemathesis.check
 def no_unexpected_server_error(
     _ctx: CheckContext, response: Response, _case: Case[Any]

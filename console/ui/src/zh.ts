@@ -485,6 +485,8 @@ export const zh = {
   'Site': '站点',
   'Hub': '中心集群',
   'View sites': '查看站点',
+  '{n} site': '{n} 个站点',
+  '{n} sites': '{n} 个站点',
   'All sites': '全部站点',
   'All': '全部',
   'Needs attention': '需要关注',
