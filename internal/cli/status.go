@@ -110,6 +110,8 @@ func (a *app) alertTable(path string) tableRenderer {
 // nextCommand returns the command that shows more about an alert, if there is one.
 func (a *app) nextCommand(n *console.Need) string {
 	switch {
+	case n.Values.Site != "" && !n.Values.Run.IsZero():
+		return "Run at the site: " + n.Values.Run.String()
 	case n.Values.Cause != "":
 		return "See: " + a.client.invocation() + " runs list --cause " + n.Values.Cause
 	case !n.Values.Run.IsZero():

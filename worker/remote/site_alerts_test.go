@@ -27,14 +27,19 @@ func asCommand() scheduler.Option {
 	return apitest.Root.Commands(commands)
 }
 
+// overview returns the alerts of the hub's overview, which must be those of its status.
 func (f *fleetFixture) overview() []console.Need {
-	w := httptest.NewRecorder()
 	allow := func(*http.Request, console.Action, console.Target) error { return nil }
-	console.New(f.hub, console.Config{Authorize: allow}).ServeHTTP(w, httptest.NewRequestWithContext(f.Context(), http.MethodGet, "/api/v1/overview", http.NoBody))
-	var o console.Overview
-	apitest.WantEqual(f.T, "status", w.Code, http.StatusOK)
-	apitest.NoError(f.T, json.Unmarshal(w.Body.Bytes(), &o))
-	return o.Needs
+	handler := console.New(f.hub, console.Config{Authorize: allow})
+	var body struct{ Needs, Alerts []console.Need }
+	for _, path := range []string{"/api/v1/overview", "/api/v1/status"} {
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequestWithContext(f.Context(), http.MethodGet, path, http.NoBody))
+		apitest.WantEqual(f.T, path, w.Code, http.StatusOK)
+		apitest.NoError(f.T, json.Unmarshal(w.Body.Bytes(), &body))
+	}
+	apitest.WantEqual(f.T, "alerts of the status", body.Alerts, body.Needs)
+	return body.Needs
 }
 
 func TestLongSiteAlerts_OutlastOutageAndRestart(t *testing.T) {
@@ -42,6 +47,7 @@ func TestLongSiteAlerts_OutlastOutageAndRestart(t *testing.T) {
 		var inbox, own fleetInbox
 		dir := f.TempDir()
 		f.startHub(inbox.option())
+		f.write("default.yaml", fleetFile("a"))
 		site := f.startSite("berlin", dir, own.option(), scheduler.WithTasks("echo"))
 		time.Sleep(fleetSyncTime)
 
@@ -69,6 +75,7 @@ func TestLongSiteAlerts_SameFailureIsOneMessage(t *testing.T) {
 		var inbox fleetInbox
 		hubDir := scheduler.WithDataDir(f.TempDir())
 		f.startHub(hubDir, inbox.option())
+		f.write("default.yaml", "schedules: []\n")
 		for _, name := range []string{"a", "b", "c"} {
 			f.startSite(name, f.TempDir(), asCommand())
 		}
@@ -146,6 +153,7 @@ func TestLongSiteStatus_ShowsRetriesAndRunsOfOfflineSite(t *testing.T) {
 
 			workers, err := f.hub.Workers(f.Context())
 			apitest.NoError(f.T, err)
+			workers = slices.DeleteFunc(workers, func(w scheduler.Worker) bool { return w.Site == nil })
 			apitest.WantEqual(f.T, "site", []any{workers[0].Node, workers[0].Connected, workers[0].Runs}, []any{"berlin", false, 1})
 
 			var alerts []string

@@ -7,7 +7,7 @@ import { legend, mark, strip } from '../marks';
 import { button, empty, pageHead, pending, waiting, when } from '../parts';
 import { sentence } from '../reasons';
 import { route, site, to } from '../router';
-import { can } from '../session';
+import { can, has } from '../session';
 import { clock, goDuration, hm, local, ms, now, relative, span } from '../time';
 import { latest, tickKind } from '../ticks';
 import { screenWidth, useWidth } from '../track';
@@ -36,7 +36,7 @@ export function Schedules() {
   const filtered = !!String(filter);
 
   const create = can('change_schedule') && h('a.btn.primary', { href: to('schedules', 'new', 'edit') }, icon('plus'), t('New schedule'));
-  if (page && !page.schedules.length && !String(query)) return [pageHead(t('Schedules'), null, create), none()];
+  if (page && !page.schedules.length && !String(query)) return [pageHead(t('Schedules'), null, create), has('hub') ? noneAtHub() : none()];
   const bulk = can('bulk') && can('change_schedule') ? bulkButtons.filter(([action]) => (filtered && !site) || action !== 'delete_schedules') : [];
 
   return h(
@@ -222,6 +222,9 @@ function Load() {
     ),
   );
 }
+
+const noneAtHub = (): Kids =>
+  h('div.empty', h('h2', t('The hub has no schedules of its own')), h('p', t('Each site runs and lists its own schedules.')), h('a.btn', { href: to('sites') }, t('View sites')));
 
 const none = () =>
   empty(

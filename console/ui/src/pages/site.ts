@@ -29,6 +29,7 @@ function status(site: SiteStatus) {
   const offset = (site.clock_offset ?? 0) / 1e6;
   return [
     (site.problems ?? []).map(p => note('amber', 'warn', sentence(p.reason))),
+    (site.alerts ?? []).map(text => note('amber', 'warn', text)),
     facts(
       ['Last contact', when(ms(site.last_seen))],
       ['Clock offset', Math.abs(offset) < 1 ? '± 0' : `${offset < 0 ? '−' : '+'}${span(offset)}`],
@@ -46,7 +47,8 @@ const scheduleRow = (s: SiteSchedule) =>
     { key: s.id },
     h(
       'td',
-      h('div.row', !!s.last_outcome && mark(s.last_outcome), h('span.id', s.id), s.paused && h('span.chip', t('paused'))),
+      h('div.row', s.retrying ? mark('retrying') : !!s.last_outcome && mark(s.last_outcome), h('span.id', s.id), s.paused && h('span.chip', t('paused'))),
+      !!s.last_success && h('div.faint.small', t('Last success'), ' · ', when(ms(s.last_success))),
       !!s.last_failure && h('div.faint.small', when(ms(s.last_failure)), ' · ', s.last_error),
     ),
     h('td.num', num(s.runs)),
