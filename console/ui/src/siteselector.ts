@@ -29,7 +29,7 @@ export function SiteSelector(): Kids {
     { class: site ? 'at-site' : '', role: 'group', 'aria-label': t('Site') },
     h('b.clip', site ? t('Site {name}', { name: site }) : t('Hub')),
     h('button.link', { type: 'button', onclick: open }, t('Select a site')),
-    link(homeOf('', 'sites'), t('All sites')),
+    link(homeOf('', 'sites'), t('All sites'), site && 'hide-s'),
     site && link(homeOf('', samePage()), t('Return to the hub')),
   );
 }
