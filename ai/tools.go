@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"reflect"
 	"slices"
 	"strings"
@@ -68,7 +69,11 @@ type toolset struct {
 
 func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.RawMessage) (result json.RawMessage, err error) {
 	defer func() {
-		if cause := recover(); cause != nil {
+		switch cause := recover(); cause {
+		case nil:
+		case http.ErrAbortHandler: // from a download of the console
+			result, err = nil, fmt.Errorf("%s: the response was cut off; call again", name)
+		default:
 			ts.log.ErrorContext(ctx, "advisor tool panicked", slog.String(keyTool, name), slog.Any(keyError, cause))
 			result, err = nil, fmt.Errorf("%s: internal error; see the server log", name)
 		}

@@ -53,7 +53,7 @@ var apiRoutes = map[string]apiRoute{
 	"runs/{id}/retry-plan":       {},
 	"runs/{id}/streams":          {},
 	"runs/{id}/streams/{name}":   {},
-	"schedules":                  {scans: true},
+	"schedules":                  {bounds: url.Values{"limit": {"500"}}, scans: true},
 	"schedules/{id}":             {scans: true},
 	"schedules/{id}/days":        {},
 	"schedules/{id}/explain":     {},

@@ -41,7 +41,7 @@ func TestProposeSchedule_ChecksTaskAndInput(t *testing.T) {
 
 		// An existing mistake does not block unrelated changes.
 		redefine(t, s, "broken", `{"cron": "@yearly", "task": "sales"}`)
-		propose(t, a, "broken", `{"timeout": "1m"}`)
+		propose(t, a, "broken", `{"timeout": "45s"}`)
 	}, salesCommand())
 }
 
