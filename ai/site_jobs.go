@@ -61,7 +61,7 @@ func siteReports(workers []scheduler.Worker, name string) []string {
 		}
 
 		sc := w.Site.Schedules[i]
-		report := fmt.Sprintf("%s has the schedule (ticks run: %d, failures: %d, paused: %t)", site, sc.Runs, sc.Failed, sc.Paused)
+		report := fmt.Sprintf("%s has the schedule (ticks run: %d, failures: %d, retrying: %t, paused: %t)", site, sc.Runs, sc.Failed, sc.Retrying, sc.Paused)
 		if sc.LastOutcome == "failed" {
 			failing = append(failing, report+", whose last run failed: "+sc.LastError)
 		} else {

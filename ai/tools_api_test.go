@@ -211,6 +211,7 @@ func TestLongTools_NameSiteJobs(t *testing.T) {
 			remote.WithHub(remote.Config{Name: "berlin", Addresses: []string{"passthrough:///hub:rpc"}, Dial: remotetest.Dial(network.Host("site"))}),
 			scheduler.WithFunc(job, func(context.Context, string) error { return scheduler.Permanent(errors.New("out of paper")) }),
 			scheduler.WithSchedule("labels", scheduler.Every(20*time.Second), job.With("salary")))
+		apitest.NoError(t, console.GrantHub(site, console.HubRead, console.Config{}))
 		time.Sleep(time.Minute)
 
 		a := newAdvisor(t, hub, ai.Config{})
@@ -226,6 +227,11 @@ func TestLongTools_NameSiteJobs(t *testing.T) {
 				t.Errorf("Analyze(%v) = %q, %v; want the site and no count", subject, r.Text, err)
 			}
 		}
+
+		failed := apitest.Collect(t, site.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))[0].ID.String()
+		wantResult(t, a, reader, "read_api", `{"path": "runs/`+failed+`", "site": "berlin"}`, "out of paper", "!salary")
+		wantResult(t, a, reader, "read_api", `{"path": "runs/`+failed+`/log", "site": "berlin"}`, `"lines":[`)
+		wantRefusal(t, a, ai.Caller{Tenant: "acme"}, "read_api", `{"path": "runs", "site": "berlin"}`, "not allowed")
 
 		run := apitest.Enqueue(t, hub, job, "")
 		apitest.Shutdown(t, site)

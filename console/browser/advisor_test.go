@@ -44,7 +44,7 @@ func (a *fakeAdvisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	fmt.Fprintf(w, `{"model": true, "list": [{"id": "p-23456", "schedule": "poll", "version": 12, "author": "rule:skipped", "state": %q, "digest": "4711", "may_try": true,
 		"created": "2026-01-02T03:04:05Z", "changes": [{"field": "timeout", "from": "default", "to": "45s"}], "why": %q,
-		"effect": {"next": ["2020-06-02T04:00:00Z", "2100-06-02T04:00:00Z"], "before": {"ran": 9, "skipped": 41, "ended": 0}, "after": {"ran": 50, "skipped": 0, "ended": 0}},
+		"effect": {"retry": ["keep step <b>export</b>"], "next": ["2020-06-02T04:00:00Z", "2100-06-02T04:00:00Z"], "before": {"ran": 9, "skipped": 41, "ended": 0}, "after": {"ran": 50, "skipped": 0, "ended": 0}},
 		"evidence": [{"name": "the longest took", "value": "29.6s"}], "log": [{"time": "2026-01-02T03:04:05Z", "by": "bob", "what": "approved"}]}]}`,
 		state, "a hung run blocks later runs "+hostile)
 }
@@ -55,6 +55,7 @@ func TestAdvisor_ApprovesDisplayedProposal(t *testing.T) {
 	p := open(t, address)
 	p.visit("advisor")
 	p.waitForText("45s")
+	p.waitForText("keep step <b>export</b>")
 	p.waitForText("skipped ticks 41 → 0")
 	if text := p.text(); strings.Contains(text, "2020") || !strings.Contains(text, "2100") {
 		t.Errorf("want only the future tick listed as upcoming:\n%s", text)
