@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/site/forward"
 )
 
-// HubAccess is what a site allows the users of its hub; see [GrantHub].
+// HubAccess is the level of access that a site grants the users of its hub; see [GrantHub].
 type HubAccess string
 
 // The levels of access.

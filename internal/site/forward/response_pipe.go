@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// linger is how long a part waits for more data, which saves round trips.
+// linger limits the wait for more data, which saves round trips.
 const linger = 10 * time.Millisecond
 
 // A responsePipe is an [http.ResponseWriter] that another goroutine reads as messages.

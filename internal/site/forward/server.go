@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
-// A Grant is what a site allows its hub.
+// A Grant is the API that a site serves to its hub.
 type Grant struct {
 	Access string // for display
 
 	// Serve handles a request, and reports whether the response is complete. ask calls the
-	// hub's [Call].Answer; it fails once the response has ended.
+	// hub's [Call].Answer; it fails once the response is complete.
 	Serve func(w http.ResponseWriter, r *http.Request, caller []byte, ask func(question []byte) (bool, error)) (complete bool)
 }
 
@@ -26,7 +26,7 @@ const (
 	// smallPart is the size in bytes up to which a part does not wait for other responses.
 	smallPart = 1 << 10
 
-	// targetDelay is how long a part may occupy the link.
+	// targetDelay is the intended transmission time of a part.
 	targetDelay = 250 * time.Millisecond
 )
 
@@ -119,7 +119,7 @@ type exchange struct {
 	seq int
 }
 
-var errAbandoned = errors.New("the request has ended at the hub")
+var errAbandoned = errors.New("the hub abandoned the request")
 
 func (e *exchange) send(ctx context.Context, m *Message) (Reply, error) {
 	e.mu.Lock()
