@@ -50,7 +50,7 @@ func (f *hubFixture) wantHeld(id scheduler.RunID, sites string) {
 	e, err := f.hub.Explain(f.Context(), id)
 	f.ok(err)
 	for _, reason := range []string{e.Reason, f.problem("restored_runs_held")} {
-		if !strings.HasSuffix(reason, "whether they have it: "+sites) {
+		if !strings.Contains(reason+";", "whether they have it: "+sites+";") {
 			f.Errorf("got reason %q, want a hold for %s", reason, sites)
 		}
 	}

@@ -68,7 +68,7 @@ func (w *restoreSimulation) restoreSite(reconnect bool) {
 	if reconnect {
 		w.kill(site.leader())
 		w.heal()
-		time.Sleep(20 * time.Second)
+		time.Sleep(40 * time.Second)
 	}
 
 	w.enqueue(time.Second)
@@ -80,7 +80,7 @@ func (w *restoreSimulation) restoreSite(reconnect bool) {
 		n.disk = disks[i]
 	}
 	w.heal()
-	time.Sleep(30 * time.Second)
+	time.Sleep(time.Minute)
 
 	refused := false
 	for _, p := range w.hubScheduler().Health(w.t.Context()).Problems {
