@@ -38,7 +38,6 @@ func (h *linkHealth) clearOutage() {
 	defer h.mu.Unlock()
 	delete(h.problems, health.HubUnreachable)
 	delete(h.problems, health.HubRefused)
-	delete(h.problems, health.HubSyncFailed)
 }
 
 func (h *linkHealth) list() []health.Problem {

@@ -41,6 +41,9 @@ func (c *connection) sync(ctx context.Context) error {
 		return nil
 	}
 
+	// The request that a broken link interrupts must not remain a problem during the outage.
+	defer c.health.set(context.WithoutCancel(ctx), health.HubSyncFailed, "", nil)
+
 	var status, acknowledged []byte
 	var nextStatus, nextPoll time.Time
 	var statusErr, syncErr error
