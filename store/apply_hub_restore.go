@@ -150,8 +150,8 @@ func (s *State) HeldRuns(site string) iter.Seq[*Run] {
 }
 
 // HeldFor returns the names of the sites for which a restored hub holds r, if it does.
-func (s *State) HeldFor(r *Run) (sites []string) {
-	for _, u := range s.meta.Unchecked {
+func (r *Run) HeldFor(meta Meta) (sites []string) {
+	for _, u := range meta.Unchecked {
 		if r.heldAfterRestore() && allowsSite(r.Spec, u.Name) {
 			sites = append(sites, u.Name)
 		}

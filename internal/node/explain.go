@@ -160,11 +160,12 @@ func (r *RunService) explainOrder(e *RunStateExplanation) (blocked bool) {
 
 // pauseReason describes a pause of run or of a parent workflow, or returns "".
 func (r *RunService) pauseReason(run *store.Run) (reason string) {
+	if sites := run.HeldFor(r.replica.Meta()); sites != nil {
+		return fmt.Sprintf(message.RunHeldAfterRestore, listSites(sites))
+	}
 	r.replica.View(func(st *store.State) {
 		switch by := st.PausedBy(run); {
 		case by == nil:
-		case st.HeldFor(run) != nil:
-			reason = fmt.Sprintf(message.RunHeldAfterRestore, listSites(st.HeldFor(run)))
 		case by.ID == run.ID:
 			reason = message.RunPaused
 		case by.FailurePause() != nil:

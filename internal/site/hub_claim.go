@@ -3,9 +3,11 @@ package site
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -65,7 +67,7 @@ func (h *Hub) heldRuns(ctx context.Context, site string, after store.RunID) (hel
 		return nil, fmt.Errorf("the restored hub has yet to hold its runs: %w", store.ErrConflict)
 	}
 
-	h.node.Replica.View(func(st *store.State) { held = slices.Collect(st.HeldRuns(site)) })
+	held = slices.Collect(node.Walk(h.node, func(st *store.State) iter.Seq[*store.Run] { return st.HeldRuns(site) }))
 	held = slices.DeleteFunc(held, func(r *store.Run) bool { return r.ID.Compare(after) <= 0 })
 	slices.SortFunc(held, func(a, b *store.Run) int { return a.ID.Compare(b.ID) })
 	return held[:min(len(held), maxBatchRuns)], nil
