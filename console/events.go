@@ -153,6 +153,9 @@ func (h *eventHTTPHandler) journal(q *apiRequest, in eventJournalQuery) (*stream
 	}
 
 	return &streamResponse{mediaType: "application/jsonl", write: func(w io.Writer, flush func() error) error {
+		waiting, cancel := h.shutdown.watch(q.http)
+		defer cancel()
+
 		enc := json.NewEncoder(w)
 		for deadline := time.Now().Add(min(wait, q.maxWait())); ; {
 			found := false
@@ -173,8 +176,8 @@ func (h *eventHTTPHandler) journal(q *apiRequest, in eventJournalQuery) (*stream
 				return flush()
 			}
 
-			if !clock.Sleep(q.ctx(), min(pollInterval, time.Until(deadline))) {
-				return q.ctx().Err()
+			if !clock.Sleep(waiting, min(pollInterval, time.Until(deadline))) {
+				return waiting.Err()
 			}
 		}
 	}}, nil

@@ -184,6 +184,18 @@ func TestEvents_EndOnShutdown(t *testing.T) {
 	})
 }
 
+func TestJournal_StopsWaitingOnShutdown(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		server := &http.Server{ReadHeaderTimeout: time.Second}
+		time.AfterFunc(time.Second, func() { _ = server.Shutdown(w.Context()) })
+
+		ctx, start := context.WithValue(w.Context(), http.ServerContextKey, server), time.Now()
+		body := readBody(w.T, w.send(request(ctx, "GET journal?wait=20s&schedule=idle", "")))
+		apitest.WantEqual(w.T, "events", string(body), "")
+		apitest.WantEqual(w.T, "wait", time.Since(start), time.Second)
+	})
+}
+
 // An http2Writer mimics HTTP/2, which resets a stream when its deadline expires.
 type http2Writer struct {
 	*httptest.ResponseRecorder
