@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/internal/secret"
 )
 
@@ -17,7 +18,7 @@ type redactor struct {
 
 // masked is the placeholder for a redacted value.
 const (
-	masked     = "••••"
+	masked     = redact.Placeholder
 	maskedJSON = `"` + masked + `"`
 )
 

@@ -19,15 +19,14 @@ import (
 
 const callerTrace, callerSpan = "0123456789abcdef0123456789abcdef", "00000000000000a1"
 
-// The command prints its trace context, and fails once.
+// The command prints its trace context, and fails once with a password in its error.
 const tracedCommands = `
 commands:
   - task: report
-    shell: printf '%%s %%s \377\n' context "$TRACEPARENT"; test "$ESCAPEMENT_ATTEMPT" = 2 || exit 3
+    shell: printf '%%s %%s \377\n' context "$TRACEPARENT"; test "$ESCAPEMENT_ATTEMPT" = 2 || { echo "postgres://shop:hunter$((1+1))@db" >&2; exit 3; }
     user: %s
     attempts: 2
     backoff: 10ms
-    shared_trace: true
 `
 
 func newTracedOperator(t *testing.T) *operator {
@@ -90,6 +89,11 @@ func TestLongOTel_TracesCommandOnWorker(t *testing.T) {
 	if len(lines) != 1 || string(lines[0].SpanId) != string(span.SpanId) {
 		t.Errorf("command's output: got %v, want one record in the span %x", lines, span.SpanId)
 	}
+	for _, got := range []string{fmt.Sprint(b.spans("run report")), fmt.Sprint(b.records("attempt failed")), fmt.Sprint(b.records("stderr"))} {
+		if !strings.Contains(got, "postgres://shop:") || strings.Contains(got, "hunter2") {
+			t.Errorf("got %s, want a URL without its password", got)
+		}
+	}
 	apitest.WantEqual(t, "records of listeners", len(b.records(`"listening"`)), 3)
 	for _, want := range []string{"escapement.runs.enqueued", "escapement.run.start_lateness", `"escapement"`, `"reporting"`, "service.instance.id"} {
 		if !strings.Contains(b.metricsText(), want) {
@@ -109,7 +113,7 @@ func TestLongOTel_TracesPythonWorker(t *testing.T) {
 	cmd := exec.CommandContext(o.ctx, python, "-B", "testdata/traced_worker.py", address, "secret-of-the-workers")
 	cmd.Env = []string{"PYTHONPATH=../../python/src", "OTEL_EXPORTER_OTLP_ENDPOINT=" + b.httpURL}
 	worker := o.start(cmd)
-	node.enqueueTraced("charge", "--shared-trace", "--backoff", "10ms")
+	node.enqueueTraced("charge", "--backoff", "10ms")
 	worker.stop()
 	node.stop()
 

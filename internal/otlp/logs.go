@@ -54,7 +54,7 @@ func (p *Pipeline) newLogHandler(ctx context.Context, c exporterConfig, res *res
 	if err != nil {
 		return nil, fmt.Errorf("export logs: %w", err)
 	}
-	provider := sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(sdklog.NewBatchProcessor(exporter)))
+	provider := sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(sdklog.NewBatchProcessor(redactingLogExporter{exporter})))
 	p.shutdowns = append(p.shutdowns, provider.Shutdown)
 	return otelslog.NewHandler(scope, otelslog.WithLoggerProvider(provider)), nil
 }

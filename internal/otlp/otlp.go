@@ -24,6 +24,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
 const (
@@ -98,9 +99,9 @@ func (p *Pipeline) start(ctx context.Context, cfg Config, service string) error 
 		if err != nil {
 			return fmt.Errorf("export traces: %w", err)
 		}
-		provider := sdktrace.NewTracerProvider(sdktrace.WithResource(res), sdktrace.WithBatcher(exporter))
+		provider := sdktrace.NewTracerProvider(sdktrace.WithResource(res), sdktrace.WithBatcher(redactingSpanExporter{exporter}))
 		otel.SetTracerProvider(provider)
-		p.Options = append(p.Options, scheduler.WithTracerProvider(provider))
+		p.Options = append(p.Options, scheduler.WithTracerProvider(telemetry.ContinuingProvider{TracerProvider: provider}))
 		p.shutdowns = append(p.shutdowns, provider.Shutdown)
 	}
 

@@ -4,10 +4,13 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"go.opentelemetry.io/otel/attribute"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
@@ -76,6 +79,18 @@ func TestExportHandler_SanitizesValues(t *testing.T) {
 	want := `m? k?=v? g.error=e? id=` + id.String() + ` n=1 account="{\"Name\":\"a\"}" long=` + strings.Repeat("x", maxStringBytes) + "…\n"
 	if got != want {
 		t.Errorf("got %.200s (%d bytes), want %.200s (%d)", got, len(got), want, len(want))
+	}
+}
+
+func TestRedactAttributes_MasksOnlySecrets(t *testing.T) {
+	attrs := func(password string) []attribute.KeyValue {
+		return []attribute.KeyValue{
+			attribute.String("key", "customer-7"), attribute.Int("token", 3), attribute.String("db_password", password),
+			{Key: "group", Value: attribute.MapValue(attribute.String("error", "GET /?token="+password))},
+		}
+	}
+	if got, want := redactAttributes(attrs("hunter2")), attrs("••••"); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

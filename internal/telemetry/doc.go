@@ -62,7 +62,7 @@
 //
 // An attempt may start days later, so it begins a new trace linked to the enqueue
 // span. With [store.Spec].SharedTrace it is instead a child of the span that enqueued or
-// declared the run, and only then do inline steps have spans.
+// declared the run, and only then do inline steps have spans. See also [ContinuingProvider].
 //
 // Failed spans have the Error status, the error's message and error.type.
 package telemetry

@@ -23,6 +23,13 @@ var (
 	newRoot  = trace.WithNewRoot()
 )
 
+// A ContinuingProvider makes each attempt a child of its enqueue span, instead of linking to
+// it. Unlike [store.Spec].SharedTrace, it stores nothing more, so it omits steps and baggage.
+type ContinuingProvider struct{ trace.TracerProvider }
+
+// ContinuesTraces reports whether t has a [ContinuingProvider].
+func (t *Telemetry) ContinuesTraces() bool { return t != nil && t.continuesTraces }
+
 // StartEnqueue starts a child span for enqueuing n runs of a task, and returns a
 // context for [Telemetry.Traceparent]. The caller must end the span.
 func (t *Telemetry) StartEnqueue(ctx context.Context, task string, n int) (context.Context, Span) {
@@ -61,23 +68,28 @@ func traceparent(ctx context.Context) string {
 // StartAttempt starts an attempt's span as the root of a new trace, linked to
 // traceparent if that is valid. Pass the returned context to the handler, and end the
 // span with [Span.EndAttempt]. The run ID and attempt number are set as attributes
-// only after the span is sampled.
+// only after the span is sampled. See also [ContinuingProvider].
 func (t *Telemetry) StartAttempt(
 	ctx context.Context, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
 	if t == nil || t.tracer == nil {
 		return ctx, Span{}
 	}
-	return startAttempt(ctx, t.tracer, task, traceparent, run, attempt)
+	return t.startAttempt(ctx, task, traceparent, run, attempt)
 }
 
-func startAttempt(
-	ctx context.Context, tracer trace.Tracer, task, traceparent string, run store.RunID, attempt uint32,
+func (t *Telemetry) startAttempt(
+	ctx context.Context, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
-	if link := parseTraceparent(ctx, traceparent); link.IsValid() {
-		return startRunSpan(ctx, tracer, task, run, attempt, newRoot, trace.WithLinks(trace.Link{SpanContext: link}))
+	caller := parseTraceparent(ctx, traceparent)
+	switch {
+	case !caller.IsValid():
+		return startRunSpan(ctx, t.tracer, task, run, attempt, newRoot)
+	case t.continuesTraces:
+		return startRunSpan(trace.ContextWithRemoteSpanContext(ctx, caller), t.tracer, task, run, attempt)
+	default:
+		return startRunSpan(ctx, t.tracer, task, run, attempt, newRoot, trace.WithLinks(trace.Link{SpanContext: caller}))
 	}
-	return startRunSpan(ctx, tracer, task, run, attempt, newRoot)
 }
 
 func startRunSpan(

@@ -37,6 +37,8 @@ type Telemetry struct {
 	tracer  trace.Tracer  // nil: no traces
 	logs    *asyncLog     // nil: no log
 
+	continuesTraces bool // see [ContinuingProvider]
+
 	failures dedupingFailureLogger
 
 	startOnce sync.Once
@@ -64,6 +66,7 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler, mor
 	case nil, tracenoop.TracerProvider:
 	default:
 		t.tracer = tp.Tracer(Scope)
+		_, t.continuesTraces = tp.(ContinuingProvider)
 	}
 	if log != nil && log != slog.DiscardHandler {
 		t.logs = newAsyncLog(log)

@@ -116,7 +116,11 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 		sendGrace: out.sendGrace,
 		pack: func(f session.Frame) *pb.FromLeader {
 			heartbeats.check(f)
-			return toWorker(f, records.Load())
+			m := toWorker(f, records.Load())
+			for _, a := range m.GetAssign().GetRuns() {
+				a.SharedTrace = a.SharedTrace || w.node.Telemetry().ContinuesTraces()
+			}
+			return m
 		},
 		unpack: func(m *pb.FromWorker) (session.Frame, error) {
 			f := fromWorker(m)

@@ -21,7 +21,7 @@ def charge(_: object) -> None:
     if escapement.current().attempt == 1:
         raise ValueError("card declined")
     with escapement.Client(sys.argv[1], token=sys.argv[2]) as client:
-        client.enqueue("report", None, shared_trace=True)
+        client.enqueue("report", None)
 
 
 worker.run()

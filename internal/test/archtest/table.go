@@ -210,6 +210,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/reload", May: []string{"store", ".", "internal/bridge", "internal/commandfile", "internal/node", "internal/settle"}},
 		{Path: "internal/settle"},
 		{Path: "internal/secret"},
+		{Path: "internal/redact"},
 		{Path: "internal/queuespec", May: []string{"internal/suggest"}},
 		{Path: "internal/schedule/yamlblank"},
 		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamlblank", "internal/schedule/yamllimit"}},
@@ -245,7 +246,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
