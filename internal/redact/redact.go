@@ -35,6 +35,13 @@ var (
 
 // Text masks the secrets in text from a user, handler or program.
 func Text(text string) string {
+	// Most text has no secret, and must not reach the slow regular expressions.
+	lower := strings.ToLower(text)
+	hasScheme := strings.Contains(lower, "bearer") || strings.Contains(lower, "basic")
+	if !hasScheme && !secret.MayMention(lower) && !urlPassword.MatchString(text) {
+		return text
+	}
+
 	var out strings.Builder
 	done := 0
 	for _, at := range errorSubject.FindAllStringIndex(text, -1) {

@@ -83,6 +83,13 @@ func IsField(name string) bool {
 	return likely && credential.MatchString(strings.ReplaceAll(name, " ", "_")) && !dataName.MatchString(name)
 }
 
+// MayMention is a fast check that is true for any text that [CredentialPattern] matches.
+func MayMention(text string) bool {
+	joined := separators.Replace(strings.ToLower(text))
+	occurs := func(word string) bool { return strings.Contains(joined, word) }
+	return slices.ContainsFunc(joinedStems, occurs) || slices.ContainsFunc(joinedEndings, occurs)
+}
+
 // IsVariable reports whether an environment variable may hold a secret.
 func IsVariable(name string) bool {
 	return variable.MatchString(name) && !locationName.MatchString(name)
