@@ -64,6 +64,9 @@ func (l *load) start(ctx context.Context) {
 		l.configure(ctx)
 		actions = append(actions, l.operatorActions()...)
 	}
+	if l.ID == nodeIDs[0] {
+		actions = append(actions, action{"pay", time.Second, l.enqueuePayment}, action{"sync customers", 10 * time.Second, l.syncSomeCustomers})
+	}
 
 	// An action that has started completes, so that nothing stays paused.
 	running, stop := context.WithCancel(ctx)

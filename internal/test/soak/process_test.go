@@ -23,6 +23,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -34,8 +35,9 @@ type processArgs struct {
 	ID, Dir    string
 	Profiles   string // directory for heap and goroutine profiles
 	Seed       uint64
-	Raft, GRPC map[string]string // addresses by node ID
-	Hub        []string          // the gRPC addresses behind the site's proxies
+	Customers  int                 // each has a schedule
+	Raft, GRPC map[string]string   // addresses by node ID
+	Proxies    map[string][]string // by process ID, the gRPC addresses behind its link
 }
 
 // A command is a request from the test to a process, which sends one [report] in reply.
@@ -45,6 +47,8 @@ const (
 	awaitReady      command = "await ready"
 	findLeader      command = "find leader"
 	fillTables      command = "fill tables"
+	addCustomers    command = "add customers"
+	checkCustomers  command = "check customers"
 	startLoad       command = "start load"
 	takeSample      command = "take sample"
 	continueBadJobs command = "continue bad jobs"
@@ -111,6 +115,10 @@ func runProcess(parent *harness.ParentProcessConn) error {
 	opts := append(badJobHandlers(p.ID), scheduler.WithLogger(logger))
 	if p.ID != faultyWorker {
 		opts = slices.Concat(opts, handlers(p.rnd), drawWorker(p.rnd, p.ID))
+		opts = append(opts, scheduler.WithFunc(digestJob, p.sendDigest))
+	}
+	if p.ID == cutWorker {
+		opts = append(opts, scheduler.WithFunc(paymentJob, pay))
 	}
 	run, err := setUp(opts)
 	if err != nil {
@@ -140,8 +148,10 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 		member.Peers = append(member.Peers, cluster.Peer{ID: id, Address: p.Raft[id]})
 	}
 	s, err := scheduler.New(append(slices.Concat(opts, shortLog()),
+		internals.Override(bridge.TestOverrides{Clock: drawClock(p.rnd, nodeClockError)}),
 		scheduler.WithDataDir(p.Dir), scheduler.WithCluster(member),
-		scheduler.WithTasks(fatalJob.Name(), hungJob.Name(), neighborJob.Name()), scheduler.WithQueue(faultyQueue, scheduler.Queue{}),
+		scheduler.WithTasks(fatalJob.Name(), hungJob.Name(), neighborJob.Name(), paymentJob.Name()),
+		scheduler.WithQueue(faultyQueue, scheduler.Queue{}),
 		scheduler.WithRetention(scheduler.Retention{MaxAge: retention}),
 		scheduler.WithRunCache(pick(p.rnd, 4<<10, 64<<10, 1<<20)),
 	)...)
@@ -178,6 +188,9 @@ func (p *process) setUpWorker(opts []scheduler.Option) (run func(context.Context
 	for _, i := range p.rnd.Perm(len(nodeIDs)) {
 		cfg.Addresses = append(cfg.Addresses, p.GRPC[nodeIDs[i]])
 	}
+	if p.ID == cutWorker { // the default patience must cover its outages
+		cfg.Addresses, cfg.Patience = p.Proxies[p.ID], 0
+	}
 	w, err := remote.NewWorker(cfg, opts...)
 	if err != nil {
 		return nil, err
@@ -201,6 +214,10 @@ func (p *process) execute(ctx context.Context, c command) (r report) {
 		})
 	case fillTables:
 		err = fillBoundedTables(ctx, p.node)
+	case addCustomers:
+		err = p.addCustomers(ctx)
+	case checkCustomers:
+		err = p.checkCustomers(ctx)
 	case startLoad:
 		p.loadedCPU, p.healthy = cpuTime(), time.Now()
 		p.load = newLoad(p)

@@ -38,7 +38,7 @@ const (
 
 var (
 	nodeIDs   = []string{"a", "b", "c", lostNode}
-	workerIDs = []string{deployedWorker, lostWorker, lostSite, steadyWorker}
+	workerIDs = []string{cutWorker, deployedWorker, lostWorker, lostSite, steadyWorker}
 	steadyIDs = []string{"a", "b", "c", steadyWorker}
 
 	// diskTempDir is read before testmain can move temporary files into memory.
@@ -55,7 +55,8 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	seed := harness.EnvInt("ESCAPEMENT_SEED", int(time.Now().UnixNano()%math.MaxInt32))
 	t.Logf("seed %d, duration %v", seed, duration)
 
-	d := deploy(t, uint64(seed))
+	d := deploy(t, uint64(seed), customerCount(duration))
+	d.do(addCustomers, nodeIDs[0])
 	long := duration >= minTrendDuration
 	if long {
 		for range fillParts {
@@ -69,13 +70,16 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	}
 	history := d.observe(duration)
 	if duration >= minFaultsDuration {
-		d.link.Heal()
+		for _, l := range d.links {
+			l.Heal()
+		}
 		d.restoreMachines()
 		d.finishBadJobs()
 	}
 
 	d.do(stopLoad, steadyIDs...)
 	d.do(awaitIdle, nodeIDs[0], lostSite)
+	d.do(checkCustomers, nodeIDs[0])
 	totals := d.totals
 	for _, r := range d.do(takeSample, steadyIDs...) {
 		for name, n := range r.Sample.Counts {
@@ -96,11 +100,10 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 		t.Logf("trends are checked only in a soak of %v or more", minTrendDuration)
 		return
 	}
-	if totals[countDelegated] == 0 {
-		t.Error("the site finished no run")
-	}
-	if totals[countDeleted] == 0 {
-		t.Error("retention deleted no run")
+	for _, name := range []string{countDelegated, countDeleted, countPayments, countDigests} {
+		if totals[name] == 0 {
+			t.Errorf("there are no %s", name)
+		}
 	}
 	for _, id := range steadyIDs {
 		for _, r := range resources {
@@ -132,7 +135,7 @@ type deployment struct {
 	rnd       *rand.Rand
 	processes map[string]*child
 	losses    []*lossCycle
-	link      siteLink
+	links     []*link
 	totals    map[string]int // printed at the end
 }
 
@@ -142,7 +145,7 @@ type child struct {
 }
 
 // deploy starts all processes and waits until they are ready.
-func deploy(t *testing.T, seed uint64) *deployment {
+func deploy(t *testing.T, seed uint64, customers int) *deployment {
 	t.Helper()
 	dir, err := os.MkdirTemp(diskTempDir, "soak") //nolint:usetesting // t.TempDir may be in memory, and is always removed
 	if err != nil {
@@ -157,7 +160,11 @@ func deploy(t *testing.T, seed uint64) *deployment {
 	})
 
 	d := &deployment{
-		t: t, args: processArgs{Dir: dir, Profiles: profileDir(t, dir), Raft: make(map[string]string), GRPC: make(map[string]string)},
+		t: t,
+		args: processArgs{
+			Dir: dir, Profiles: profileDir(t, dir), Customers: customers,
+			Raft: make(map[string]string), GRPC: make(map[string]string), Proxies: make(map[string][]string),
+		},
 		rnd: rand.New(rand.NewPCG(seed, 0)), processes: make(map[string]*child),
 		losses: []*lossCycle{{id: lostNode}, {id: lostWorker}, {id: lostSite}}, totals: make(map[string]int),
 	}
@@ -173,7 +180,8 @@ func deploy(t *testing.T, seed uint64) *deployment {
 			}
 		}
 	})
-	d.startSiteLink()
+	d.startLink(lostSite, 20*time.Second)
+	d.startLink(cutWorker, longestWorkerOutage)
 	d.start(nodeIDs...)
 	d.start(workerIDs...)
 	return d
@@ -278,7 +286,7 @@ func (d *deployment) observe(duration time.Duration) map[string][]sample {
 		for next := time.Now().Add(interval); time.Now().Before(next); time.Sleep(time.Second) {
 			if duration >= minFaultsDuration {
 				d.loseMachines()
-				d.disruptSiteLink()
+				d.disruptLinks()
 				d.superviseBadJobs(continueBadJobs)
 			}
 		}

@@ -96,6 +96,9 @@ func (t *tracker) check(ctx context.Context) {
 			if run.Worker == lostSite {
 				t.p.count(countDelegated)
 			}
+			if run.Task == paymentJob.Name() {
+				t.p.checkPayment(ctx, run)
+			}
 		case errors.Is(err, scheduler.ErrNotFound):
 			if time.Since(r.unfinished) < retention {
 				t.p.fail("acknowledged run %v is lost: %v", id, err)
