@@ -47,7 +47,7 @@ def stop(process: subprocess.Popen[bytes]) -> int:
 class Deployment(ExitStack):
     """Starts on the build `release`, and moves to `successor` when it is upgraded.
 
-    A build is a directory with the binary and the Python package. `seen` collects the
+    A build is a directory with the binaries and the Python package. `seen` collects the
     observations to compare. Leaving the context stops all processes and servers.
     """
 
@@ -56,7 +56,8 @@ class Deployment(ExitStack):
         directory.mkdir()
         self.dir = directory
         self.seen: dict[str, Any] = {}
-        self._binary = release / "escapement"
+        self.server = ["escapement", "serve"]  # a program of the build, and its first arguments
+        self._build = release
         self._successor = successor
         self._http = free_address()
         self._flags: tuple[str, ...] = ()
@@ -72,6 +73,12 @@ class Deployment(ExitStack):
             "PYTHONPATH": str(release / "python/src"),
             "PYTHONDONTWRITEBYTECODE": "1",
         }
+
+    def neighbor(self, name: str) -> "Deployment":
+        """Returns another installation, which is upgraded separately and ends with this one."""
+        other = Deployment(self.dir / name, self._build, self._successor)
+        self.seen[name] = other.seen
+        return self.enter_context(other)
 
     def write(self, name: str, text: str) -> None:
         staged = self.dir / "staged"
@@ -92,7 +99,7 @@ class Deployment(ExitStack):
         """Starts the node, by default with its previous flags, and waits until it is healthy."""
         self._flags = flags or self._flags
         addresses = ["--http-addr", self._http, "--grpc-addr", self.env["SCHEDULER"]]
-        self._node = self.start("serve", *addresses, *self._flags)
+        self._node = self.start_server(*addresses, *self._flags)
 
         def healthy() -> bool:
             assert self._node.poll() is None, f"serve exited\n{self.read('log')}"
@@ -105,7 +112,7 @@ class Deployment(ExitStack):
 
     def upgrade_node(self) -> None:
         self.stop_node()
-        self._binary = self._successor / "escapement"
+        self._build = self._successor
         self.serve()
 
     def upgrade_python(self) -> None:
@@ -113,7 +120,11 @@ class Deployment(ExitStack):
         self.env["PYTHONPATH"] = str(self._successor / "python/src")
 
     def start(self, *args: str) -> subprocess.Popen[bytes]:
-        return self._spawn(self._binary, *args)
+        return self._spawn(self._build / "escapement", *args)
+
+    def start_server(self, *flags: str) -> subprocess.Popen[bytes]:
+        program, *args = self.server
+        return self._spawn(self._build / program, *args, *flags)
 
     def start_python(self, program: str, *args: str) -> subprocess.Popen[bytes]:
         return self._spawn(sys.executable, PROGRAMS / program, *args)
@@ -125,7 +136,7 @@ class Deployment(ExitStack):
         return json.loads(done.stdout)
 
     def cli(self, *args: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
-        return self._run(self._binary, *args, stdin=stdin)
+        return self._run(self._build / "escapement", *args, stdin=stdin)
 
     def query(self, *args: str, code: int = 0) -> Any:
         """Checks a command's exit code, and returns its JSON."""

@@ -1,23 +1,26 @@
 #!/usr/bin/env bash
 # Usage: run.sh 'RELEASE...' [PYTEST_FLAG...]
 #
-# Sets up "escapement serve" and Python programs as each release's guides taught, upgrades
-# them to the working tree, and compares their behavior. Releases without "serve" are
-# skipped. CANDIDATE names a commit to test instead of the working
+# Sets up "escapement serve", sites, a Go service and Python programs as each release's
+# guides taught, upgrades them to the working tree, and compares their behavior. Releases
+# without "serve" are skipped. CANDIDATE names a commit to test instead of the working
 # tree. Requires Python with the venv module, and keeps its builds under .cache.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 cache=$PWD/.cache/guide-check
+application=scripts/guide-check/testdata/billing
 
-# Puts a commit's binary and Python package in a directory named after it.
+# Puts a commit's binaries and Python package in a directory named after it.
 build_commit() {
-  local dir=$cache/$1
-  [ ! -x "$dir/escapement" ] || return 0
-  mkdir -p "$dir"
+  local dir=$cache/$1 source=$sources/$1
+  mkdir -p "$dir" "$source/$application"
   git archive "$1" python/src | tar -x -C "$dir"
-  mkdir "$sources/$1"
-  git archive "$1" | tar -x -C "$sources/$1"
-  "${GO:-go}" -C "$sources/$1" build -o "$dir/escapement" ./cmd/escapement
+  git archive "$1" | tar -x -C "$source"
+  [ -x "$dir/escapement" ] || "${GO:-go}" -C "$source" build -o "$dir/" ./cmd/escapement
+  if [ -d "$source/service" ] && [ ! -x "$dir/billing" ]; then
+    cp $application/main.go "$source/$application"
+    "${GO:-go}" -C "$source" build -o "$dir/" ./$application
+  fi
 }
 sources=$(mktemp -d)
 trap 'rm -rf "$sources"' EXIT
@@ -36,12 +39,12 @@ if [ -n "${CANDIDATE:-}" ]; then
   build_commit "$candidate"
 else
   candidate=working-tree
-  "${GO:-go}" build -o "$cache/$candidate/escapement" ./cmd/escapement
+  "${GO:-go}" build -o "$cache/$candidate/" ./cmd/escapement ./$application
   ln -sfn "$PWD/python" "$cache/$candidate/python"
 fi
 
 [ -d "$cache/venv" ] || python3 -m venv "$cache/venv"
-mapfile -t pinned < <(grep -E '^(grpcio|protobuf)==' python/requirements-dev.txt)
+mapfile -t pinned < <(grep -E '^(grpcio|protobuf|pydantic)==' python/requirements-dev.txt)
 "$cache/venv/bin/pip" install -q --disable-pip-version-check pytest "${pinned[@]}"
 
 GUIDE_BUILDS=$cache GUIDE_RELEASES=${releases[*]} GUIDE_CANDIDATE=$candidate PYTHONDONTWRITEBYTECODE=1 \

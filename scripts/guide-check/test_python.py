@@ -1,7 +1,7 @@
 """Setups from docs/python.md. Add new ones; never adapt one, or its programs, to a new build."""
 
 from comparison import taught
-from deployment import stop
+from deployment import Deployment, stop
 
 
 def upgrade_in_stages(d, program):
@@ -61,3 +61,26 @@ def test_outage_has_a_code(d):
 def test_types_schedules_and_isolation(d):
     upgrade_in_stages(d, "billing.py")
     d.observe("schedules", "list")
+
+
+@taught(since="3dd86e94")
+def test_typed_values(d: Deployment) -> None:
+    upgrade_in_stages(d, "ledger.py")
+
+
+@taught(since="3dd86e94")
+def test_typed_values_between_packages(d: Deployment) -> None:
+    """The old worker reads the new client's values, and the reverse."""
+    d.serve()
+    worker = d.start_python("ledger.py", "worker")
+    d.await_listed("shop.", "nodes", "workers")
+    old_package = d.env["PYTHONPATH"]
+
+    d.upgrade_node()
+    d.upgrade_python()
+    d.seen["old worker"] = d.python("ledger.py", "client")
+    assert stop(worker) == 0
+
+    d.start_python("ledger.py", "worker")
+    d.env["PYTHONPATH"] = old_package
+    d.seen["old client"] = d.python("ledger.py", "client")
