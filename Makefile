@@ -287,8 +287,21 @@ upgrade-newest: ## like upgrade-test, from the newest release only
 	@$(MAKE) --no-print-directory upgrade-test BASELINE=$(RELEASE)
 
 .PHONY: guide-check
-guide-check: ## upgrade serve and Python setups from the guides of each release in BASELINE (needs Python)
+guide-check: ## upgrade the setups from the guides of each release in BASELINE (needs Python)
 	@scripts/guide-check/run.sh '$(BASELINE)'
+
+.PHONY: python-releases
+python-releases: ## run the Python tests of each release in BASELINE against this package (needs Python)
+	@scripts/python-releases/run.sh '$(BASELINE)'
+
+# Prints the name of the newest toolchain that matches a version query. The go command
+# downloads it on first use.
+find_toolchain = $(GO) list -m -f 'go{{.Version}}' go@$(1)
+
+.PHONY: newest-go
+newest-go: ## run the short tests of the public modules with the newest Go release
+	@set -e; GOTOOLCHAIN=$$($(call find_toolchain,latest)); export GOTOOLCHAIN; $(GO) version; \
+		status=0; for m in $(PUBLIC_MODULES); do $(GO) -C $$m test ./... || status=1; done; exit $$status
 
 .PHONY: install-check
 install-check: ## install HEAD as a user would and run the README program on released data
@@ -297,9 +310,14 @@ install-check: ## install HEAD as a user would and run the README program on rel
 # The platforms whose tests run before a release.
 DIST_PLATFORMS ?= linux/amd64 $(TEST_PLATFORMS)
 
+# The archives contain Go's standard library, so they need its security fixes. The default
+# is the newest patch of the Go release in go.mod, on which all checks run.
+DIST_GO ?= $(shell sed -n 's/^go \([0-9]*\.[0-9]*\).*/\1/p' go.mod)
+
 .PHONY: dist
-dist: ## build static archives of escapement and escapement-advisor for DIST_PLATFORMS, with checksums, in dist/
-	@scripts/dist.sh dist $(DIST_PLATFORMS)
+dist: ## pass vuln-check with the Go version DIST_GO, and build static archives for DIST_PLATFORMS with it, in dist/
+	@set -e; GOTOOLCHAIN=$$($(call find_toolchain,$(DIST_GO))); export GOTOOLCHAIN; $(GO) version; \
+		($(scan_modules)); scripts/dist.sh dist $(DIST_PLATFORMS)
 
 .PHONY: dist-check
 dist-check: ## build and try the archive for this machine only
@@ -314,11 +332,13 @@ GOVULNCHECK ?= $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.10.0
 # Offline, use file:// and the directory data/osv of the module golang.org/x/vulndb.
 VULNDB ?= https://vuln.go.dev
 
+scan_modules = status=0; for m in $(PUBLIC_MODULES); do \
+	$(GOVULNCHECK) -C $$m -db $(VULNDB) -scan package ./... || status=1; \
+done; exit $$status
+
 .PHONY: vuln-check
 vuln-check: ## fail if a package that the public modules import has a vulnerability in VULNDB
-	@status=0; for m in $(PUBLIC_MODULES); do \
-		$(GOVULNCHECK) -C $$m -db $(VULNDB) -scan package ./... || status=1; \
-	done; exit $$status
+	@$(scan_modules)
 
 PLATFORMS ?= windows/amd64 darwin/arm64
 # The OpenAI SDK takes minutes to compile per platform, and its importers have
