@@ -296,10 +296,16 @@ type logWatcher struct {
 // plannedFailures are the messages about the failures that the handlers cause on purpose.
 var plannedFailures = []string{"attempt failed", "run failed permanently"}
 
+// lateResult is logged when a run that cannot be repeated is canceled or times out while its
+// result is undelivered, which the mix causes. [process.checkPayment] covers runs that are not.
+const lateResult = "late result needs an operator; it is kept with its run"
+
 func (w logWatcher) Handle(ctx context.Context, r slog.Record) error {
 	switch {
 	case slices.Contains(plannedFailures, r.Message):
 		return nil
+	case r.Message == lateResult:
+		w.p.count("late results")
 	case r.Level >= slog.LevelError:
 		text := r.Message
 		r.Attrs(func(a slog.Attr) bool {
