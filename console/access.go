@@ -85,9 +85,9 @@ func runTarget(r *scheduler.Run) Target {
 // runAuthorizer returns a function that reports whether r may perform action on a
 // run. It caches decisions by [Target], ignoring the run ID.
 func (c *Config) runAuthorizer(r *http.Request, action Action) func(*scheduler.Run) bool {
-	decisions := make(map[Target]bool)
+	decisions, caller := make(map[Target]bool), hubCallerOf(r)
 	return func(run *scheduler.Run) bool {
-		target := runTarget(run)
+		target := caller.withHubSchedule(runTarget(run))
 		target.Run = scheduler.RunID{}
 		allowed, ok := decisions[target]
 		if !ok {

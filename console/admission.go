@@ -18,7 +18,6 @@ import (
 type authAndLimitsMiddleware struct {
 	sched   *scheduler.Scheduler
 	config  *Config
-	redact  *redactor
 	budget  *cacheRefreshBudget
 	limiter userRateLimiter
 	csrf    http.CrossOriginProtection
@@ -48,7 +47,8 @@ func (a *authAndLimitsMiddleware) begin(route apiRoute, w http.ResponseWriter, r
 	r.Body = http.MaxBytesReader(w, r.Body, maxBody)
 	q.http = r
 	q.authorize = func(action Action, on Target) error { return a.config.authorize(r, action, on) }
-	q.payloads = a.redact.payloadReader(r)
+	q.redact = newRedactor(a.config, r)
+	q.payloads = q.redact.payloadReader(r)
 	q.acquireSearch = func() error { return a.acquireSearch(q) } //nolint:contextcheck // q carries the context
 
 	return q, func() {

@@ -19,7 +19,7 @@ func (in *alertRuleInput) loadHealth(ctx context.Context, s *scheduler.Scheduler
 	in.health = n.MemberHealth(ctx)
 	requests.Wait()
 
-	in.node = n.Replica.ID()
+	in.node, _ = n.Replica.Identity()
 	in.sitesGrouped = len(in.sites) > 0 // the leader may be unreachable, or of an earlier release
 }
 

@@ -16,6 +16,10 @@ import (
 // further sites. It must be shorter than [sitestatus.AlertPeriod].
 const siteQuietPeriod = 10 * time.Minute
 
+// siteAlertLag is how long after the hub's message a site may open its own incident about
+// the same failure. It includes the error of the site's clock.
+const siteAlertLag = 2 * time.Minute
+
 // siteAlerts raises one alert for each problem that any number of sites have.
 func siteAlerts(in *alertRuleInput) (alerts []Need) {
 	for i := range in.sites {
@@ -54,10 +58,11 @@ func newSiteAlert(node string, g *sitestatus.Group) Need {
 // repeatsSiteAlert is like [repeatsJobAlert] for an alert from [newSiteAlert].
 func repeatsSiteAlert(sent, current Need, ago time.Duration) bool {
 	spread := current.Values.Count > sent.Values.Count || slices.ContainsFunc(current.Values.Sites, func(site string) bool {
-		_, named := slices.BinarySearch(sent.Values.Sites, site)
-		return !named
+		i, named := slices.BinarySearch(sent.Values.Sites, site)
+		cutOff := i == len(sent.Values.Sites) && i < sent.Values.Count
+		return !named && !cutOff
 	})
-	recurred := current.Since.After(sent.Since)
+	recurred := time.Since(current.Since) < ago-siteAlertLag
 	return spread && ago >= siteQuietPeriod || recurred && ago >= jobQuietPeriod
 }
 

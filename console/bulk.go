@@ -19,7 +19,6 @@ import (
 type bulkActionHTTPHandler struct {
 	sched  *scheduler.Scheduler
 	config *Config
-	redact *redactor
 	runner *bulkOperationRunner
 	keys   *idempotencyTable
 }
@@ -256,7 +255,7 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 	}
 	op := newOperation(q, id, action, &in)
 	op.state.Expected = preview.Will
-	f.payloads, f.allowed = h.redact.payloadReader(detached), allowed
+	f.payloads, f.allowed = q.redact.payloadReader(detached), allowed
 	return h.launch(q, op, func() error { return h.runner.applyAll(op, f) })
 }
 

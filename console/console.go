@@ -49,7 +49,7 @@ type router struct {
 func newRouter(s *scheduler.Scheduler, c *Config, serves func(*apiRoute) bool) *router {
 	rt := &router{config: c, mux: http.NewServeMux(), live: newLiveView(s, c), denials: &accessDenialLog{sched: s, repeats: make(map[denialDedupKey]map[string]int)}}
 	budget := &cacheRefreshBudget{spawn: newSpawner(s), log: internals.Node(s).Logger()}
-	rt.admission = &authAndLimitsMiddleware{sched: s, config: c, redact: &redactor{c}, budget: budget}
+	rt.admission = &authAndLimitsMiddleware{sched: s, config: c, budget: budget}
 
 	var served []apiRoute
 	for i, r := range rt.live.routes {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/site/forward"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // HubAccess is the level of access that a site grants the users of its hub; see [GrantHub].
@@ -63,7 +64,7 @@ func (rt *router) serveHub(w http.ResponseWriter, r *http.Request, encodedCaller
 		}
 	}()
 
-	caller := &hubCaller{ask: ask}
+	caller := &hubCaller{site: rt.live.sched, ask: ask}
 	if json.Unmarshal(encodedCaller, caller) != nil {
 		return false
 	}
@@ -86,6 +87,7 @@ type hubCaller struct {
 	Masks      bool     `json:"masks"`      // the hub has [Config.Mask]
 	Buffered   bool     `json:"buffered"`   // see [apiRequest.buffered]
 
+	site    *scheduler.Scheduler
 	ask     func(question []byte) (bool, error)
 	answers sync.Map // hubQuestion → bool; a bulk operation uses them after its request
 }
@@ -114,7 +116,7 @@ func (c *hubCaller) authorize(access HubAccess, action Action, on Target) error 
 	}
 	allowed := slices.Contains(forwardedActions, action) && slices.Contains(c.Allowed, action)
 	if allowed && c.Authorizes && on != (Target{}) {
-		allowed = c.permits(hubQuestion{Action: action, On: on})
+		allowed = c.permits(hubQuestion{Action: action, On: c.withHubSchedule(on)})
 	}
 	if !allowed {
 		return fmt.Errorf("the hub did not authorize %s", action)
@@ -122,13 +124,24 @@ func (c *hubCaller) authorize(access HubAccess, action Action, on Target) error 
 	return nil
 }
 
-// redactor returns a redactor that also masks the fields that the hub masks.
-func (c *hubCaller) redactor(site Config) *redactor {
-	own := site.Mask
-	site.Mask = func(task, field string) bool {
-		return own != nil && own(task, field) || !c.permits(hubQuestion{On: Target{Task: task}, Field: field})
+// withHubSchedule names the hub's schedule in the target of a delegated run or its step.
+// The copy has no schedule, and would escape the hub's rules about it. c may be nil.
+func (c *hubCaller) withHubSchedule(on Target) Target {
+	if c == nil || !c.Authorizes || on.Schedule != "" {
+		return on
 	}
-	return &redactor{&site}
+	for id := store.RunID(on.Run); !id.IsZero(); {
+		run, err := internals.Node(c.site).Runs.Find(id)
+		if err != nil {
+			break
+		}
+		if source := run.HubSource(); source != nil {
+			on.Schedule = source.Schedule
+			break
+		}
+		id = store.RunID(internals.Run(c.site, run).Parent)
+	}
+	return on
 }
 
 // permits returns the hub's answer, or false if there is none.

@@ -32,6 +32,7 @@ type listedIncident struct {
 
 func newHubAlertSource(s *scheduler.Scheduler) sitestatus.AlertSource {
 	r := &hubReporter{sched: s, evaluator: newAlertEvaluator(s)}
+	r.evaluator.allReadiness = true
 	r.tracker = notify.IncidentTracker[Need]{Store: records.Open[notify.Incident[Need]](s, "console.webhook.hub"), Delay: defaultAlertDelay}
 	return r.check
 }
@@ -95,8 +96,10 @@ func (r *hubReporter) describe(ctx context.Context, incident *notify.Incident[Ne
 	n, v := &incident.Problem, &incident.Problem.Values
 	a := sitestatus.Alert{Opened: incident.Opened, Level: n.Level, Task: v.Task, Schedule: v.Schedule, Queue: v.Queue, Run: store.RunID(v.Run)}
 	a.Problem = n.problem()
-	if n.Kind != "health" {
+	if n.Kind != "health" || n.Level == "failed" { // the latter names the node that is not ready
 		a.Title = n.Title
+	}
+	if n.Kind != "health" {
 		a.Problem = health.Problem{Kind: n.Kind, Subject: cmp.Or(v.Cause, v.Signal, v.Schedule, v.Task, v.Queue), Reason: n.Title + ". " + n.Text}
 	}
 	if n.reportsFailedJob() && v.Schedule != "" {

@@ -17,6 +17,9 @@ func withMail(c notify.MailChannel) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 		n := &alertNotifier{sched: s, id: "mail", failing: health.MailFailing, consoleURL: c.ConsoleURL, delay: defaultAlertDelay}
 		n.recipients = func(ctx context.Context, alert Need) ([]string, error) {
+			if alert.Values.Site != "" { // its task and schedule are not the hub's
+				return c.Recipients(""), nil
+			}
 			if alert.Values.Task != "" || alert.Values.Schedule == "" {
 				return c.Recipients(alert.Values.Task), nil
 			}

@@ -16,6 +16,20 @@ type redactor struct {
 	config *Config
 }
 
+// newRedactor returns the redactor for the response to r. If a hub forwarded r, it also
+// masks the fields that the hub masks.
+func newRedactor(c *Config, r *http.Request) *redactor {
+	caller := hubCallerOf(r)
+	if caller == nil || !caller.Masks {
+		return &redactor{c}
+	}
+	both := *c
+	both.Mask = func(task, field string) bool {
+		return c.Mask != nil && c.Mask(task, field) || !caller.permits(hubQuestion{On: Target{Task: task}, Field: field})
+	}
+	return &redactor{&both}
+}
+
 // masked is the placeholder for a redacted value.
 const (
 	masked     = redact.Placeholder
@@ -125,9 +139,6 @@ func (rd *redactor) maskJSONOrText(task, text string) string {
 // payloadReader returns a function that returns a run's input and result, redacted.
 // Both are nil if the user who sent r may not read them.
 func (rd *redactor) payloadReader(r *http.Request) func(*scheduler.Run) (input, result json.RawMessage) {
-	if caller := hubCallerOf(r); caller != nil && caller.Masks { // the run may be a copy of the hub's
-		rd = caller.redactor(*rd.config)
-	}
 	canRead := rd.config.runAuthorizer(r, ReadInput)
 	authorize := func(action Action, target Target) error { return rd.config.authorize(r, action, target) }
 	return func(run *scheduler.Run) (input, result json.RawMessage) {

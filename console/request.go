@@ -44,6 +44,7 @@ type apiRequest struct {
 	acquireSearch func() error               // blocks until the user may start a text search
 	cleanups      []func()
 
+	redact   *redactor
 	payloads func(*scheduler.Run) (input, result json.RawMessage) // see [redactor.payloadReader]
 }
 

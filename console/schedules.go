@@ -20,7 +20,6 @@ import (
 type scheduleReadHTTPHandler struct {
 	sched    *scheduler.Scheduler
 	live     *scheduler.Scheduler // set only in a historical view
-	redact   *redactor
 	ticks    *tickHTTPHandler
 	shutdown *serverShutdownWatcher
 
@@ -93,7 +92,7 @@ func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Sch
 	}
 	row.Findings = filterFindings(findings, in.ID)
 	q.version = strconv.Itoa(in.schedule.Version)
-	row.Definition, err = h.redact.redactDefinition(q, &in.schedule)
+	row.Definition, err = q.redact.redactDefinition(q, &in.schedule)
 	return row, err
 }
 
@@ -159,11 +158,11 @@ func (h *scheduleReadHTTPHandler) versions(q *apiRequest, in scheduleHistoryPara
 		}
 
 		if q.authorize(ReadInput, target) == nil {
-			row.Input = h.redact.redactInput(q.authorize, target, v.Input)
+			row.Input = q.redact.redactInput(q.authorize, target, v.Input)
 		}
 		for _, c := range v.Changes {
 			if q.scope.contains(prev.Tenant, prev.Queue) {
-				row.Changes = append(row.Changes, h.redact.redactChange(q, prev, target, c))
+				row.Changes = append(row.Changes, q.redact.redactChange(q, prev, target, c))
 			}
 		}
 

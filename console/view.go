@@ -62,7 +62,7 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
 }
 
 func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandlers {
-	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, &serverShutdownWatcher{servers: make(map[*http.Server]context.Context)}
+	stats, shutdown := &statsCache{sched: s, now: now}, &serverShutdownWatcher{servers: make(map[*http.Server]context.Context)}
 	v := &apiHandlers{
 		sched:     s,
 		meta:      &metadataHTTPHandler{sched: s, now: now, config: c},
@@ -81,8 +81,8 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		audit:     &auditHTTPHandler{sched: s},
 		backups:   &backupHTTPHandler{sched: s, shutdown: shutdown},
 	}
-	v.bulk = &bulkActionHTTPHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}
-	v.schedules = &scheduleReadHTTPHandler{sched: s, redact: redact, ticks: v.ticks, shutdown: shutdown}
+	v.bulk = &bulkActionHTTPHandler{sched: s, config: c, runner: v.runner, keys: v.enqueues.keys}
+	v.schedules = &scheduleReadHTTPHandler{sched: s, ticks: v.ticks, shutdown: shutdown}
 	v.editor = &scheduleWriteHTTPHandler{sched: s, schedules: v.schedules}
 	v.overview = &overviewHTTPHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor, hasBanner: c.localOnly()}
 	v.cluster = &clusterHTTPHandler{sched: s, overview: v.overview}

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
@@ -23,6 +24,10 @@ type alertEvaluator struct {
 	sched     *scheduler.Scheduler
 	overview  *overviewHTTPHandler
 	admission *authAndLimitsMiddleware
+
+	// allReadiness makes the readiness of every node a cluster-wide alert, for a receiver
+	// that only the leader can reach.
+	allReadiness bool
 }
 
 func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
@@ -37,21 +42,29 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 	budget := &cacheRefreshBudget{log: internals.Node(s).Logger()}
 	return &alertEvaluator{
 		sched: s, overview: newView(s, config, time.Now).overview,
-		admission: &authAndLimitsMiddleware{sched: s, config: config, redact: &redactor{config}, budget: budget},
+		admission: &authAndLimitsMiddleware{sched: s, config: config, budget: budget},
 	}
 }
 
 // observeReadiness reports a problem if this node is not ready, except during shutdown.
 func (e *alertEvaluator) observeReadiness(context.Context) (active notify.ActiveProblems[Need], _ error) {
 	switch h := internals.Node(e.sched).LocalHealth(); {
-	case slices.ContainsFunc(h.Problems, func(p health.Problem) bool { return p.Is(health.NodeShuttingDown) }):
+	case isShuttingDown(&h):
 		active.KeepOpen = func(string, Need) bool { return true }
 	case !h.OK:
-		alert := newHealthAlert(h.Node, h.Problems[0])
-		alert.Level, alert.Title = "failed", "Node "+h.Node+" is not ready"
-		active.Problems = map[string]Need{"readiness": alert.forWebhook()}
+		active.Problems = map[string]Need{"readiness": newReadinessAlert(&h)}
 	}
 	return active, nil
+}
+
+func isShuttingDown(h *node.MemberHealth) bool {
+	return slices.ContainsFunc(h.Problems, func(p health.Problem) bool { return p.Is(health.NodeShuttingDown) })
+}
+
+func newReadinessAlert(h *node.MemberHealth) Need {
+	alert := newHealthAlert(h.Node, h.Problems[0])
+	alert.Level, alert.Title = "failed", "Node "+h.Node+" is not ready"
+	return alert.forWebhook()
 }
 
 // urgentAlerts returns the alerts that cannot wait for a full check, by key.
@@ -71,10 +84,14 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
 	in := &alertRuleInput{now: time.Now(), sitesGrouped: true}
 	unavailable := make(map[string]bool)
+	active.Problems = make(map[string]Need)
 	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
 		unavailable[h.Node] = !h.OK
 		if h.OK {
 			in.health = append(in.health, h)
+		} else if e.allReadiness && h.Responded() && !isShuttingDown(&h) {
+			alert := newReadinessAlert(&h)
+			active.Problems[alert.key()] = alert
 		}
 	}
 	if err := e.loadWorkload(ctx, in); err != nil {
@@ -82,7 +99,7 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	}
 
 	sites := internals.Node(e.sched).Sites.Summary()
-	groups := sites.Groups()
+	groups := sites.Groups(true)
 	in.node, in.sites = internals.Node(e.sched).Replica.ID(), sitestatus.Limit(groups)
 
 	// A redundant alert is not sent, but stays open if it was sent earlier.
@@ -91,7 +108,6 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	for _, a := range slices.Concat(alerts, siteAlerts(&alertRuleInput{sites: groups})) {
 		present[a.key()] = true
 	}
-	active.Problems = make(map[string]Need)
 	for _, a := range withoutRedundant(alerts) {
 		if !in.isOutdated(&a) {
 			active.Problems[a.key()] = a.forWebhook()

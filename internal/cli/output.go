@@ -140,6 +140,8 @@ func tableCell(item json.RawMessage, field string) string {
 		return "retrying" // the name that --state uses
 	case (field == "from" || field == "to") && text != "-": // a rounded bound could lie outside its range
 		return strings.Trim(string(jsonPath(item, field)), `"`)
+	case field == "attempt" && jsonPath(item, "site_attempt") != nil: // the hub counts one for all of a site's
+		return tableCell(item, "site_attempt")
 	case field == "error":
 		return shortenError(text)
 	}

@@ -97,6 +97,9 @@ func (a *app) alertTable(path string) tableRenderer {
 				since = n.Since.Format(time.RFC3339)
 			}
 			rows = append(rows, []string{n.Level, since, n.Title})
+			if len(n.Values.Sites) > 1 {
+				rows = append(rows, []string{"", "", "  Sites: " + shortenError(strings.Join(n.Values.Sites, ", "))})
+			}
 			for _, line := range []string{n.Text, message.Display(n.Proof), a.nextCommand(&n)} {
 				if line != "" {
 					rows = append(rows, []string{"", "", "  " + line})
@@ -111,7 +114,7 @@ func (a *app) alertTable(path string) tableRenderer {
 func (a *app) nextCommand(n *console.Need) string {
 	switch {
 	case n.Values.Site != "" && !n.Values.Run.IsZero():
-		return "Run at the site: " + n.Values.Run.String()
+		return "See: escapement --site " + shellWord(n.Values.Site) + " runs explain " + n.Values.Run.String()
 	case n.Values.Cause != "":
 		return "See: " + a.client.invocation() + " runs list --cause " + n.Values.Cause
 	case !n.Values.Run.IsZero():

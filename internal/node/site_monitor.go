@@ -108,6 +108,9 @@ func (m *SiteMonitor) AttemptLookup(ctx context.Context) func(*store.Run) sitest
 
 // Alerts returns the sites' alerts that have not cleared, or nil if the leader does not respond.
 func (m *SiteMonitor) Alerts(ctx context.Context) []sitestatus.Group {
+	if m.replica.Check() != nil {
+		return nil
+	}
 	if m.replica.Historical() || m.replica.Raft().Leading() {
 		return m.localAlerts()
 	}
@@ -116,7 +119,7 @@ func (m *SiteMonitor) Alerts(ctx context.Context) []sitestatus.Group {
 
 func (m *SiteMonitor) localAlerts() []sitestatus.Group {
 	summary := m.Summary()
-	return sitestatus.Limit(slices.DeleteFunc(summary.Groups(), func(g sitestatus.Group) bool { return g.Alert.Cleared }))
+	return sitestatus.Limit(summary.Groups(false))
 }
 
 func (m *SiteMonitor) leaderReports(ctx context.Context, sessions []uint64) []sitestatus.Report {
@@ -148,7 +151,7 @@ func (m *SiteMonitor) Troubled(ctx context.Context, sites []WorkerInfo) ([]uint6
 
 func (m *SiteMonitor) localTroubled(sessions []uint64) (troubled []uint64) {
 	for _, r := range m.localReports(sessions) {
-		if len(r.Status.Problems)+len(r.Status.Alerts) > 0 {
+		if r.Troubled() {
 			troubled = append(troubled, r.Session)
 		}
 	}

@@ -1,23 +1,31 @@
 package remote_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
 // asCommand makes fleetJob a command of "escapement serve" whose secret is "paper".
@@ -102,6 +110,87 @@ func TestLongSiteAlerts_SameFailureIsOneMessage(t *testing.T) {
 	})
 }
 
+func TestLongSiteAlerts_MailIgnoresHubTaskOfSameName(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox apitest.LineRecorder
+		send := func(_ context.Context, m notify.Message) error {
+			inbox.Add("%s: %s", m.To, m.Title)
+			return nil
+		}
+		f.startHub(bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]]().WithMail(notify.MailChannel{
+			Recipients: func(task string) []string { return []string{cmp.Or(task, "ops") + "@example.com"} },
+			NewSender:  func(*slog.Logger) notify.SendFunc { return send },
+		}))
+		f.write("default.yaml", fleetFile("a"))
+		f.broken.Store(true)
+		f.startSite("berlin", f.TempDir(), asCommand())
+		time.Sleep(150 * time.Second)
+		apitest.WantLines(f.T, "mail", inbox.Take(), "ops@example.com: Site berlin/a failed")
+	})
+}
+
+func TestLongSiteAlerts_FollowerIsNotReady(t *testing.T) {
+	fixture := sync.OnceValue(func() *fleetFixture { // the network must be created inside the bubble
+		return &fleetFixture{net: sim.NewNetwork(1, sim.LinkConfig{}), dir: t.TempDir(), stopHub: func() {}}
+	})
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return fixture().siteOptions("berlin") }, func(w *apitest.SimCluster) {
+		f, follower := fixture(), w.Followers()[0]
+		f.T = w.T
+		f.write("default.yaml", fleetFile("a"))
+		var inbox fleetInbox
+		f.serve(apitest.Start(f.T, inbox.option()))
+		w.Disk(follower).Fail(errors.New("disk broke"))
+		defer w.Disk(follower).Heal()
+
+		time.Sleep(2 * time.Minute)
+		if got, want := inbox.Take(), "firing: Site berlin: Node "+follower+" is not ready"; !slices.Contains(got, want) {
+			f.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestLongSiteAlerts_OneSiteCannotHideOthers(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		var inbox fleetInbox
+		f.startHub(inbox.option())
+		f.startSite("a", f.TempDir())
+		f.startSite("b", f.TempDir())
+		time.Sleep(time.Second)
+		f.cut()
+
+		alerts := map[string][]sitestatus.Alert{
+			"a": {{Title: strings.Repeat("x", 70_000), Opened: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)}},
+			"b": {{Title: "stuck", Problem: health.Problem{Kind: "ticks"}}},
+		}
+		for i := range 120 {
+			alerts["a"] = append(alerts["a"], sitestatus.Alert{Problem: health.Problem{Kind: "queue", Subject: strconv.Itoa(i)}})
+		}
+		hub := apitest.Root.Node(f.hub)
+		for _, w := range hub.Peers.Workers(f.Context()) {
+			report := &sitestatus.Report{Session: w.ID, ClockOffset: -time.Minute, Status: &sitestatus.Status{Alerts: alerts[w.Node]}}
+			_, err := hub.Sites.Update(f.Context(), &node.SiteUpdate{Site: w.Node, Report: report})
+			apitest.NoError(f.T, err)
+		}
+		time.Sleep(4 * time.Minute)
+		got := inbox.Take()
+		apitest.WantEqual(f.T, "messages, and that of b", []any{len(got), slices.Contains(got, "firing: Site b: stuck")}, []any{101, true})
+	})
+}
+
+func TestSiteAlerts_ClearedOnesNeedNoAttention(t *testing.T) {
+	table, sites := sitestatus.NewTable(), map[uint64]sitestatus.Site{1: {Name: "cleared"}, 2: {Name: "open"}}
+	for id, site := range sites {
+		report := sitestatus.Report{Session: id, Status: &sitestatus.Status{Alerts: []sitestatus.Alert{{Cleared: id == 1}}}}
+		table.Put(site.Name, report)
+		apitest.WantEqual(t, site.Name, report.Troubled(), id == 2)
+		report.ClockOffset = time.Hour
+		apitest.WantEqual(t, "with a wrong clock", report.Troubled(), true)
+	}
+	summary := table.Summarize(sites)
+	apitest.WantLines(t, "shown", summary.Groups(false)[0].Sites, "open")
+	apitest.WantLines(t, "sent", summary.Groups(true)[0].Sites, "cleared", "open")
+}
+
 func TestLongSiteAlerts_NoneWithoutFault(t *testing.T) {
 	fleetTest(t, func(f *fleetFixture) {
 		var inbox fleetInbox
@@ -177,7 +266,7 @@ func TestSiteAlerts_GroupSitesOfBothReleases(t *testing.T) {
 		table.Put(sites[id].Name, sitestatus.Report{Session: id, Status: statuses[id%2]})
 	}
 	summary := table.Summarize(sites)
-	groups := summary.Groups()
+	groups := summary.Groups(true)
 	apitest.WantEqual(t, "groups, sites and error", []any{len(groups), len(groups[0].Sites), groups[0].Alert.Proof}, []any{1, 500, "jammed"})
 }
 

@@ -174,6 +174,50 @@ func TestForward_NeedsSamePermissionAtHub(t *testing.T) {
 	}, scheduler.WithTasks(pay.Name()))
 }
 
+func TestForward_HubMasksSchedules(t *testing.T) {
+	withOperatedSite(t, func(f *hubFixture, api hubAPI, _ *scheduler.Scheduler) {
+		masking := newHubAPI(f.T, f.hub, console.Config{Mask: func(task, field string) bool { return task == "pay" && field == "iban" }})
+		api.want(`POST schedules?site=berlin {"id": "wages", "task": "pay", "input": {"iban": "DE-41"}, "cron": "0 3 * * *"}`, http.StatusCreated)
+		for _, request := range []string{
+			`PUT schedules/wages?site=berlin {"input": {"iban": "••••", "bonus": 1}}`,
+			"GET schedules/wages?site=berlin", "GET schedules/wages/versions?site=berlin",
+		} {
+			if w := masking.want(request, http.StatusOK); strings.Contains(w.Body.String(), "DE-41") {
+				f.Errorf("%s reveals the field: %s", request, w.Body)
+			}
+		}
+		api.want("GET schedules/wages?site=berlin", http.StatusOK, "DE-41", "bonus")
+	}, scheduler.WithTasks("pay"))
+}
+
+func TestForward_CopyKeepsRulesOfHubSchedule(t *testing.T) {
+	withOperatedSite(t, func(f *hubFixture, api hubAPI, berlin *scheduler.Scheduler) {
+		const input = "987654321000"
+		api.want(`POST schedules {"id": "wages", "task": "ship", "input": `+input+`, "every": "5s", "requires": {"site": "berlin"}}`, http.StatusCreated)
+		time.Sleep(6 * time.Second)
+		id := apitest.Collect(f.T, berlin.Runs(f.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}))[0].ID
+		other := f.ship(time.Hour)
+
+		limited := newHubAPI(f.T, f.hub, console.Config{Authorize: func(_ *http.Request, a console.Action, on console.Target) error {
+			if a != console.Read && on.Schedule == "wages" {
+				return errors.New("denied")
+			}
+			return nil
+		}})
+		get := fmt.Sprintf("GET runs/%v?site=berlin", id)
+		api.want(get, http.StatusOK, input)
+		if w := limited.want(get, http.StatusOK); strings.Contains(w.Body.String(), input) {
+			f.Errorf("the copy reveals the input: %s", w.Body)
+		}
+		limited.want(fmt.Sprintf("GET runs/%v/log?site=berlin", id), http.StatusForbidden)
+		limited.want(fmt.Sprintf("POST runs/%v/cancel?site=berlin", id), http.StatusForbidden)
+		limited.want("POST runs/cancel?state=running&site=berlin {}", http.StatusAccepted)
+		time.Sleep(time.Second)
+		apitest.WantState(f.T, berlin, id, scheduler.Running)
+		apitest.WantState(f.T, berlin, other, scheduler.Canceled)
+	})
+}
+
 func TestLongForward_OfflineSiteNeverAppliesRequest(t *testing.T) {
 	withOperatedSite(t, func(f *hubFixture, api hubAPI, berlin *scheduler.Scheduler) {
 		f.cut("berlin")

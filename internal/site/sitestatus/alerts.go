@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -62,12 +63,9 @@ func truncateAlerts(all []Alert) []Alert {
 // hubAlerts returns the alerts of a report as problems of the hub, with times on its clock.
 // Of two with the same identity, the first has more details.
 func (r *Report) hubAlerts(site string) (alerts []Alert) {
-	offset := r.ClockOffset.Round(maxClockOffset) // the estimate varies
 	for _, a := range r.Status.Alerts {
 		a.Problem = hubProblem(site, a.Problem)
-		if !a.Opened.IsZero() {
-			a.Opened = a.Opened.Add(-offset)
-		}
+		a.Opened = r.hubTime(a.Opened)
 		alerts = append(alerts, a)
 	}
 	for _, p := range r.Status.Problems {
@@ -80,7 +78,33 @@ func (r *Report) hubAlerts(site string) (alerts []Alert) {
 			alerts = append(alerts, Alert{Problem: sc.hubProblem(site), Schedule: sc.ID})
 		}
 	}
+
+	for i := range alerts {
+		alerts[i].shorten()
+	}
 	return alerts
+}
+
+// Troubled reports whether the site has a problem, or an alert that has not cleared.
+func (r *Report) Troubled() bool {
+	alerted := slices.ContainsFunc(r.hubAlerts(""), func(a Alert) bool { return !a.Cleared })
+	return alerted || len(r.Status.Problems) > 0 || r.ClockOffset.Abs() > maxClockOffset
+}
+
+// hubTime converts a past time of the site. It returns zero for one that is implausible.
+func (r *Report) hubTime(t time.Time) time.Time {
+	t = t.Add(-r.ClockOffset.Round(maxClockOffset)) // the estimate varies
+	if t.Unix() <= 0 || time.Until(t) > maxClockOffset {
+		return time.Time{}
+	}
+	return t.UTC()
+}
+
+// shorten limits the names in a. An incident that the hub cannot store would block others.
+func (a *Alert) shorten() {
+	for _, text := range []*string{&a.Problem.Subject, &a.Title, &a.Task, &a.Schedule, &a.Queue} {
+		*text = fmt.Sprintf("%.800s", *text)
+	}
 }
 
 // A Group is an alert that one or more sites have.
@@ -89,6 +113,8 @@ type Group struct {
 	Sites []string `json:"sites"` // sorted, and limited to maxGroupBytes
 	Count int      `json:"count"` // of sites
 	Site  string   `json:"site"`  // the source of Alert
+
+	rank int // its lowest index among a site's alerts
 }
 
 // maxGroupBytes keeps a stored notification well within [store.MaxRecord].
@@ -107,15 +133,20 @@ func GroupKey(site string, p health.Problem) string {
 	return p.Kind + "\x00" + strings.TrimPrefix(p.Subject, site)
 }
 
-// Groups merges the alerts of all sites. The groups with the most sites are first.
-func (s *Summary) Groups() (groups []Group) {
+// Groups merges the alerts of all sites. Each site's first alert precedes any site's second,
+// so that one with many alerts cannot push those of others past [Limit].
+func (s *Summary) Groups(withCleared bool) (groups []Group) {
 	byKey := make(map[string]*Group)
 	for _, site := range slices.Sorted(maps.Keys(s.alerts)) {
-		for _, a := range s.alerts[site] {
+		for i, a := range s.alerts[site] {
+			if a.Cleared && !withCleared {
+				continue
+			}
 			key := GroupKey(site, a.Problem)
 			if byKey[key] == nil {
-				byKey[key] = &Group{Alert: a, Site: site, Sites: []string{site}}
+				byKey[key] = &Group{Alert: a, Site: site, Sites: []string{site}, rank: i}
 			}
+			byKey[key].rank = min(byKey[key].rank, i)
 			byKey[key].add(site, &a)
 		}
 	}
@@ -126,7 +157,7 @@ func (s *Summary) Groups() (groups []Group) {
 		g.Sites, _ = truncate(g.Sites, maxGroupBytes)
 		groups = append(groups, *g)
 	}
-	slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(b.Count, a.Count) })
+	slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.Count, a.Count)) })
 	return groups
 }
 

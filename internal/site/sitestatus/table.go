@@ -135,7 +135,7 @@ func (t *Table) Summarize(sites map[uint64]Site) Summary {
 		failures = append(failures, e.failures...)
 		others = append(others, e.others...)
 		if len(e.alerts) > 0 {
-			s.alerts[site.Name] = slices.Clip(e.alerts)
+			s.alerts[site.Name] = e.alerts
 		}
 		if e.ClockOffset.Abs() > maxClockOffset {
 			p := health.SiteClockOffset.New(site.Name+"/clock", site.Name, e.ClockOffset.Round(time.Second))
@@ -166,7 +166,7 @@ func (t *Table) Summarize(sites map[uint64]Site) Summary {
 
 // raise records one of the hub's own alerts about a site, and returns its problem.
 func (s *Summary) raise(site string, a Alert) health.Problem {
-	s.alerts[site] = append(s.alerts[site], a)
+	s.alerts[site] = append([]Alert{a}, s.alerts[site]...)
 	return a.Problem
 }
 

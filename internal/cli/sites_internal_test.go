@@ -1,0 +1,20 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestTables_ShowDetailsOfSites(t *testing.T) {
+	const id = "01a2c810-572a-7a49-9daf-df9dfcc247b6"
+	doc := []byte(`{"runs": [{"attempt": 1, "site_attempt": 8}, {"attempt": 2}],
+		"alerts": [{"values": {"site": "lyon", "sites": ["berlin", "lyon"], "run": "` + id + `"}}]}`)
+
+	got := fmt.Sprint(table("runs", "attempt")(doc), new(app).alertTable("alerts")(doc))
+	for _, want := range []string{"[8] [2]", "Sites: berlin, lyon", "escapement --site lyon runs explain " + id} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in %s", want, got)
+		}
+	}
+}
