@@ -61,7 +61,9 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 		} else {
 			l = &listedIncident{alert: r.describe(ctx, &record.Value)}
 		}
-		l.alert.Cleared = !record.Value.Resolved.IsZero()
+		_, present := active.Problems[record.Key]
+		retried := record.Value.Problem.reportsFailedJob() && record.Value.Problem.Values.Retrying > 0 // stays open for jobQuietPeriod
+		l.alert.Cleared = !record.Value.Resolved.IsZero() || retried && !present
 		listed[record.Key] = l
 		alerts = append(alerts, l.alert)
 

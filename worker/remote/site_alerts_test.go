@@ -129,6 +129,28 @@ func TestLongSiteAlerts_MailIgnoresHubTaskOfSameName(t *testing.T) {
 	})
 }
 
+func TestLongSiteAlerts_SuccessfulRetryLeavesOverview(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		f.write("default.yaml", "schedules: []\n")
+		commands := new(taskinfo.Catalog)
+		commands.Set(map[string]taskinfo.Summary{echo.Name(): {MaskLine: strings.TrimSpace}})
+		site := f.startSite("berlin", f.TempDir(), apitest.Root.Commands(commands), scheduler.WithHandler(echo, func(context.Context, string) (string, error) {
+			if f.broken.Load() {
+				return "", scheduler.RetryAfter(errors.New("jammed"), 20*time.Second)
+			}
+			return "", nil
+		}))
+		f.broken.Store(true)
+		apitest.Enqueue(f.T, site, echo, "")
+		time.Sleep(70 * time.Second)
+		apitest.WantEqual(f.T, "alerts during the retries", len(f.overview()), 1)
+		f.broken.Store(false)
+		time.Sleep(time.Minute)
+		apitest.WantEqual(f.T, "alerts afterward", len(f.overview()), 0)
+	})
+}
+
 func TestLongSiteAlerts_FollowerIsNotReady(t *testing.T) {
 	fixture := sync.OnceValue(func() *fleetFixture { // the network must be created inside the bubble
 		return &fleetFixture{net: sim.NewNetwork(1, sim.LinkConfig{}), dir: t.TempDir(), stopHub: func() {}}
