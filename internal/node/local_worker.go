@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runlog"
@@ -40,7 +41,7 @@ type localWorker struct {
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node
 
-	unregistered *store.SetDefaults // the defaults that the session was opened without, if any
+	awaitedGates []format.Gate // that kept defaults out of the session when it was opened, lowest first
 
 	session uint64
 	pool    *worker.Pool           // nil if the node executes no runs
@@ -59,10 +60,15 @@ func (w *localWorker) openSession(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	all := open.Defaults
 	if !stores {
-		w.unregistered, open.Defaults = open.Defaults, nil
+		open.Defaults = nil
+		w.awaitedGates = append(w.awaitedGates, format.TaskDefaults)
 	}
-	open.Defaults = w.replica.StorableDefaults(ctx, open.Defaults)
+	if w.replica.StorableDefaults(ctx, all) != all {
+		open.Defaults = w.replica.StorableDefaults(ctx, open.Defaults)
+		w.awaitedGates = append(w.awaitedGates, format.CommandInfo)
+	}
 	exit, clusterID := w.cfg.Recorder.Previous()
 	open.Exit, err = storableExit(ctx, w.replica, exit, clusterID)
 	if err != nil {

@@ -39,15 +39,17 @@ func (s *RemoteWorkerService) ClusterID() string { return s.replica.Meta().Clust
 // If two processes use the same worker name, the newer replaces the older. The older
 // gets [ErrReplaced] on reconnecting, so that they do not keep evicting each other.
 //
-// hasDefaults is false if open.Defaults was omitted because some node cannot store it.
+// hasDefaults is false if some node cannot store all of open.Defaults.
 func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (id uint64, hasDefaults bool, _ error) {
 	open.Worker = true
+	all := open.Defaults
 	if stores, err := s.replica.CanStoreDefaults(ctx); err != nil {
 		return 0, false, err
 	} else if !stores {
 		open.Defaults = nil
 	}
 	open.Defaults = s.replica.StorableDefaults(ctx, open.Defaults)
+	hasDefaults = all != nil && open.Defaults == all
 	for {
 		if err := s.replica.Read(replica.Linearizable(ctx)); err != nil {
 			return 0, false, err
@@ -57,7 +59,7 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 		if newest.ID > last && !newest.Ended {
 			switch {
 			case newest.Process == open.Process:
-				return newest.ID, len(newest.Defaults) > 0, nil // opened by a request whose response was lost
+				return newest.ID, hasDefaults && len(newest.Defaults) > 0, nil // opened by a request whose response was lost
 			case last != 0:
 				return 0, false, ErrReplaced
 			}
@@ -70,7 +72,7 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 			return 0, false, nodeerr.CallError(err)
 		}
 		if res.Code == store.OK {
-			return res.N, open.Defaults != nil, nil
+			return res.N, hasDefaults, nil
 		}
 	}
 }

@@ -288,27 +288,29 @@ const upgradePollInterval = 5 * time.Second
 // without. A single node reaches its format level with its first write. A cluster may
 // take until its last node is upgraded, so that case continues in the background.
 func (n *Node) registerDefaults(ctx context.Context) error {
-	set := n.worker.unregistered
-	if set == nil {
+	awaited := n.worker.awaitedGates
+	register := func(ctx context.Context) error {
+		closed := slices.DeleteFunc(slices.Clone(awaited), func(g format.Gate) bool { return g.Open(n.Replica) })
+		if len(closed) == len(awaited) {
+			return nil
+		}
+		if set := n.cfg.WithInstalled().SetDefaults(); set != nil {
+			set.Session = n.worker.session
+			if err := n.Replica.SetDefaults(ctx, set); err != nil {
+				return err
+			}
+		}
+		awaited = closed
 		return nil
 	}
-	set.Session = n.worker.session
-	if format.TaskDefaults.Open(n.Replica) {
-		return n.Replica.SetDefaults(ctx, set)
-	}
-	if n.Replica.SingleNode() {
-		return nil // it is held at an older level
-	}
 
+	// A single node that still awaits a gate is held at an older level.
+	if err := register(ctx); err != nil || len(awaited) == 0 || n.Replica.SingleNode() {
+		return err
+	}
 	n.Go(func(ctx context.Context) {
-		for clock.Sleep(ctx, upgradePollInterval) {
-			if !format.TaskDefaults.Open(n.Replica) {
-				continue
-			}
-			if current := n.cfg.WithInstalled().SetDefaults(); current != nil {
-				set.Tasks = current.Tasks
-			}
-			if err := n.Replica.SetDefaults(ctx, set); err == nil || errors.Is(err, store.ErrNotFound) {
+		for len(awaited) > 0 && clock.Sleep(ctx, upgradePollInterval) {
+			if err := register(ctx); errors.Is(err, store.ErrNotFound) {
 				return
 			}
 		}

@@ -61,7 +61,7 @@ func (w *Worker) warnOfMissingDefaults() {
 		}
 	}
 	if len(tasks) > 0 {
-		w.log.Warn("the cluster cannot store task defaults until all nodes are upgraded; runs enqueued by name, as over HTTP, lack them meanwhile",
+		w.log.Warn("the cluster cannot store task defaults in full until all nodes are upgraded; runs enqueued by name, as over HTTP, may lack them meanwhile",
 			keyWorker, w.name, keyTasks, tasks)
 	}
 }
@@ -96,12 +96,27 @@ func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRe
 		ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 		defer cancel()
 		set.Session = q.Session
-		err = s.node.Replica.SetDefaults(ctx, set)
+		err = s.storeDefaults(ctx, &ses, set)
 	}
 	if err != nil {
 		return nil, statusOf(err)
 	}
 	return new(pb.SetDefaultsResponse), nil
+}
+
+// storeDefaults registers set. Unless set updates the session, it returns
+// [store.ErrFormatLevel] while only a part can be stored, so that the worker calls again.
+func (s *service) storeDefaults(ctx context.Context, ses *store.Session, set *store.SetDefaults) error {
+	r := s.node.Replica
+	if set.Update != nil || r.StorableDefaults(ctx, set) == set {
+		return r.SetDefaults(ctx, set)
+	}
+	if len(ses.Defaults) == 0 {
+		if err := r.SetDefaults(ctx, set); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("describe commands: %w", store.ErrFormatLevel)
 }
 
 // readDefaults decodes and validates the defaults that a worker sends in either form. They
