@@ -27,6 +27,11 @@ func (c *Config) authorize(r *http.Request, action Action, target Target) error 
 			return fmt.Errorf("%w: %v; remote access requires Password, Token or Authorize in console.Config", errForbidden, err)
 		}
 	}
+	if authorizeAsker, ok := r.Context().Value(askerContextKey{}).(func(Action, Target) error); ok {
+		if err := authorizeAsker(action, target); err != nil {
+			return err
+		}
+	}
 	if c.Authorize == nil {
 		return nil
 	}

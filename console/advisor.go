@@ -3,6 +3,7 @@ package console
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,10 @@ type aiAdvisorProxy struct {
 	denials   *accessDenialLog
 	next      http.Handler
 }
+
+// askerContextKey holds the authorization check of a user who calls the advisor. The
+// advisor reads through a console of its own, which must not exceed that user's rights.
+type askerContextKey struct{}
 
 func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	route := apiRoute{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[noContent]()}
@@ -65,7 +70,7 @@ func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		q.http.Header.Set("Escapement-Deny", string(ReadAudit)) // nor read the audit log
 	}
 	if route.action == ReadInput || q.authorize(ReadInput, Target{}) == nil {
-		p.next.ServeHTTP(w, q.http)
+		p.next.ServeHTTP(w, q.http.WithContext(context.WithValue(q.ctx(), askerContextKey{}, q.authorize))) //nolint:contextcheck // q carries the context
 		return
 	}
 	response := captureResponse(p.next, q.http)
