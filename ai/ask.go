@@ -69,7 +69,7 @@ func (as *llmAssistant) ask(ctx context.Context, q Question) iter.Seq2[Step, err
 		}
 
 		// A cached explanation costs no budget.
-		key := ""
+		ctx, key := ctx, ""
 		if q.Text == "" && !q.Run.IsZero() {
 			var err error
 			if key, err = as.failureQuestion(ctx, &q); err != nil {
@@ -80,6 +80,7 @@ func (as *llmAssistant) ask(ctx context.Context, q Question) iter.Seq2[Step, err
 				yield(known, nil)
 				return
 			}
+			ctx = context.WithValue(ctx, sharedAnswerKey{}, true)
 		}
 
 		if q.By == "" || strings.TrimSpace(q.Text) == "" {

@@ -29,6 +29,7 @@ type consoleAccess struct {
 type (
 	consoleAccessKey struct{}
 	denyAuditKey     struct{} // set for the questions of a console user without ReadAudit
+	sharedAnswerKey  struct{} // set if the answer is cached for other users, who may have fewer rights
 )
 
 func newConsoleReader(s *scheduler.Scheduler) *consoleReader {
@@ -37,8 +38,10 @@ func newConsoleReader(s *scheduler.Scheduler) *consoleReader {
 		ReadOnly: true,
 		User:     func(r *http.Request) string { return access(r).Name },
 		Scope:    func(r *http.Request) console.Scope { return console.Scope{Tenants: only(access(r).Tenant)} },
-		Authorize: func(r *http.Request, action console.Action, _ console.Target) error {
+		Authorize: func(r *http.Request, action console.Action, on console.Target) error {
 			switch {
+			case on.Site != "" && r.Context().Value(sharedAnswerKey{}) != nil:
+				return errors.New("a shared explanation cannot read sites")
 			case action == console.Read:
 			case action == console.ReadInput && access(r).readInput:
 			case action == console.ReadAudit && canReadAudit(r.Context(), access(r).Caller):
@@ -52,7 +55,7 @@ func newConsoleReader(s *scheduler.Scheduler) *consoleReader {
 }
 
 func canReadAudit(ctx context.Context, c Caller) bool {
-	return c.Tenant == "" && ctx.Value(denyAuditKey{}) == nil
+	return c.Tenant == "" && ctx.Value(denyAuditKey{}) == nil && ctx.Value(sharedAnswerKey{}) == nil
 }
 
 // get decodes the response to a path under api/v1 into out. JSON Lines become the field

@@ -26,6 +26,13 @@ func (a *ruleBasedAnalyzer) findOnset(ctx context.Context, t *failingTask) error
 	if err != nil || failure.ID.IsZero() || len(t.failures.Groups) == 0 {
 		return err
 	}
+
+	// A workflow always fails together with the task of its failed step.
+	step, err := newestRun(ctx, a.sched, scheduler.RunFilter{Parent: failure.ID, States: filter.States})
+	if err != nil || !step.ID.IsZero() && step.StepKind == "" && step.Task != failure.Task {
+		return err
+	}
+
 	success, err := newestRun(ctx, a.sched, scheduler.RunFilter{Tasks: filter.Tasks, States: succeeded, Before: failure.ID})
 	if err != nil {
 		return err

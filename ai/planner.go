@@ -143,6 +143,10 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 		}
 	}
 
+	if !exists {
+		p.Effect.New = append(p.Effect.New, warnOfMissingSite(ctx, pl.sched, &preview)...)
+	}
+
 	p.MayTry = exists && !slices.ContainsFunc(p.Changes, func(c Change) bool { return !slices.Contains(canaryFields, c.Field) })
 	p.Effect.Next, _ = preview.Trigger.Next(time.Now(), 12) // fails for custom triggers and named calendars
 	if !exists || set["timeout"] == nil && set["overlap"] == nil {

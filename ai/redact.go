@@ -22,7 +22,13 @@ var secrets = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]+-----.*?(-----END [A-Z ]
 	`|\b(sk|pk|ghp|gho|github_pat|xox[bp])[-_][A-Za-z0-9_-]{16,}|\b(AKIA|AIza)[A-Za-z0-9_-]{16,}` + // tokens of well-known services
 	`|://[^\s/@:]+:[^\s/@]+@` + // URL passwords
 	`|\beyJ[\w-]+\.[\w-]+\.[\w-]+` + // JSON Web Tokens
-	`|[\w.+-]+@[\w-]+(\.[\w-]+)+`) // email addresses
+	`|` + emailAddress.String())
+
+var emailAddress = regexp.MustCompile(`([\w.+-]+)@[\w-]+(\.[\w-]+)+`)
+
+// keyLine matches a full line of a PEM or OpenSSH key. Logs are read line by line, and
+// errors hold only the end of stderr, so the key's header may be missing.
+var keyLine = regexp.MustCompile(`(?m)^[A-Za-z0-9+/=]{64}([A-Za-z0-9+/=]{6})?$`)
 
 const redacted = "[hidden]"
 
@@ -34,10 +40,25 @@ func (rd *redactor) clean(text string) string {
 		return r
 	}, text)
 	text = secrets.ReplaceAllString(text, redacted)
+	text = keyLine.ReplaceAllStringFunc(text, func(line string) string {
+		if line == strings.ToLower(line) { // a checksum or path
+			return line
+		}
+		return redacted
+	})
 	if rd.custom != nil {
 		text = rd.custom(text)
 	}
 	return text
+}
+
+// author hides the domain of an operator's email address. The rest survives
+// [redactor.clean], and still identifies who made a change.
+func (rd *redactor) author(name string) string {
+	if rd.custom != nil {
+		name = rd.custom(name) // while it can recognize the address
+	}
+	return emailAddress.ReplaceAllString(name, "${1}@"+redacted)
 }
 
 // excerpt redacts text and truncates it to at most limit bytes of whole characters.

@@ -52,6 +52,15 @@ func TestListSchedules_FiltersWithinCallersTenant(t *testing.T) {
 	})
 }
 
+func TestListSchedules_SearchesManyInParts(t *testing.T) {
+	defer ai.LimitScans(3)()
+	withSchedules(t, 6, func(t *testing.T, _ *scheduler.Scheduler, a *ai.Advisor) {
+		wantResult(t, a, reader, "list_schedules", `{"match": "03"}`, `"list":[]`, "incomplete", "after 0002")
+		wantResult(t, a, reader, "list_schedules", `{"match": "03", "after": "0002"}`, `"0003"`, "!more")
+		wantResult(t, a, reader, "list_schedules", `{"match": "05", "tenant": "shop2"}`, `"0005"`, "!more")
+	})
+}
+
 func TestLongAnalysis_RotatesThroughManySchedules(t *testing.T) {
 	withSchedules(t, 5002, func(t *testing.T, _ *scheduler.Scheduler, a *ai.Advisor) {
 		for _, want := range []string{"5000 from 0000", "2 from 5000", "5000 from 0000"} {

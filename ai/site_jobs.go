@@ -71,6 +71,20 @@ func siteReports(workers []scheduler.Worker, name string) []string {
 	return append(failing, others...)
 }
 
+// warnOfMissingSite returns a warning if only sites handle the task of sc, which requires none.
+func warnOfMissingSite(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule) []string {
+	var fields struct{ Requires map[string]json.RawMessage }
+	if err := json.Unmarshal(sc.Definition(), &fields); err != nil || fields.Requires["site"] != nil {
+		return nil
+	}
+	workers, _ := sched.Workers(ctx) // the proposal stands without the warning
+	workers = slices.DeleteFunc(workers, func(w scheduler.Worker) bool { return !slices.Contains(w.Tasks, sc.Task) })
+	if len(workers) == 0 || slices.ContainsFunc(workers, func(w scheduler.Worker) bool { return w.Site == nil }) {
+		return nil
+	}
+	return []string{fmt.Sprintf("warning: only sites handle task %q, so its runs would wait; set requires.site, such as to %q", sc.Task, workers[0].Node)}
+}
+
 // aboutJob marks t as taking a task or schedule, so that its answers mention sites' jobs.
 func aboutJob(t Tool) Tool {
 	t.aboutJob = true

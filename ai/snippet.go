@@ -21,6 +21,7 @@ var goOptions = map[string]string{
 	"jitter":         "scheduler.Jitter(%s)",
 	"overlap":        "scheduler.Overlap(%s)",
 	"cron":           "scheduler.Cron(%s)",
+	"zone":           "scheduler.Zone(%s)",
 	"attempts":       "scheduler.Backoff{Attempts: %s}",
 	"backoff":        "scheduler.Backoff{Initial: %s}",
 	"max_backoff":    "scheduler.Backoff{Max: %s}",

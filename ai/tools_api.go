@@ -24,10 +24,12 @@ type apiRoute struct {
 	bounds     url.Values // replace the caller's parameters
 	noPayloads bool       // it needs ReadInput only for logs or commands, which tools may always read
 	scans      bool       // it may read every schedule
+	authors    bool       // its items name the operators who made changes
+	omit       []string   // fields that other routes have, and that would fill the context window
 }
 
 var apiRoutes = map[string]apiRoute{
-	"audit":                      {bounds: url.Values{"limit": {"500"}}},
+	"audit":                      {bounds: url.Values{"limit": {"500"}}, authors: true},
 	"calendars":                  {},
 	"calendars/{name}":           {},
 	"causes":                     {},
@@ -35,7 +37,7 @@ var apiRoutes = map[string]apiRoute{
 	"forecast":                   {scans: true},
 	"lint":                       {scans: true},
 	"meta":                       {},
-	"nodes":                      {bounds: url.Values{"omit_tenants": {"true"}}},
+	"nodes":                      {bounds: url.Values{"omit_tenants": {"true"}}, omit: []string{"alerts", "health", "stats"}},
 	"operations/{id}":            {},
 	"overview":                   {},
 	"pulse":                      {scans: true},
@@ -58,7 +60,7 @@ var apiRoutes = map[string]apiRoute{
 	"schedules/{id}/days":        {},
 	"schedules/{id}/explain":     {},
 	"schedules/{id}/ticks":       {},
-	"schedules/{id}/versions":    {},
+	"schedules/{id}/versions":    {authors: true},
 	"sites":                      {},
 	"status":                     {},
 	"tasks":                      {bounds: url.Values{"schedules": {"5"}}, noPayloads: true},
@@ -101,11 +103,17 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	if err := ts.console.get(ctx, consoleAccess{c, ts.cfg.Payloads || route.noPayloads}, target, &result); err != nil {
 		return nil, err
 	}
+	for _, name := range route.omit {
+		delete(result, name)
+	}
 	for name, value := range maps.Clone(result) {
 		list, isList := value.([]any)
 		if !isList {
 			result[name] = shortenLists(value)
 			continue
+		}
+		if route.authors {
+			ts.redactAuthors(list)
 		}
 		page, next := ts.pageOf(list, in.Match, max(in.Offset, 0))
 		result[name] = page
@@ -114,6 +122,15 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 		}
 	}
 	return result, nil
+}
+
+func (ts *toolset) redactAuthors(list []any) {
+	for _, item := range list {
+		fields, _ := item.(map[string]any)
+		if name, ok := fields["author"].(string); ok {
+			fields["author"] = ts.redact.author(name)
+		}
+	}
 }
 
 // resolveAPIPath returns the route of a caller's path and query, and the URL to request.
@@ -168,7 +185,8 @@ func (ts *toolset) pageOf(list []any, match string, offset int) (page []any, nex
 	return page, next
 }
 
-// shortenLists replaces the end of each long list in decoded JSON with a count, in place.
+// shortenLists replaces the middle of each long list in decoded JSON with a count, in place.
+// Either end may hold the newest items.
 func shortenLists(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -177,7 +195,7 @@ func shortenLists(v any) any {
 		}
 	case []any:
 		if len(v) > maxNestedItems {
-			v = append(v[:maxNestedItems], fmt.Sprintf("%d more omitted", len(v)-maxNestedItems))
+			v = slices.Replace(v, maxNestedItems/2, len(v)-maxNestedItems/2, any(fmt.Sprintf("%d more omitted", len(v)-maxNestedItems)))
 		}
 		for i := range v {
 			v[i] = shortenLists(v[i])

@@ -108,6 +108,7 @@ func TestReadAPI_KeepsPayloadsSecretsAndTenantsApart(t *testing.T) {
 		job := scheduler.NewTask[string, string]("job")
 		s := apitest.Start(t, scheduler.WithLabel("gpu", "a10g"), scheduler.WithHandler(job, func(ctx context.Context, in string) (string, error) {
 			fmt.Fprintln(scheduler.Current(ctx).Output(), "started\nmailed mei@example.com")
+			fmt.Fprintf(scheduler.Current(ctx).Output(), "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n%s\n", strings.Repeat("Kx+7", 16), strings.Repeat("c0de", 16))
 			return in, nil
 		}))
 		apitest.NoError(t, s.SetTenant(t.Context(), "acme", scheduler.Tenant{Limit: 7}))
@@ -137,6 +138,9 @@ func TestReadAPI_KeepsPayloadsSecretsAndTenantsApart(t *testing.T) {
 
 		wantResult(t, a, reader, "read_api", apiPath("nodes"), `"gpu":"a10g"`, `"health"`)
 		wantResult(t, a, reader, "overview", `{}`, `"acme"`)
+		wantResult(t, a, reader, "read_api", apiPath("queues"), `,1]`) // the latest minute
+		wantResult(t, a, reader, "read_api", apiPath("runs/", id, "/log"), "!Kx+7", "c0dec0de")
+		wantResult(t, a, reader, "get_run", `{"id": "`+id+`"}`, "!Kx+7", "c0dec0de")
 		wantResult(t, a, ai.Caller{Tenant: "acme"}, "read_api", apiPath("/api/v1/tenants"), `"limit":7`)
 		wantResult(t, a, reader, "read_api", `{"path": "runs/`+id+`/log", "match": "MAILED"}`, "mailed [hidden]", "!started")
 		wantResult(t, a, reader, "read_api", `{"path": "runs/`+id+`/log", "match": "mei@"}`, `"lines":[]`)
@@ -168,36 +172,63 @@ func TestReadAPI_PagesLongLists(t *testing.T) {
 	})
 }
 
-func TestTools_ShowWhoPaused(t *testing.T) {
-	model := ai.ModelFunc(func(_ context.Context, r ai.Request) (ai.Reply, error) {
+// modelCalling returns a model that makes the calls in reply, and then answers.
+func modelCalling(reply ai.Reply) ai.Model {
+	return ai.ModelFunc(func(_ context.Context, r ai.Request) (ai.Reply, error) {
 		if r.Messages[len(r.Messages)-1].Role != ai.User {
 			return ai.Reply{Text: "Done."}, nil
 		}
-		reply := toolCall("get_schedule", `{"id": "poll"}`)
-		reply.Calls = append(reply.Calls, ai.Call{ID: "2", Tool: "read_api", Input: json.RawMessage(apiPath("audit"))})
 		return reply, nil
 	})
-	withAdvisor(t, ai.Config{Model: model}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
-		apitest.NoError(t, s.PauseSchedule(scheduler.By(t.Context(), "night-shift", "migration"), "poll"))
+}
+
+// askInConsole returns the steps of the answer to a console user's question.
+func askInConsole(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor, allowed func(console.Action, console.Target) bool) string {
+	t.Helper()
+	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/api/v1/advisor/ask", strings.NewReader(`{"text": "Who?"}`))
+	r.Header.Set("Content-Type", "application/json")
+	console.New(s, console.Config{
+		Advisor: a.Handler(func(*http.Request) (ai.Caller, error) { return reader, nil }),
+		Authorize: func(_ *http.Request, action console.Action, on console.Target) error {
+			if !allowed(action, on) {
+				return errors.New("no")
+			}
+			return nil
+		},
+	}).ServeHTTP(w, r)
+	apitest.WantEqual(t, "status", w.Code, http.StatusOK)
+	return w.Body.String()
+}
+
+func TestAsk_SharedExplanationReadsNoAuditLogOrSite(t *testing.T) {
+	reply := toolCall("read_api", apiPath("audit"))
+	reply.Calls = append(reply.Calls, ai.Call{ID: "2", Tool: "read_api", Input: json.RawMessage(apiPath("runs?site=berlin"))})
+	synctest.Test(t, func(t *testing.T) {
+		job := scheduler.NewJob[string]("job")
+		s := apitest.Start(t, scheduler.WithFunc(job, func(context.Context, string) error { return scheduler.Permanent(errors.New("broken")) }))
+		run := apitest.Enqueue(t, s, job, "")
+		time.Sleep(5 * time.Second)
+
+		a := newAdvisor(t, s, ai.Config{Model: modelCalling(reply)})
+		steps, err := json.Marshal(apitest.Collect(t, a.Ask(t.Context(), ai.Question{Run: run.ID(), By: "admin"})))
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "refusals in "+string(steps), strings.Count(string(steps), "not allowed"), 2)
+	})
+}
+
+func TestTools_ShowWhoPaused(t *testing.T) {
+	reply := toolCall("get_schedule", `{"id": "poll"}`)
+	reply.Calls = append(reply.Calls, ai.Call{ID: "2", Tool: "read_api", Input: json.RawMessage(apiPath("audit"))})
+	withAdvisor(t, ai.Config{Model: modelCalling(reply)}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		apitest.NoError(t, s.PauseSchedule(scheduler.By(t.Context(), "night-shift@example.com", "migration for li@example.com"), "poll"))
 		s.Advance(5 * time.Minute)
-		wantResult(t, a, reader, "get_schedule", `{"id": "poll"}`, "pause schedule", "night-shift", "migration")
+		wantResult(t, a, reader, "get_schedule", `{"id": "poll"}`, "pause schedule", "night-shift@", "migration", "!li@", "!example.com")
+		wantResult(t, a, reader, "read_api", `{"path": "audit", "match": "night-shift"}`, "night-shift@", "!li@", "!example.com")
 		wantResult(t, a, reader, "explain_tick", `{"schedule": "poll", "at": "2000-01-01T00:02:00Z"}`, `"paused"`, "!decided")
 
 		for _, mayAudit := range []bool{true, false} {
-			w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/api/v1/advisor/ask", strings.NewReader(`{"text": "Who?"}`))
-			r.Header.Set("Content-Type", "application/json")
-			console.New(s.Scheduler, console.Config{
-				Advisor: a.Handler(func(*http.Request) (ai.Caller, error) { return reader, nil }),
-				Authorize: func(_ *http.Request, action console.Action, _ console.Target) error {
-					if action == console.ReadAudit && !mayAudit {
-						return errors.New("no")
-					}
-					return nil
-				},
-			}).ServeHTTP(w, r)
-			if w.Code != http.StatusOK || strings.Contains(w.Body.String(), "night-shift") != mayAudit {
-				t.Errorf("with ReadAudit %t: %d %s", mayAudit, w.Code, w.Body)
-			}
+			steps := askInConsole(t, s.Scheduler, a, func(action console.Action, _ console.Target) bool { return mayAudit || action != console.ReadAudit })
+			apitest.WantEqual(t, "author shown in "+steps, strings.Contains(steps, "night-shift"), mayAudit)
 		}
 	})
 }
@@ -221,6 +252,8 @@ func TestLongTools_NameSiteJobs(t *testing.T) {
 		wantResult(t, a, reader, "task_stats", `{"task": "print"}`, "a site's job", `!"runs":0`)
 		wantResult(t, a, reader, "failure_groups", `{"task": "print"}`, "a site's job", `!"runs":0`)
 		wantResult(t, a, ai.Caller{Tenant: "acme"}, "list_runs", `{"task": "print"}`, "!berlin")
+		wantResult(t, a, proposer, "propose_schedule", `{"id": "a", "definition": {"cron": "@daily", "task": "print"}}`, "only sites")
+		wantResult(t, a, proposer, "propose_schedule", `{"id": "b", "definition": {"cron": "@daily", "task": "print", "requires": {"site": "berlin"}}}`, "!only sites")
 		for _, subject := range []ai.Subject{{Task: "print"}, {Schedule: "labels"}} {
 			r, err := a.Analyze(t.Context(), subject)
 			if err != nil || !strings.Contains(r.Text, "berlin") || strings.Contains(r.Text, "0 runs") {
@@ -232,6 +265,12 @@ func TestLongTools_NameSiteJobs(t *testing.T) {
 		wantResult(t, a, reader, "read_api", `{"path": "runs/`+failed+`", "site": "berlin"}`, "out of paper", "!salary")
 		wantResult(t, a, reader, "read_api", `{"path": "runs/`+failed+`/log", "site": "berlin"}`, `"lines":[`)
 		wantRefusal(t, a, ai.Caller{Tenant: "acme"}, "read_api", `{"path": "runs", "site": "berlin"}`, "not allowed")
+
+		asked := newAdvisor(t, hub, ai.Config{Model: modelCalling(toolCall("read_api", `{"path": "runs", "site": "berlin"}`))})
+		for _, denied := range []string{"berlin", "paris"} {
+			steps := askInConsole(t, hub, asked, func(_ console.Action, on console.Target) bool { return on.Site != denied })
+			apitest.WantEqual(t, "berlin was read without access to "+denied, strings.Contains(steps, failed), denied == "paris")
+		}
 
 		run := apitest.Enqueue(t, hub, job, "")
 		apitest.Shutdown(t, site)

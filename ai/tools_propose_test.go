@@ -61,6 +61,12 @@ func TestProposeAction_ShowsRetryPlan(t *testing.T) {
 		wantResult(t, a, reader, "get_schedule", `{"id": "etl"}`, `"needs":["export"]`, "!salary")
 		wantResult(t, a, reader, "read_api", apiPath("runs?parent=", id), `"export"`, `"load"`, "!salary")
 		wantResult(t, a, proposer, "propose_action", fmt.Sprintf(`{"do": "retry", "runs": [%q]}`, id), `keep step \"export\"`, `step \"load\" (failed)`)
+
+		for range 20 {
+			apitest.NoError(t, apitest.ErrOf(s.RunNow(t.Context(), "etl")))
+			s.Advance(time.Second)
+		}
+		wantResult(t, a, reader, "findings", `{}`, `"task":"step"`, `"task":"schedule.steps"`, "!failing-together")
 	}, step)
 }
 
@@ -70,7 +76,7 @@ func TestProposeChange_ZoneWaitsForPerson(t *testing.T) {
 		defer startAdvisor(t, a)()
 		actor := ai.Caller{Name: "agent:bot", Right: ai.Act}
 		wantRefusal(t, a, actor, "propose_change", `{"schedule": "poll", "set": {"zone": "Mars/Base"}}`, "Mars/Base")
-		wantResult(t, a, actor, "propose_change", `{"schedule": "poll", "set": {"zone": "Asia/Tokyo"}}`, "!may_try")
+		wantResult(t, a, actor, "propose_change", `{"schedule": "poll", "set": {"zone": "Asia/Tokyo"}}`, "!may_try", `scheduler.Zone(\"Asia/Tokyo\")`)
 		s.Advance(2 * time.Minute)
 
 		p := apitest.Collect(t, a.Proposals(t.Context()))[0]

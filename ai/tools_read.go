@@ -164,12 +164,21 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 
 	f := scheduler.ScheduleFilter{
 		Tenants: only(cmp.Or(c.Tenant, in.Tenant)), Tasks: only(in.Task), Queues: only(in.Queue),
-		Prefix: in.Prefix, Text: in.Match, Paused: in.Paused, Failing: in.Failing, After: in.After,
+		Prefix: in.Prefix, Paused: in.Paused, Failing: in.Failing, After: in.After,
 	}
+	if !hasManySchedules(ctx, ts.sched) {
+		f.Text = in.Match // faster, but it cannot stop until it finds a match
+	}
+	examined, last := 0, ""
 	for sc, err := range ts.sched.FindSchedules(ctx, f) {
 		if err != nil {
 			return nil, err
 		}
+		if examined == maxScannedSchedules {
+			p.More = "the search is incomplete; set prefix, task or tenant, or call again with after " + last
+			break
+		}
+		examined, last = examined+1, sc.ID
 		if !strings.Contains(sc.ID, in.Match) && !strings.Contains(sc.Task, in.Match) { // Text ignores case
 			continue
 		}
@@ -211,7 +220,7 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 		if err != nil {
 			return nil, err
 		}
-		s.Changed = append(s.Changed, fmt.Sprintf("version %d at %s by %s %s", v.Version, v.At.Format(time.DateTime), cmp.Or(v.Author, "the application"), v.Note))
+		s.Changed = append(s.Changed, fmt.Sprintf("version %d at %s by %s %s", v.Version, v.At.Format(time.DateTime), cmp.Or(ts.redact.author(v.Author), "the application"), v.Note))
 	}
 	s.Changed = s.Changed[max(0, len(s.Changed)-5):]
 
@@ -219,7 +228,10 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 	if canReadAudit(ctx, c) {
 		err = ts.console.get(ctx, consoleAccess{Caller: c}, "audit?limit=5&target="+url.QueryEscape(in.ID), &audit)
 	}
-	s.Audit = audit.Changes
+	for _, change := range audit.Changes {
+		change.Author = ts.redact.author(change.Author)
+		s.Audit = append(s.Audit, change)
+	}
 	return s, err
 }
 
