@@ -51,14 +51,29 @@ func (s *State) holdRestoredRuns() {
 
 // needsRestoreHold reports whether spec allows several sites, and is at-most-once at any.
 func (s *State) needsRestoreHold(spec *Spec) bool {
-	sites, atMostOnce := 0, false
-	for name, ses := range s.sessionTable.sites {
-		if allowsSite(spec, name) {
-			sites++
-			atMostOnce = atMostOnce || s.sessionTable.defaults.specFor(&ses.Session, spec).AtMostOnce
+	if !allowsSeveralSites(spec) {
+		return false
+	}
+	for name, ses := range s.sessionTable.sites { // order does not matter
+		if allowsSite(spec, name) && s.sessionTable.defaults.specFor(&ses.Session, spec).AtMostOnce {
+			return true
 		}
 	}
-	return sites > 1 && atMostOnce
+	return false
+}
+
+// allowsSeveralSites also counts sites that the backup lacks, which can attach at any time.
+func allowsSeveralSites(spec *Spec) bool {
+	names := 0
+	for _, l := range spec.Labels {
+		switch l.Key {
+		case SessionLabel: // a shard of a broadcast
+			return false
+		case SiteLabel:
+			names++
+		}
+	}
+	return names > 1 || slices.Contains(spec.Labels, Pair{SiteLabel, ""})
 }
 
 // allowsSite ignores a site's tasks and other labels, which may have changed since the backup.

@@ -191,6 +191,39 @@ func TestLongHubRestore_ReplacedSiteReleasesNothing(t *testing.T) {
 	}, scheduler.WithDataDir(t.TempDir()), apitest.WithMaxLevel(store.Level5))
 }
 
+func TestLongHubRestore_NewSiteRepeatsNothing(t *testing.T) {
+	withHub(t, func(f *hubFixture) {
+		f.site("berlin")
+		id := f.ship(0, scheduler.AtMostOnce(), atAnySite, scheduler.In(20*time.Second))
+		restore := f.backUpHub()
+		time.Sleep(30 * time.Second)
+		f.site("paris")
+		f.cut("berlin")
+		restore()
+		time.Sleep(time.Minute)
+		f.wantHeld(id, "berlin")
+		f.heal("berlin")
+		f.want(id, scheduler.Succeeded)
+		f.wantStarts(id, 1)
+	}, scheduler.WithDataDir(t.TempDir()))
+}
+
+func TestLongHubRestore_ShardWaitsOnlyForItsSite(t *testing.T) {
+	withHub(t, func(f *hubFixture) {
+		f.inspectingSite("kiosk", f.TempDir())
+		f.inspectingSite("berlin", f.TempDir(), scheduler.AtMostOnce())
+		f.cut("berlin")
+		time.Sleep(2 * reconnectTime)
+		id := apitest.Enqueue(f.T, f.hub, scheduler.Broadcast(inspect, scheduler.FailIfLost), 0, atAnySite).ID()
+		time.Sleep(reconnectTime)
+		f.cut("kiosk")
+		f.backUpHub()()
+		f.heal("berlin")
+		time.Sleep(reconnectTime)
+		f.want(id, scheduler.Succeeded)
+	}, scheduler.WithDataDir(t.TempDir()))
+}
+
 func TestLongSiteRestore_ClaimsAreSkippedAtLevel5(t *testing.T) {
 	for _, levels := range [][2]uint16{{store.Level5, store.Level6}, {store.Level6, store.Level5}} {
 		withHub(t, func(f *hubFixture) {
