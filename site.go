@@ -77,7 +77,8 @@ func (r *Run) mergeSiteAttempt(a sitestatus.Attempt) {
 // RemoveSite permanently detaches a site from this hub, and frees its name for a site
 // with other data. The runs that it holds fail with an unknown outcome, because it may
 // have executed them: retry or resolve each. If the site returns, it is refused, cancels
-// those runs and pauses the hub's schedules. It can attach again under another name.
+// those runs and pauses the hub's schedules. It can attach again under another name,
+// which resumes them.
 //
 // It also lets a site rejoin that the hub refuses because its disk was restored: unless the
 // removed site was connected, an older copy of its disk takes the name and keeps its schedules.

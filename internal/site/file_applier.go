@@ -102,18 +102,28 @@ func (a *fileApplier) declare(ctx context.Context, name string, record fileRecor
 	return saveRecord(ctx, a.node, fileKey, fileRecord{Name: name, Version: a.received.Version, OwnFile: record.OwnFile})
 }
 
-// pauseOnce pauses the hub's schedules at a removed site. An operator may then resume them.
+// pauseOnce pauses the hub's schedules at a removed site, until it attaches again or an
+// operator resumes them.
 func (a *fileApplier) pauseOnce(ctx context.Context) error {
 	record, err := loadRecord[fileRecord](a.node, fileKey)
 	if err != nil || record.RemovedAs == a.node.Site() {
 		return err
 	}
-	if err := a.reconciler.PauseHubSchedules(ctx); err != nil {
+	paused, err := loadRecord[map[string]bool](a.node, pausedKey)
+	if err != nil {
 		return err
 	}
+	if paused == nil {
+		paused = make(map[string]bool)
+	}
+
 	a.applied = nil
-	record.RemovedAs = a.node.Site()
-	return saveRecord(ctx, a.node, fileKey, record)
+	err = a.reconciler.PauseHubSchedules(ctx, paused)
+	if err == nil {
+		record.RemovedAs = a.node.Site()
+		err = saveRecord(ctx, a.node, fileKey, record)
+	}
+	return errors.Join(err, saveRecord(ctx, a.node, pausedKey, paused))
 }
 
 // loadRecord returns one of the site's replicated records, or the zero value.

@@ -350,6 +350,22 @@ func TestLongSiteSchedules_KeepsLocalSchedules(t *testing.T) {
 	})
 }
 
+func TestLongSiteSchedules_ResumeWhenRemovedSiteReturns(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		f.write("default.yaml", fleetFile("a", "b"))
+		dir := f.TempDir()
+		site := f.startSite("berlin", dir)
+		f.wantSchedules(site, "a", "b")
+		apitest.NoError(f.T, site.PauseSchedule(f.Context(), "b"))
+		apitest.NoError(f.T, f.hub.RemoveSite(f.Context(), "berlin"))
+		f.wantSchedules(site, "a paused", "b paused")
+
+		apitest.Shutdown(f.T, site)
+		f.wantSchedules(f.startSite("potsdam", dir), "a", "b paused")
+	})
+}
+
 func TestLongSiteSchedules_NameStaysInDirectory(t *testing.T) {
 	fleetTest(t, func(f *fleetFixture) {
 		f.write("outside.yaml", fleetFile("outside"))

@@ -86,13 +86,15 @@ func (q *WorkerRequest) applyPauseEdits(ctx context.Context) error {
 	return nil
 }
 
-// PauseHubSchedules pauses the schedules that a site received from its hub.
-func (r *Reconciler) PauseHubSchedules(ctx context.Context) error {
+// PauseHubSchedules pauses the schedules that a site received from its hub. It adds
+// them to paused, so that the next file resumes them; see [WorkerRequest.TrackPaused].
+func (r *Reconciler) PauseHubSchedules(ctx context.Context, paused map[string]bool) error {
 	inCode := r.cfg.InCode().ids()
 	for sc := range r.declaredSchedules() {
 		if sc.App != hubOwner || sc.Paused || inCode[sc.ID] {
 			continue
 		}
+		paused[sc.ID] = true
 		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: sc.ID, Paused: true}})
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return fmt.Errorf("pause schedule %q: %w", sc.ID, err)
