@@ -26,6 +26,10 @@ func bitsOf(names ...string) map[string]uint64 {
 	return bits
 }
 
+// handlerOptions also describe one site's handler, but need no mark: the lease applies
+// at_most_once, the copy gets the site's labels, and the rest do not work through a site.
+var handlerOptions = []string{"at_most_once", "requires", "preemptible", "pause_on_failure"}
+
 var retryOptions = []string{"attempts", "backoff", "max_backoff", "backoff_factor", "backoff_jitter"}
 
 // flaggedOptions lists the options of siteBits that each flag declares as set.
@@ -41,10 +45,24 @@ func RequiresSite(labels []store.Pair) bool {
 	return slices.ContainsFunc(labels, func(l store.Pair) bool { return l.Key == store.SiteLabel })
 }
 
-// ForHub returns a copy of d in which every option that a site supplies is marked.
-func ForHub(d *store.TaskDefaults) *store.TaskDefaults {
+// ForHub returns a copy of d in which every option that a site supplies is marked. If
+// d is a site's, others holds the defaults of the other sites. Options on which they differ
+// are left unset, so that one site's limits and requirements do not stop runs for another.
+func ForHub(d *store.TaskDefaults, others ...*store.TaskDefaults) *store.TaskDefaults {
+	t := TemplateOf(d)
+	for _, other := range others {
+		theirs := TemplateOf(other)
+		for i := range AllFields {
+			f := &AllFields[i]
+			perSite := siteBits[f.Name] != 0 || slices.Contains(handlerOptions, f.Name)
+			if perSite && !f.equal(&t, &theirs) {
+				_ = f.apply(&t, &builtInDefaults, nil) // a default is valid
+			}
+		}
+	}
+
 	marked := *d
-	marked.Spec = TemplateOf(d).Spec
+	marked.Spec = t.Spec
 	for _, bit := range siteBits {
 		marked.Spec.SiteDefaults |= bit
 	}

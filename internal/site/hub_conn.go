@@ -35,7 +35,7 @@ func (c *hubConn) Send(f session.Frame) error {
 	// Resolved inputs can be far larger than their references.
 	out, size := &session.RunAssignmentFrame{At: frame.At}, 0
 	for i, grant := range frame.Grants {
-		run, err := c.detach(grant.Run)
+		run, err := c.detach(grant.Run, frame.At-grant.Due)
 		if err != nil {
 			return err
 		}
@@ -53,12 +53,14 @@ func (c *hubConn) Send(f session.Frame) error {
 }
 
 // detach returns a copy of r whose deadlines are the time left, and whose input is not a
-// reference to another step's result, unless that result is gone.
-func (c *hubConn) detach(r *store.Run) (*store.Run, error) {
+// reference to another step's result, unless that result is gone. r has been due for
+// waited ns.
+func (c *hubConn) detach(r *store.Run, waited int64) (*store.Run, error) {
 	r = new(*r)
 	r.More = new(*r.More)
-	_, now := c.node.Replica.LeaderNow()
-	if err := c.applySiteDefaults(r, now); err != nil {
+	wall, now := c.node.Replica.LeaderNow()
+	due := now - min(waited, wall-r.Created)
+	if err := c.applySiteDefaults(r, due); err != nil {
 		return nil, err
 	}
 	for _, deadline := range []*int64{&r.More.ExpireAt, &r.More.EndBy} {
@@ -89,7 +91,7 @@ func (c *hubConn) detach(r *store.Run) (*store.Run, error) {
 
 // applySiteDefaults gives r the defaults that its site has registered, for the options that
 // its caller did not set. The hub does this so that it works for sites of any release.
-func (c *hubConn) applySiteDefaults(r *store.Run, now int64) error {
+func (c *hubConn) applySiteDefaults(r *store.Run, due int64) error {
 	if r.Spec.SiteDefaults == 0 {
 		return nil
 	}
@@ -110,22 +112,22 @@ func (c *hubConn) applySiteDefaults(r *store.Run, now int64) error {
 		spec = r.Spec.Copy()
 	}
 	spec.SiteDefaults = 0
-	r.More.ExpireAt = moveDeadline(r.More.ExpireAt, r.Spec.ExpireAfter, spec.ExpireAfter, now)
-	r.More.EndBy = moveDeadline(r.More.EndBy, r.Spec.EndAfter, spec.EndAfter, now)
+	r.More.ExpireAt = moveDeadline(r.More.ExpireAt, r.Spec.ExpireAfter, spec.ExpireAfter, due)
+	r.More.EndBy = moveDeadline(r.More.EndBy, r.Spec.EndAfter, spec.EndAfter, due)
 	r.Spec = spec
 	return nil
 }
 
 // moveDeadline returns a deadline after its time limit has changed. Zero means none, and a
-// new deadline counts from now.
-func moveDeadline(deadline, oldLimit, limit, now int64) int64 {
+// new deadline counts from due.
+func moveDeadline(deadline, oldLimit, limit, due int64) int64 {
 	switch {
 	case limit == oldLimit:
 		return deadline
 	case limit == 0:
 		return 0
 	}
-	start := now
+	start := due
 	if deadline != 0 {
 		start = deadline - oldLimit
 	}

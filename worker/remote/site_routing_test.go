@@ -84,6 +84,41 @@ func TestLongSite_EditLeavesOthersAlone(t *testing.T) {
 	})
 }
 
+func TestLongSite_FirstSiteDoesNotGovernWaitingRuns(t *testing.T) {
+	for name, option := range map[string]scheduler.RunOption{
+		"total_timeout": scheduler.TotalTimeout(3 * time.Second), "expire_after": scheduler.ExpireAfter(3 * time.Second),
+		"uses": scheduler.Uses("gpu", 1), "requires": scheduler.Requires("printer"), "at_most_once": scheduler.AtMostOnce(),
+	} {
+		t.Run(name, func(t *testing.T) {
+			withHub(t, func(f *hubFixture) {
+				f.inspectingSite("kiosk", f.TempDir(), option)
+				f.inspectingSite("berlin", f.TempDir())
+				f.cut("berlin")
+				time.Sleep(2 * reconnectTime)
+				run := apitest.Enqueue(f.T, f.hub, inspect, 0, atBerlin)
+				time.Sleep(time.Minute)
+				f.heal("berlin")
+				apitest.WantEqual(f.T, "options", resultAtHub(f, run), map[string]any{})
+			})
+		})
+	}
+}
+
+func TestLongSite_ExpiryIncludesTimeAtHub(t *testing.T) {
+	withHub(t, func(f *hubFixture) {
+		f.inspectingSite("kiosk", f.TempDir())
+		f.inspectingSite("berlin", f.TempDir(), scheduler.ExpireAfter(time.Minute))
+		f.cut("berlin")
+		time.Sleep(2 * reconnectTime)
+		stale := apitest.Enqueue(f.T, f.hub, inspect, 0, atBerlin)
+		delayed := apitest.Enqueue(f.T, f.hub, inspect, 0, atBerlin, scheduler.In(2*time.Minute))
+		time.Sleep(2 * time.Minute)
+		f.heal("berlin")
+		resultAtHub(f, delayed)
+		f.want(stale.ID(), scheduler.Expired)
+	})
+}
+
 func TestLongSite_SchedulesAndStepsNameSite(t *testing.T) {
 	const fields = "task: inspect, input: 0, requires: {site: berlin}, heartbeat_timeout: none"
 	file := filepath.Join(t.TempDir(), "schedules.yaml")

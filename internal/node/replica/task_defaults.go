@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/format"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -73,10 +74,31 @@ func (r *Replica) markForSites(d *store.TaskDefaults) *store.TaskDefaults {
 	entry, _ := r.hubDefaults.Load(d.Task)
 	cached, _ := entry.(markedDefaults)
 	if cached.source != d {
-		cached = markedDefaults{d, runspec.ForHub(d)}
+		cached = markedDefaults{d, runspec.ForHub(d, r.otherSiteDefaults(d)...)}
 		r.hubDefaults.Store(d.Task, cached)
 	}
 	return cached.marked
+}
+
+// otherSiteDefaults returns the other versions of d that sites have, if only sites have d.
+func (r *Replica) otherSiteDefaults(d *store.TaskDefaults) (others []*store.TaskDefaults) {
+	fromSite := false
+	for ses := range cluster.Walk(r.Raft(), (*store.State).Sessions) {
+		var version *store.TaskDefaults
+		r.View(func(st *store.State) { version = st.SessionDefaults(&ses, d.Task) })
+		switch {
+		case version == d && ses.Site == nil:
+			return nil
+		case version == d:
+			fromSite = true
+		case version != nil && ses.Site != nil && !slices.Contains(others, version):
+			others = append(others, version)
+		}
+	}
+	if !fromSite {
+		return nil
+	}
+	return others
 }
 
 // ApplyDefaults completes the runs in e that name their task without its definition.
