@@ -103,7 +103,7 @@ var mutants = []struct {
 		{"internal/node/locks.go", `Exclusive: true,`, ``},
 	}},
 	{"worker resources are ignored", singleNode, []patch{
-		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.at.uses())`, `w.retired`},
+		{"internal/dispatch/worker.go", `l.group.coordinates || w.hasFree(l.at.uses())`, `true`},
 		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
 	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLongLimit_HoldsForCriticalRuns", []patch{
