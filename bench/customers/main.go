@@ -75,6 +75,9 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		"bulk": b.bulk, "create": b.create, "idle": b.idle, "pages": b.pages, "storm": b.storm, "outage": b.outage, "fleet": b.fleet, "restart": b.restart, "hold": b.hold,
 	}
 	names := strings.Split("bulk,create,"+cmp.Or(*stepList, program.Pick(p, defaultSteps, "pages,storm")), ",")
+	if *lead > 0 && (names[2] == "storm" || names[2] == "outage") {
+		names = slices.Delete(names, 1, 2) // that step can create the schedules
+	}
 	for _, name := range names {
 		if steps[name] == nil {
 			return fmt.Errorf("unknown step %q", name)
@@ -214,7 +217,7 @@ func (b *benchmark) timePage(ctx context.Context, path string) string {
 
 // tickAll moves all schedules to one time, and returns how long after it the last has run.
 func (b *benchmark) tickAll(ctx context.Context, name string) (time.Duration, error) {
-	due := time.Now().Add(cmp.Or(*lead, b.defineTime*7/4+5*time.Second)).Truncate(time.Second)
+	due := time.Now().Add(cmp.Or(*lead, b.defineTime*5/2+5*time.Second)).Truncate(time.Second)
 	if _, err := b.do(ctx, "edit", "define", *number, due); err != nil {
 		return 0, err
 	}
