@@ -17,12 +17,12 @@ var describedFields = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptio
 })
 
 // Describe returns the options of spec that differ from [Default], for
-// scheduler.Run.Options, or nil if there are none. It omits those that a site supplies.
+// scheduler.Run.Options, or nil if there are none.
 func Describe(spec *store.Spec) (options map[string]any) {
 	t := &RunTemplate{Spec: spec}
 	for i := range describedFields {
 		f := &describedFields[i]
-		if f.equal(t, &builtInDefaults) || f.leftToSite(spec) {
+		if f.equal(t, &builtInDefaults) {
 			continue
 		}
 		if value, ok := f.render(t); ok {

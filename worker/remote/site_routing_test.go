@@ -68,6 +68,15 @@ func TestLongSite_SuppliesUnsetOptions(t *testing.T) {
 	})
 }
 
+func TestLongSite_HubShowsOptions(t *testing.T) {
+	withHub(t, func(f *hubFixture) {
+		f.inspectingSite("berlin", f.TempDir(), scheduler.Timeout(time.Hour))
+		run := apitest.Enqueue(f.T, f.hub, inspect, 0, atBerlin)
+		want := resultAtHub(f, run)
+		apitest.WantEqual(f.T, "options", apitest.Get(f.T, f.hub, run.ID()).Options, want)
+	})
+}
+
 func TestLongSite_EditLeavesOthersAlone(t *testing.T) {
 	withHub(t, func(f *hubFixture) {
 		dir := f.TempDir()

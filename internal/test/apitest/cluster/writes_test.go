@@ -246,7 +246,7 @@ func allWrites() map[string]write {
 // notWrites lists the methods and routes that change no replicated data on request.
 var notWrites = strings.Fields(`Scheduler.At Scheduler.Await Scheduler.Backup Scheduler.Calendar Scheduler.Calendars Scheduler.Codec Scheduler.CompareWithLastSuccess
 Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Scheduler.Explain Scheduler.ExplainTick Scheduler.PlanRetry Scheduler.Export Scheduler.Forecast
-Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
+Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LintSchedules Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
 Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
 Scheduler.FindSchedules Scheduler.StatsFor Scheduler.Tenant
