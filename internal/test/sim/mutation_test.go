@@ -41,7 +41,7 @@ var mutants = []struct {
 	}},
 	{"new leader arms ticks from the current time", singleNode, []patch{
 		{"store/apply_tick.go", `t.Armed != old.Next || old.Next == 0 || `, ``},
-		{"internal/dispatch/catch_up.go", `first, skipped := firstToRun(rule, sc, last, now)`, `first, skipped := firstToRun(rule, sc, last, now)
+		{"internal/dispatch/catch_up.go", `first, skipped := firstToRun(rule, sc, last, now, missed)`, `first, skipped := firstToRun(rule, sc, last, now, missed)
 	if now-sc.Next > int64(5*time.Second) {
 		t.Armed, t.Nominal = rule.Last(sc.Next, now), rule.Last(sc.Next, now)
 		return t
