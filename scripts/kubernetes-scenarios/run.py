@@ -3,6 +3,7 @@
 It creates a namespace and deletes it afterward. Two admission policies named
 escapement-*-scenarios stay, for the reason given in rollout-policies.yaml; they apply
 only to such namespaces. It needs Python 3.11, kubectl, openssl and synchronized clocks.
+Pods must reach the API server, and controllers must use their own service accounts.
 """
 
 import argparse
