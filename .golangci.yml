@@ -93,7 +93,7 @@ linters:
         - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: "library code must not print"}
         - {pattern: '^filepath\.Glob$', msg: "use disk.Glob; a directory name may contain wildcards"}
         - {pattern: '^os\.Exit$', msg: "library code must not exit"}
-        - {pattern: '^log\.', msg: "log through the injected slog.Logger"}
+        - {pattern: '^log\.', pkg: '^log$', msg: "log through the injected slog.Logger"}
         - {pattern: '^slog\.(SetDefault|SetLogLoggerLevel)$', msg: "library code must not change global defaults"}
         - {pattern: '^signal\.', msg: "library code must not trap signals"}
         - {pattern: '^http\.DefaultServeMux$', msg: "library code must not use the global mux"}

@@ -69,7 +69,7 @@ func (r *siteResponse) finish(err error) error {
 	case r.stream != nil && err != nil && r.stream.mediaType != "text/event-stream":
 		panic(http.ErrAbortHandler) // so that a partial download does not look complete
 	case r.stream != nil:
-		return nil //nolint:nilerr // without an "end" event, the client reconnects
+		return nil // without an "end" event, the client reconnects
 	case err != nil:
 		return err
 	case r.empty():

@@ -53,7 +53,7 @@ func billing(db *sql.DB) service.Parts {
 
 func TestBilling_SettlesInvoice(t *testing.T) {
 	parts := billing(openTestDatabase(t))
-	defer parts.Close()
+	t.Cleanup(func() { _ = parts.Close() })
 
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := &service.Process{Client: s, Mux: http.NewServeMux()}

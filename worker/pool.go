@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/load"
+	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -43,6 +44,7 @@ type Pool struct {
 	ended      chan struct{} // closed when drainErr is set
 
 	base         context.Context //nolint:containedctx // the values of Run's context, for handlers; never canceled
+	runLogCtx    context.Context //nolint:containedctx // base, with [runlog.Mark]
 	writes       context.Context //nolint:containedctx // for Report and Checkpoint; canceled on close
 	cancelWrites context.CancelCauseFunc
 
@@ -135,6 +137,7 @@ func (p *Pool) Open(ctx context.Context) error {
 
 func (p *Pool) openLocked(ctx context.Context) {
 	p.base = context.WithoutCancel(ctx)
+	p.runLogCtx = runlog.Mark(context.WithoutCancel(ctx))
 	p.writes, p.cancelWrites = context.WithCancelCause(p.base)
 	p.state = open
 }

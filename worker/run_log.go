@@ -70,7 +70,7 @@ func (x *Execution) Output() io.Writer {
 func (x *Execution) Say(source, line string) {
 	x.openLog().write(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
 	if to := x.pool.cfg.HandlerLogger; to.Enabled(x.pool.base, slog.LevelDebug) && x.admitRecord(len(line)) {
-		x.named(to).LogAttrs(runlog.Mark(x.pool.base), slog.LevelDebug, "output", slog.String(keySource, source), slog.String(keyText, line))
+		x.named(to).LogAttrs(x.pool.runLogCtx, slog.LevelDebug, "output", slog.String(keySource, source), slog.String(keyText, line))
 	}
 }
 

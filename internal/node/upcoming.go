@@ -84,7 +84,7 @@ func (e *upcomingEstimator) forGauges() map[string]upcoming.Work {
 	e.mu.Lock()
 	e.gaugesUntil = time.Now().Add(time.Minute)
 	e.mu.Unlock()
-	e.spawn(func(context.Context) { refresh() }) //nolint:contextcheck // it is bounded by durationTimeout
+	e.spawn(func(context.Context) { refresh() })
 	return previous
 }
 

@@ -93,7 +93,8 @@ func sanitizeAttrs(attrs []slog.Attr) (clean []slog.Attr) {
 		case v.Kind() == slog.KindAny && v.Any() != nil:
 			a.Value = slog.StringValue(sanitize(formatValue(v.Any())))
 		}
-		clean = append(clean, slog.Attr{Key: sanitize(a.Key), Value: a.Value})
+		a.Key = sanitize(a.Key)
+		clean = append(clean, a)
 	}
 	return clean
 }

@@ -56,9 +56,11 @@ func (c *connection) report(ctx context.Context) error {
 	return c.finished.consume(ctx, func(ctx context.Context, batch []*outcome) error {
 		c.logBacklog.Add(int64(len(batch)))
 		c.unlogged.push(batch...)
+		headStart := time.NewTimer(logHeadStart)
+		defer headStart.Stop()
 		select {
 		case <-batch[len(batch)-1].logged:
-		case <-time.After(logHeadStart):
+		case <-headStart.C:
 		case <-ctx.Done():
 		}
 

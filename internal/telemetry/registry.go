@@ -78,11 +78,7 @@ func newMeasurements() *measurements {
 		schedules:         newBoundedLabelMap(maxLabelValues, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
 		nodes:             newBoundedLabelMap(maxLabelValues, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
-	m.samples = newCallbackQueue(maxSamples, func(s histogramSample) {
-		for _, r := range m.registries {
-			r.record(s)
-		}
-	})
+	m.samples = newCallbackQueue(maxSamples, m.recordEverywhere)
 	m.samples.batchDelay = sampleBatchDelay
 
 	// Export these from the start, so that rate queries see the first increment.
@@ -93,6 +89,12 @@ func newMeasurements() *measurements {
 		m.ticks.get(o)
 	}
 	return m
+}
+
+func (m *measurements) recordEverywhere(s histogramSample) {
+	for _, r := range m.registries {
+		r.record(s)
+	}
 }
 
 // reportTo adds a registry for meter. Call it before any measurement is taken.

@@ -273,8 +273,13 @@ func TestLongForward_PassesOnlyBoundedData(t *testing.T) {
 			status          int
 			mediaType, body string
 		}{
-			{200, "text/html", "{}"}, {200, "text/javascript", "{}"}, {200, "", "{}"}, {200, "application/json", "<p>"},
-			{302, "application/json", "{}"}, {401, "application/json", "{}"}, {0, "application/json", "{}"},
+			{200, "text/html", "{}"},
+			{200, "text/javascript", "{}"},
+			{200, "", "{}"},
+			{200, "application/json", "<p>"},
+			{302, "application/json", "{}"},
+			{401, "application/json", "{}"},
+			{0, "application/json", "{}"},
 			{200, "application/json", strings.Repeat("1", forward.MaxResponse+1)},
 		} {
 			respond(bad.status, bad.mediaType, bad.body)
