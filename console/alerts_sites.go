@@ -37,7 +37,7 @@ func newSiteAlert(node string, g *sitestatus.Group) Need {
 	}
 	v := &n.Values
 	v.Task, v.Schedule, v.Queue, v.Run = a.Task, a.Schedule, a.Queue, scheduler.RunID(a.Run)
-	v.Site, v.Sites, v.Count = g.Site, g.Sites, g.Count
+	v.Site, v.Sites, v.Count = g.Site, &g.Sites, g.Count
 
 	switch detail := strings.TrimPrefix(a.Problem.Subject, g.Site+"/"); {
 	case g.Count > 1 && a.Problem.Is(health.SiteSilent):
@@ -57,9 +57,9 @@ func newSiteAlert(node string, g *sitestatus.Group) Need {
 
 // repeatsSiteAlert is like [repeatsJobAlert] for an alert from [newSiteAlert].
 func repeatsSiteAlert(sent, current Need, ago time.Duration) bool {
-	spread := current.Values.Count > sent.Values.Count || slices.ContainsFunc(current.Values.Sites, func(site string) bool {
-		i, named := slices.BinarySearch(sent.Values.Sites, site)
-		cutOff := i == len(sent.Values.Sites) && i < sent.Values.Count
+	spread := current.Values.Count > sent.Values.Count || slices.ContainsFunc(current.sites(), func(site string) bool {
+		i, named := slices.BinarySearch(sent.sites(), site)
+		cutOff := i == len(sent.sites()) && i < sent.Values.Count
 		return !named && !cutOff
 	})
 	recurred := time.Since(current.Since) < ago-siteAlertLag
@@ -72,9 +72,17 @@ func siteOutput(s *scheduler.Scheduler, n *Need) string {
 	return maskText(summary.Output(n.Values.Site, n.problem()))
 }
 
+// sites returns the names of the sites that have the alert, in order.
+func (n *Need) sites() []string {
+	if n.Values.Sites == nil {
+		return nil
+	}
+	return *n.Values.Sites
+}
+
 // siteList names the first sites of an alert that has several.
 func (n *Need) siteList() string {
-	names := n.Values.Sites
+	names := n.sites()
 	if len(names) < 2 {
 		return ""
 	}

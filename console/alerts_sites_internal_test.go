@@ -8,7 +8,7 @@ import (
 func TestSiteAlert_RepeatsOnlyForNews(t *testing.T) {
 	sentAt := time.Now().Add(-time.Hour)
 	alert := func(since time.Time, count int, sites ...string) Need {
-		return Need{Since: since, Values: NeedAbout{Count: count, Sites: sites}}
+		return Need{Since: since, Values: NeedAbout{Count: count, Sites: &sites}}
 	}
 	for name, tc := range map[string]struct {
 		sent, current Need

@@ -130,7 +130,7 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 			a.Values.Site = site // 0.6.0 stored an incident per site
 			key = a.key()
 		}
-		if sites.Undetermined(a.problem(), a.Values.Sites) {
+		if sites.Undetermined(a.problem(), a.sites()) {
 			return true
 		}
 		grouped := in.groups[a.Values.Task].count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)

@@ -97,8 +97,8 @@ func (a *app) alertTable(path string) tableRenderer {
 				since = n.Since.Format(time.RFC3339)
 			}
 			rows = append(rows, []string{n.Level, since, n.Title})
-			if len(n.Values.Sites) > 1 {
-				rows = append(rows, []string{"", "", "  Sites: " + shortenError(strings.Join(n.Values.Sites, ", "))})
+			if sites := n.Values.Sites; sites != nil && len(*sites) > 1 {
+				rows = append(rows, []string{"", "", "  Sites: " + shortenError(strings.Join(*sites, ", "))})
 			}
 			for _, line := range []string{n.Text, message.Display(n.Proof), a.nextCommand(&n)} {
 				if line != "" {

@@ -98,7 +98,7 @@ func TestLongSiteAlerts_SameFailureIsOneMessage(t *testing.T) {
 		time.Sleep(90 * time.Second)
 		apitest.WantLines(f.T, "two sites", inbox.Take(), "firing: 2 sites: job failed")
 		need := f.overview()[0]
-		apitest.WantEqual(f.T, "overview", []any{need.Values.Sites, need.Level, need.Proof}, []any{[]string{"a", "b"}, "failed", "out of ***"})
+		apitest.WantEqual(f.T, "overview", []any{*need.Values.Sites, need.Level, need.Proof}, []any{[]string{"a", "b"}, "failed", "out of ***"})
 		apitest.WantEqual(f.T, "alerts in the status", len(f.status().Alerts), 1)
 
 		f.startHub(hubDir, inbox.option())
