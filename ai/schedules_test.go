@@ -53,7 +53,7 @@ func TestListSchedules_FiltersWithinCallersTenant(t *testing.T) {
 }
 
 func TestListSchedules_SearchesManyInParts(t *testing.T) {
-	defer ai.LimitScans(3)()
+	t.Cleanup(ai.LimitScans(3))
 	withSchedules(t, 6, func(t *testing.T, _ *scheduler.Scheduler, a *ai.Advisor) {
 		wantResult(t, a, reader, "list_schedules", `{"match": "03"}`, `"list":[]`, "incomplete", "after 0002")
 		wantResult(t, a, reader, "list_schedules", `{"match": "03", "after": "0002"}`, `"0003"`, "!more")
@@ -72,7 +72,7 @@ func TestLongAnalysis_RotatesThroughManySchedules(t *testing.T) {
 }
 
 func TestLongTools_ReadOnlySomeOfManySchedules(t *testing.T) {
-	defer ai.LimitScans(5000)()
+	t.Cleanup(ai.LimitScans(5000))
 	withSchedules(t, 5000, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
 		apitest.NoError(t, s.Schedule(t.Context(), "last", scheduler.Cron("* 0 * * *"), apitest.Echo.With("")))
 		wantResult(t, a, reader, "findings", `{"rule": "star-minute"}`, "!last")

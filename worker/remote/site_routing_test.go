@@ -73,6 +73,7 @@ func TestLongSite_HubShowsOptions(t *testing.T) {
 		f.inspectingSite("berlin", f.TempDir(), scheduler.Timeout(time.Hour))
 		run := apitest.Enqueue(f.T, f.hub, inspect, 0, atBerlin)
 		want := resultAtHub(f, run)
+		want["requires"] = map[string]any{"site": []any{"berlin"}} // only the hub routes by it
 		apitest.WantEqual(f.T, "options", apitest.Get(f.T, f.hub, run.ID()).Options, want)
 	})
 }
