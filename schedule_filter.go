@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -109,14 +110,14 @@ type ScheduleCounts struct {
 // package documentation.
 func (s *Scheduler) PauseSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
 	defer annotate(&err, "pause schedules")
-	return changeSchedules(ctx, s, f, s.PauseSchedule, func(sc *Schedule) bool { return !sc.Paused })
+	return changeSchedules(ctx, s, f, reconcile.Pause, func(sc *Schedule) bool { return !sc.Paused })
 }
 
 // ResumeSchedules is like [Scheduler.PauseSchedules], but calls
 // [Scheduler.ResumeSchedule] for paused schedules.
 func (s *Scheduler) ResumeSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
 	defer annotate(&err, "resume schedules")
-	return changeSchedules(ctx, s, f, s.ResumeSchedule, func(sc *Schedule) bool { return sc.Paused })
+	return changeSchedules(ctx, s, f, reconcile.Resume, func(sc *Schedule) bool { return sc.Paused })
 }
 
 // DeleteSchedules is like [Scheduler.PauseSchedules], but calls [Scheduler.DeleteSchedule].
@@ -130,12 +131,12 @@ func (s *Scheduler) DeleteSchedules(ctx context.Context, f ScheduleFilter) (_ Sc
 	if slices.Contains(f.Tenants, "") {
 		return ScheduleCounts{}, fmt.Errorf("tenant must not be empty: %w", ErrInvalid)
 	}
-	return changeSchedules(ctx, s, f, s.DeleteSchedule, func(*Schedule) bool { return true })
+	return changeSchedules(ctx, s, f, reconcile.Delete, func(*Schedule) bool { return true })
 }
 
-// changeSchedules calls change for each undeclared schedule that matches f and needs it.
+// changeSchedules applies action to each undeclared schedule that matches f and needs it.
 func changeSchedules(
-	ctx context.Context, s *Scheduler, f ScheduleFilter, change func(context.Context, string) error, needsChange func(*Schedule) bool,
+	ctx context.Context, s *Scheduler, f ScheduleFilter, action reconcile.Action, needsChange func(*Schedule) bool,
 ) (counts ScheduleCounts, err error) {
 	if err = cmp.Or(s.check(), f.check()); err == nil {
 		ctx, err = s.catchUp(ctx)
@@ -147,17 +148,20 @@ func changeSchedules(
 
 	size := node.BulkSize{Total: f.Limit}
 	f.Limit = 0
-	selected := func(yield func(string, error) bool) {
+	selected := func(yield func(reconcile.Subject, error) bool) {
 		for sc, err := range s.FindSchedules(ctx, f) {
 			if err == nil && !needsChange(&sc) {
 				continue
 			}
 			if sc.Declared {
 				counts.Declared++
-			} else if !yield(sc.ID, err) {
+			} else if !yield(reconcile.Subject{Schedule: sc.ID, Task: sc.Task, Queue: sc.Queue, Tenant: sc.Tenant}, err) {
 				return
 			}
 		}
+	}
+	change := func(ctx context.Context, sc reconcile.Subject) error {
+		return componentsOf(s).reconciler.ChangeSelected(ctx, action, sc)
 	}
 	counts.Changed, err = node.ChangeMany(ctx, node.Batches(selected, size), change)
 	return counts, err

@@ -8,13 +8,10 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
-var scheduleActions = map[string]func(*scheduler.Scheduler, context.Context, string) error{
-	"pause":  (*scheduler.Scheduler).PauseSchedule,
-	"resume": (*scheduler.Scheduler).ResumeSchedule,
-	"delete": (*scheduler.Scheduler).DeleteSchedule,
-}
+var scheduleActions = map[string]reconcile.Action{"pause": reconcile.Pause, "resume": reconcile.Resume, "delete": reconcile.Delete}
 
 const skipDeclared = "declared"
 
@@ -51,7 +48,7 @@ func (h *bulkActionHTTPHandler) scheduleSkipReason(r *http.Request, action strin
 
 func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQuery) (out Preview, _ error) {
 	switch {
-	case scheduleActions[in.Action] == nil:
+	case scheduleActions[in.Action] == "":
 		return out, invalid("parameter action must be pause, resume or delete")
 	case in.Action == "delete" && in.isEmpty():
 		return out, invalid("deleting schedules requires at least one filter")
@@ -121,7 +118,7 @@ func (h *bulkActionHTTPHandler) changeSchedules(q *apiRequest, action string, in
 }
 
 func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Request, scope Scope, action string, f *schedulesFilter) error {
-	selected := func(yield func(string, error) bool) {
+	selected := func(yield func(reconcile.Subject, error) bool) {
 		for s, err := range f.find(op.ctx, h.sched, scope, "") {
 			reason := ""
 			if err == nil {
@@ -132,14 +129,16 @@ func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Requ
 				op.state.Declared++
 				op.mu.Unlock()
 			}
-			if reason == "" && !yield(s.ID, err) {
+			if reason == "" && !yield(reconcile.Subject{Schedule: s.ID, Task: s.Task, Queue: s.Queue, Tenant: s.Tenant}, err) {
 				return
 			}
 		}
 	}
 
-	change := func(ctx context.Context, id string) error { return scheduleActions[action](h.sched, ctx, id) }
-	return applyBatches(h.runner, op, node.Batches(selected, node.BulkSize{Batch: op.batchSize}), func(ids []string) (int, error) {
-		return node.ChangeBatch(op.ctx, ids, change)
+	change := func(ctx context.Context, s reconcile.Subject) error {
+		return internals.Reconciler(h.sched).ChangeSelected(ctx, scheduleActions[action], s)
+	}
+	return applyBatches(h.runner, op, node.Batches(selected, node.BulkSize{Batch: op.batchSize}), func(batch []reconcile.Subject) (int, error) {
+		return node.ChangeBatch(op.ctx, batch, change)
 	})
 }

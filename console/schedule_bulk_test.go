@@ -57,6 +57,33 @@ func TestScheduleBulk_SkipsDeclaredDeniedAndOutOfScope(t *testing.T) {
 	}, scheduler.WithSchedule("fixed", scheduler.Cron("@yearly"), greet.With("", scheduler.ForTenant("acme"))))
 }
 
+func TestScheduleBulk_SkipsScheduleThatMovesAfterSelection(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		w.addSchedules("acme", 3)
+
+		// The preview authorizes each schedule once, and the operation again.
+		checks := 0
+		editOthers := func(_ *http.Request, action console.Action, on console.Target) error {
+			if action != console.ChangeSchedule || on.Schedule != "acme-2" {
+				return nil
+			}
+			if checks++; checks < 2 {
+				return nil
+			}
+			return errors.Join(
+				w.s.Schedule(w.Context(), "acme-0", scheduler.Cron("@yearly"), greet.With("", scheduler.ForTenant("zeta"))),
+				w.s.Schedule(w.Context(), "acme-1", scheduler.Cron("@monthly"), greet.With("", scheduler.ForTenant("acme"))),
+			)
+		}
+		w.h = console.New(w.s, console.Config{Authorize: editOthers})
+
+		var op console.Operation
+		w.mustDo(&op, "POST schedules/delete?tenant=acme", "")
+		apitest.WantEqual(t, "deleted", w.awaitOperation(op.ID).Done, 2)
+		w.wantSchedules("", "acme-0")
+	})
+}
+
 func TestScheduleBulk_Guards(t *testing.T) {
 	withConsole(t, console.Config{Scope: acmeScope}, func(w *fixture) {
 		w.addSchedules("acme", 1)

@@ -197,16 +197,13 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 	switch action {
 	case Set:
 		err = m.put(ctx, d, guard)
-	case Pause, Resume:
-		err = m.r.StopTicks(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: e.ID, Paused: action == Pause}, Guard: guard})
-	case Delete:
-		err = m.r.StopTicks(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: e.ID}, Guard: guard})
+	case Pause, Resume, Delete:
+		err = m.r.StopTicks(ctx, stopCommand(action, e.ID, guard))
 	case Run:
 		err = m.runNow(ctx, e.Run, guard)
 	}
 
-	raced := errors.Is(err, store.ErrConflict) && m.r.node.Replica.AwaitOwnWrites(ctx) == nil && m.r.changedSince(e.ID, old)
-	if !raced {
+	if !m.r.raced(ctx, err, e.ID, old) {
 		e.finish(outcome, err)
 	}
 }

@@ -2,9 +2,11 @@ package reconcile
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/format"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -23,4 +25,45 @@ func (r *Reconciler) StopTicks(ctx context.Context, c store.Command) error {
 
 	clock.Sleep(ctx, time.Duration(res.N)) // the command is committed even if ctx is done
 	return nil
+}
+
+// stopCommand returns the command for [Pause], [Resume] or [Delete]. guard may be nil.
+func stopCommand(action Action, id string, guard *store.ScheduleGuard) store.Command {
+	if action == Delete {
+		return store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}, Guard: guard}
+	}
+	return store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: action == Pause}, Guard: guard}
+}
+
+// ChangeSelected pauses, resumes or deletes a schedule that a filter selected. It returns
+// [store.ErrConflict] if the schedule has since been declared, or has moved to another task,
+// queue or tenant, where the filter or the caller's rights may not reach.
+func (r *Reconciler) ChangeSelected(ctx context.Context, action Action, selected Subject) error {
+	for {
+		var sc *store.Schedule
+		var guardable bool
+		r.node.Replica.View(func(st *store.State) {
+			sc, guardable = st.Schedule(selected.Schedule), format.ManagedSchedules.Open(st)
+		})
+		if sc == nil {
+			return store.ErrNotFound
+		}
+		current := Subject{Schedule: sc.ID, Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant}
+		if sc.Declared != 0 || current != selected {
+			return store.ErrConflict
+		}
+
+		var guard *store.ScheduleGuard
+		if guardable {
+			guard = &store.ScheduleGuard{ID: sc.ID, Version: sc.Version}
+		}
+		if err := r.StopTicks(ctx, stopCommand(action, sc.ID, guard)); !r.raced(ctx, err, sc.ID, sc) {
+			return err
+		}
+	}
+}
+
+// raced reports whether a guarded write failed with err because the schedule was no longer old.
+func (r *Reconciler) raced(ctx context.Context, err error, id string, old *store.Schedule) bool {
+	return errors.Is(err, store.ErrConflict) && r.node.Replica.AwaitOwnWrites(ctx) == nil && r.changedSince(id, old)
 }
