@@ -19,11 +19,19 @@ type UnschedulableRuns struct {
 }
 
 // Unschedulable counts the due runs that no live worker can execute or that can never fit
-// their quota, in no order. It scans every partition of the ready queue, and is empty
-// on a follower.
+// their quota, in no order. It scans every partition of the ready queue if some runs lack
+// a worker or use resources, and is empty on a follower.
 func (d *Dispatcher) Unschedulable() []UnschedulableRuns {
 	d.mu.Lock()
 	defer d.unlockQuery()
+	mayBlock := func(g *workerGroup) bool {
+		mayUseResources := len(g.sizeClass) > 0 || g.coordinates
+		return g.partitions > 0 && (len(g.workers) == 0 || mayUseResources)
+	}
+	if !slices.ContainsFunc(d.index.groups, mayBlock) {
+		return nil
+	}
+
 	groups := make(map[[2]string]UnschedulableRuns)
 	for key, l := range d.ready.partitions {
 		use, limit, oversized := l.tenant.Oversized(key.uses())

@@ -66,25 +66,28 @@ func TestTickBurst_OnlyAnOutageMissesTicks(t *testing.T) {
 	}
 }
 
-func TestTickBurst_SlowsDownOnlyWhileTheDiskLags(t *testing.T) {
+func TestTickBurst_WaitsForTheDisk(t *testing.T) {
 	w := newBurst(t, 150)
-	for w.st.Unflushed() < 2000 {
+	for range 300 { // these do not count
 		w.enqueue(spec(), 24*time.Hour)
 	}
 	w.pass(time.Hour)
-	ticksInASecond := func() int {
+	ticksIn := func(d time.Duration) int {
 		before := w.countTicks(store.TickRan)
-		for range 100 {
-			w.pass(10 * time.Millisecond)
+		for range d / (20 * time.Millisecond) {
+			w.pass(20 * time.Millisecond)
 		}
 		return w.countTicks(store.TickRan) - before
 	}
 
-	if got := ticksInASecond(); got != 4 {
-		t.Errorf("got %d ticks before the flush, want 4", got)
+	if got := ticksIn(3 * time.Second); got != 99 {
+		t.Errorf("got %d more ticks, want 99 to reach the limit", got)
+	}
+	if got := ticksIn(20 * time.Second); got != 5 {
+		t.Errorf("got %d ticks without a flush, want one every four seconds", got)
 	}
 	w.st.Flushed(w.st.TakeFlush())
-	if got := ticksInASecond(); got != 100 {
-		t.Errorf("got %d ticks after the flush, want 100", got)
+	if got := ticksIn(time.Second); got != 45 {
+		t.Errorf("got %d ticks after the flush, want the other 45, and none missed", got)
 	}
 }

@@ -231,6 +231,7 @@ type queuedTickStartTimer struct {
 // decide handles the timers that are due. It moves due runs to the ready queue, and adds
 // commands to e that fire ticks, start runs from schedule backlogs and expire runs.
 func (a *timerQueue) decide(e *logEntryBuilder) {
+	a.burst.pace(e, a.cfg.Flush)
 	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt {
 		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy
 	}
@@ -281,7 +282,7 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 			}
 		}
 	}
-	a.burst.update(e, drained < len(a.wheels), a.cfg.Flush)
+	a.burst.update(e, drained < len(a.wheels))
 	return starts, expired
 }
 
