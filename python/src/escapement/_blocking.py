@@ -3,15 +3,17 @@
 import asyncio
 import concurrent.futures
 import contextvars
+import functools
 import logging
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TypeVar
 
 from ._errors import Error
 
+S = TypeVar("S")
 T = TypeVar("T")
 
 Check = Callable[[], None]
@@ -83,8 +85,8 @@ class Supervisor:
         self.failure = self.failure or error
 
 
-def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
-    """Run call on its own thread. Long waits would exhaust the loop's executor."""
+def _start(call: Callable[[], T]) -> "concurrent.futures.Future[T]":
+    """Run call on its own thread, with the caller's context variables."""
     future: concurrent.futures.Future[T] = concurrent.futures.Future()
     future.set_running_or_notify_cancel()
     context = contextvars.copy_context()
@@ -96,7 +98,48 @@ def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
             future.set_exception(error)
 
     spawn("call", run)
-    return asyncio.wrap_future(future)
+    return future
+
+
+def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
+    """Run call on its own thread. Long waits would exhaust the loop's executor."""
+    return asyncio.wrap_future(_start(call))
+
+
+def pipelined(items: Iterable[S], call: Callable[[S, Check], T], check: Check) -> list[T]:
+    """Map a blocking call over items, while this thread produces the next item.
+
+    Calls do not overlap each other, and none starts after a failure. If items raises an
+    Exception, the call in progress finishes first.
+    """
+    abandoned = threading.Event()
+    running: list[concurrent.futures.Future[T]] = []  # at most one
+    results: list[T] = []
+
+    def check_abandoned() -> None:
+        if abandoned.is_set():
+            raise Closed
+
+    def finish() -> None:
+        if running:
+            future = running.pop()
+            while not concurrent.futures.wait([future], POLL).done:
+                check()
+            results.append(future.result())
+
+    try:
+        for item in items:
+            finish()
+            check()
+            running.append(_start(functools.partial(call, item, check_abandoned)))
+    except Exception:
+        finish()
+        raise
+    else:
+        finish()
+    finally:
+        abandoned.set()
+    return results
 
 
 async def cancelable(call: Callable[[Check], T]) -> T:

@@ -14,7 +14,7 @@ import grpc
 
 from . import _child, _payload, _schedules
 from . import _pb as pb
-from ._blocking import Check, cancelable
+from ._blocking import Check, cancelable, pipelined
 from ._errors import DuplicateError, Error, OutcomeUnknownError, ScheduleError
 from ._execution import check_handler
 from ._schedules import ScheduleOptions
@@ -146,7 +146,8 @@ class ScheduleClient:
         One that is invalid or rejected does not affect the others. An exception means that
         a whole batch failed, as when no node answers; earlier batches stay applied.
         """
-        return [result for batch in _batches(specs) for result in self._set(batch, check_handler)]
+        batches = pipelined(_batches(specs), self._set, check_handler)
+        return [result for batch in batches for result in batch]
 
     async def set_each_async(self, specs: Iterable[ScheduleSpec]) -> builtins.list[ScheduleResult]:
         """Like set_each."""
