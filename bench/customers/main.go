@@ -51,7 +51,9 @@ var (
 type benchmark struct {
 	config   *program.BenchmarkConfig
 	node     nodeProcess
-	messages atomic.Int64 // received by the webhook
+
+	messages     atomic.Int64 // received by the webhook
+	firstMessage atomic.Pointer[time.Time]
 
 	bulkRate    float64
 	defineTime  time.Duration
@@ -119,6 +121,7 @@ func (b *benchmark) addResult(measurement, target, format string, args ...any) {
 func (b *benchmark) receive(_ http.ResponseWriter, r *http.Request) {
 	var msg console.Notification
 	if json.NewDecoder(r.Body).Decode(&msg) == nil {
+		b.firstMessage.CompareAndSwap(nil, new(time.Now()))
 		b.messages.Add(1)
 		fmt.Printf("  webhook, %s: %s: %.100s\n", msg.Status, msg.Alert.Title, msg.Alert.Text)
 	}
@@ -230,6 +233,7 @@ func (b *benchmark) tickAll(ctx context.Context, name string) (time.Duration, er
 		return 0, err
 	}
 	b.messages.Store(0)
+	b.firstMessage.Store(nil)
 	return b.do(ctx, name, "await", *number, due)
 }
 
@@ -244,21 +248,26 @@ func (b *benchmark) outage(ctx context.Context) error {
 	if _, err := b.node.get(ctx, "/bench/do/fail"); err != nil {
 		return err
 	}
-	if _, err := b.tickAll(ctx, "outage"); err != nil {
+	took, err := b.tickAll(ctx, "outage")
+	if err != nil {
 		return err
 	}
+	due := time.Now().Add(-took)
 
 	stop := b.node.observe(ctx)
 	defer stop()
 	bounded, cancel := context.WithTimeout(ctx, 6*time.Minute)
 	defer cancel()
-	took, _, err := b.measure(ctx, "notification", func() error {
+	_, _, err = b.measure(ctx, "notification", func() error {
 		return program.Poll(bounded, 100*time.Millisecond, func() (bool, error) { return b.messages.Load() > 0, nil })
 	})
-	if err == nil {
-		_, _, err = b.measure(ctx, "aftermath", func() error { return program.Pause(ctx, 40*time.Second) })
+	if err != nil {
+		return err
 	}
-	b.addResult("First notification after all fail", "within 30 s of that with -n 100; a few messages", "%.0f s; messages: %d", took.Seconds(), b.messages.Load())
+
+	_, _, err = b.measure(ctx, "aftermath", func() error { return program.Pause(ctx, 40*time.Second) })
+	b.addResult("First notification after all begin to fail", "within 30 s of that with -n 100; a few messages",
+		"%.0f s; messages: %d", b.firstMessage.Load().Sub(due).Seconds(), b.messages.Load())
 	return err
 }
 
