@@ -48,6 +48,11 @@ func (f *Finding) rank() int {
 	return rank
 }
 
+// duplicates reports whether f is the linter's version of a health problem.
+func (f *Finding) duplicates(kind, subject string) bool {
+	return f.Rule == string(scheduler.RuleSilenced) && kind == "schedule_skipping" && f.Schedule == subject
+}
+
 type scheduleAnalysisInput struct {
 	now       time.Time
 	schedules []scheduler.Schedule
@@ -97,6 +102,9 @@ func (a *ruleBasedAnalyzer) findings(ctx context.Context) (found []Finding, err 
 		return found, err
 	}
 	verdicts, verdictErr := a.runRule(ctx, verdictRule, &scheduleAnalysisInput{now: time.Now()})
+	verdicts = slices.DeleteFunc(verdicts, func(v Finding) bool {
+		return slices.ContainsFunc(found, func(f Finding) bool { return f.duplicates(v.Rule, v.Schedule) })
+	})
 	found, err = append(verdicts, found...), cmp.Or(err, verdictErr)
 	if len(found) == 0 {
 		return found, err

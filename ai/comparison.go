@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// compareWithLastSuccess returns what changed before run failed, with secrets redacted.
+// compareWithLastSuccess compares run with the last success, and redacts the result.
 // It returns nil unless run has failed or is retrying, and an earlier one succeeded.
 func compareWithLastSuccess(ctx context.Context, sched *scheduler.Scheduler, redact *redactor, run *scheduler.Run) (*scheduler.RunComparison, error) {
 	const maxLineBytes, maxValueBytes = 300, 2000

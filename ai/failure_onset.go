@@ -15,6 +15,7 @@ type failingTask struct {
 	finding  Finding
 	failures Failures
 	from, to time.Time // it began failing in this period; zero if unknown
+	until    time.Time // its last failure, if it has succeeded since
 }
 
 // findOnset sets the period in which t's latest streak of failed runs began: between its
@@ -36,6 +37,14 @@ func (a *ruleBasedAnalyzer) findOnset(ctx context.Context, t *failingTask) error
 	success, err := newestRun(ctx, a.sched, scheduler.RunFilter{Tasks: filter.Tasks, States: succeeded, Before: failure.ID})
 	if err != nil {
 		return err
+	}
+
+	latest, err := newestRun(ctx, a.sched, scheduler.RunFilter{Tasks: filter.Tasks, States: succeeded})
+	if err != nil {
+		return err
+	}
+	if latest.ID != success.ID {
+		t.until = failure.Finished
 	}
 
 	streak := 0
@@ -88,7 +97,8 @@ func groupByOnset(tasks []failingTask) (found []Finding) {
 		onset := rest[0].to
 		group := []*failingTask{rest[0]}
 		rest = slices.DeleteFunc(rest[1:], func(t *failingTask) bool {
-			if t.from.After(onset.Add(slack)) {
+			recoveredBefore := func(other *failingTask) bool { return !other.until.IsZero() && t.to.After(other.until.Add(slack)) }
+			if t.from.After(onset.Add(slack)) || slices.ContainsFunc(group, recoveredBefore) {
 				return false
 			}
 			group = append(group, t)

@@ -198,6 +198,36 @@ func TestLongFindings_FailTogetherOnlyIfNeitherKeptSucceeding(t *testing.T) {
 	}
 }
 
+func TestLongFindings_DoNotJoinTaskThatHadRecovered(t *testing.T) {
+	failDuring := func(from, to int) func(context.Context) error {
+		return func(context.Context) error {
+			if m := time.Now().UTC().Minute(); from <= m && m < to {
+				return scheduler.Permanent(errors.New("connection refused"))
+			}
+			return nil
+		}
+	}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		s.Advance(35 * time.Minute)
+		a := newAdvisor(t, s.Scheduler, ai.Config{})
+		finding(t, a, "failing", "invoices")
+		finding(t, a, "failing", "orders")
+		wantResult(t, a, reader, "findings", `{}`, "!failing-together")
+	}, apitest.Quiet, scheduler.WithCron("invoices", "* * * * *", failDuring(3, 24)), scheduler.WithCron("orders", "1,29-34 * * * *", failDuring(2, 60)))
+}
+
+func TestFindings_ReportHungScheduleOnce(t *testing.T) {
+	hang := func(ctx context.Context) error { return pause(ctx, 10*time.Minute) }
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		s.Advance(9 * time.Minute)
+		a := newAdvisor(t, s.Scheduler, ai.Config{})
+		got := wantResult(t, a, reader, "findings", `{}`, `"rule":"silenced"`)
+		apitest.WantEqual(t, "reports in "+got, strings.Count(got, "ticks in a row"), 1)
+		wantResult(t, a, reader, "overview", `{}`, `"kind":"schedule_skipping"`, "!silenced")
+		wantResult(t, a, reader, "read_api", apiPath("nodes"), "ticks in a row", `!"reasons"`)
+	}, apitest.Quiet, scheduler.WithCron("hang", "* * * * *", hang))
+}
+
 func TestLongFindings_TellOutageFromBadInput(t *testing.T) {
 	w := new(testApp)
 	retry := scheduler.Retry(scheduler.Backoff{Attempts: 2})

@@ -144,7 +144,7 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	}
 
 	if !exists {
-		p.Effect.New = append(p.Effect.New, warnOfMissingSite(ctx, pl.sched, &preview)...)
+		p.Effect.New = append(p.Effect.New, placementWarnings(ctx, pl.sched, &preview)...)
 	}
 
 	p.MayTry = exists && !slices.ContainsFunc(p.Changes, func(c Change) bool { return !slices.Contains(canaryFields, c.Field) })
@@ -155,13 +155,18 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	return pl.replay(ctx, p, &prev, preview.Definition())
 }
 
-// taskChoices names the tasks that a tenant can see, for a refusal.
+// stepsTask is the built-in task of every schedule that has steps.
+const stepsTask = "schedule.steps"
+
+// taskChoices names the tasks that a tenant can see, for an error message.
 func (pl *proposalPlanner) taskChoices(ctx context.Context, tenant string) string {
 	var list console.Tasks
-	_ = pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: tenant}}, "tasks?schedules=1", &list) // the refusal stands without them
+	_ = pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: tenant}}, "tasks?schedules=1", &list) // the names are optional
 	var names []string
 	for _, t := range list.Tasks[:min(len(list.Tasks), 50)] {
-		names = append(names, t.Task)
+		if t.Task != stepsTask {
+			names = append(names, t.Task)
+		}
 	}
 	return pl.redact.clean(fmt.Sprintf("known tasks include %q", names))
 }

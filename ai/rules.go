@@ -32,7 +32,7 @@ func (a *ruleBasedAnalyzer) checkLint(ctx context.Context, s *scheduleAnalysisIn
 		return nil, err
 	}
 	for _, f := range all {
-		l := Finding{Rule: string(f.Rule), Severity: f.Severity.String(), Schedule: f.Schedule, Text: f.Text, lint: true}
+		l := Finding{Rule: string(f.Rule), Severity: f.Severity.String(), Schedule: f.Schedule, Text: f.Text, lint: f.Rule != scheduler.RuleSilenced}
 		if f.Rule == scheduler.RuleHotMinute && ids != nil {
 			l.Text = fmt.Sprintf("among the %s schedules examined, %s", formatCount(len(ids)), f.Text)
 		}
@@ -76,10 +76,13 @@ func (a *ruleBasedAnalyzer) draftCatchUpPace(ctx context.Context, s *scheduleAna
 	}, nil
 }
 
+// totalSlots omits sites, which take only runs that require a site.
 func totalSlots(ctx context.Context, sched *scheduler.Scheduler) (n int, err error) {
 	workers, err := sched.Workers(ctx)
 	for _, w := range workers {
-		n += w.Slots
+		if w.Site == nil {
+			n += w.Slots
+		}
 	}
 	return n, err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// describeSiteJob returns what sites report about the task or schedule of s, or "" if none
+// describeSiteJob summarizes the sites' reports on the task or schedule of s, or "" if none
 // has it. If siteOnly is true, this cluster has neither its runs nor its schedule, so local
 // counts would mislead.
 func describeSiteJob(ctx context.Context, sched *scheduler.Scheduler, s Subject) (text string, siteOnly bool, _ error) {
@@ -71,38 +72,43 @@ func siteReports(workers []scheduler.Worker, name string) []string {
 	return append(failing, others...)
 }
 
-// warnOfMissingSite returns a warning if only sites handle the task of sc, which requires none.
-func warnOfMissingSite(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule) []string {
-	var fields struct{ Requires map[string]json.RawMessage }
-	if err := json.Unmarshal(sc.Definition(), &fields); err != nil || fields.Requires["site"] != nil {
-		return nil
-	}
-	workers, _ := sched.Workers(ctx) // the proposal stands without the warning
-	workers = slices.DeleteFunc(workers, func(w scheduler.Worker) bool { return !slices.Contains(w.Tasks, sc.Task) })
-	if len(workers) == 0 || slices.ContainsFunc(workers, func(w scheduler.Worker) bool { return w.Site == nil }) {
-		return nil
-	}
-	return []string{fmt.Sprintf("warning: only sites handle task %q, so its runs would wait; set requires.site, such as to %q", sc.Task, workers[0].Node)}
-}
-
 // aboutJob marks t as taking a task or schedule, so that its answers mention sites' jobs.
 func aboutJob(t Tool) Tool {
 	t.aboutJob = true
 	return t
 }
 
-// siteNote is [describeSiteJob] for the input of tool t.
-func (ts *toolset) siteNote(ctx context.Context, c Caller, t Tool, input json.RawMessage) (text string, siteOnly bool, err error) {
-	if !t.aboutJob || c.Tenant != "" {
+// jobOf returns the task or schedule that the input of t names, if t is marked by [aboutJob].
+func jobOf(t Tool, input json.RawMessage) Subject {
+	var in struct{ Task, Schedule, ID string }
+	if t.aboutJob {
+		_ = json.Unmarshal(input, &in) // the tool has validated it
+	}
+	return Subject{Task: in.Task, Schedule: cmp.Or(in.Schedule, in.ID)}
+}
+
+// siteNote is [describeSiteJob] for a tool's result. Tenants cannot see sites.
+func (ts *toolset) siteNote(ctx context.Context, c Caller, job Subject) (text string, siteOnly bool, err error) {
+	if c.Tenant != "" {
 		return "", false, nil
 	}
-	var in struct{ Task, Schedule, ID string }
-	_ = json.Unmarshal(input, &in) // the tool has validated it
-	text, siteOnly, err = describeSiteJob(ctx, ts.sched, Subject{Task: in.Task, Schedule: cmp.Or(in.Schedule, in.ID)})
+	text, siteOnly, err = describeSiteJob(ctx, ts.sched, job)
 	if text != "" {
 		text += ". For a site's runs and schedules, call read_api with site."
 	}
 	return text, siteOnly, err
+}
+
+// suggestSites extends the error for an unknown run, whose ID may come from a site's alert.
+func (ts *toolset) suggestSites(ctx context.Context, c Caller, err error) error {
+	if c.Tenant != "" || !errors.Is(err, scheduler.ErrNotFound) {
+		return err
+	}
+	workers, _ := ts.sched.Workers(ctx) // the suggestion is optional
+	if !slices.ContainsFunc(workers, func(w scheduler.Worker) bool { return w.Site != nil }) {
+		return err
+	}
+	return fmt.Errorf("%w; if a site started the run, call read_api with site and the path runs/{id}", err)
 }
 
 // addSiteNote adds note to a decoded result or, to keep the shape of a list, to its first row.

@@ -89,12 +89,18 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 		return nil, fmt.Errorf("unknown tool %.40q; available tools are %s: %w", name, strings.Join(names, ", "), scheduler.ErrNotFound)
 	}
 
+	if all[i].Right >= Propose {
+		if err := ts.awaitLeader(ctx); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+
 	ctx = throttle(ctx, ts.budget)
 	out, err := all[i].call(ctx, ts, c, input)
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	note, siteOnly, noteErr := ts.siteNote(ctx, c, all[i], input)
+	note, siteOnly, noteErr := ts.siteNote(ctx, c, jobOf(all[i], input))
 	if siteOnly {
 		out, err = withoutCounts(out), nil
 	}
@@ -120,6 +126,19 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 	enc.SetEscapeHTML(false)
 	err = enc.Encode(ts.redact.cleanAll(tree))
 	return bytes.TrimSpace(b.Bytes()), err
+}
+
+// awaitLeader outlasts an election but not an outage, during which a write would block
+// until the agent gives up.
+func (ts *toolset) awaitLeader(ctx context.Context) error {
+	const limit = 20 * time.Second
+	probe, cancel := context.WithTimeout(forWrite(ctx), limit)
+	defer cancel()
+	_, err := ts.sched.StatsFor(probe)
+	if err != nil && probe.Err() != nil && ctx.Err() == nil {
+		return fmt.Errorf("nothing was proposed; overview shows the cause: %w", scheduler.ErrNoLeader)
+	}
+	return err
 }
 
 // tool creates a Tool whose input schema is derived from In. The "about" tag

@@ -190,6 +190,9 @@ func (ts *toolset) pageOf(list []any, match string, offset int) (page []any, nex
 func shortenLists(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
+		if v["problems"] != nil {
+			delete(v, "reasons") // a node's health has each text in both
+		}
 		for name, value := range v {
 			v[name] = shortenLists(value)
 		}

@@ -252,6 +252,10 @@ func TestLongTools_NameSiteJobs(t *testing.T) {
 		wantResult(t, a, reader, "task_stats", `{"task": "print"}`, "a site's job", `!"runs":0`)
 		wantResult(t, a, reader, "failure_groups", `{"task": "print"}`, "a site's job", `!"runs":0`)
 		wantResult(t, a, ai.Caller{Tenant: "acme"}, "list_runs", `{"task": "print"}`, "!berlin")
+		wantResult(t, a, reader, "list_schedules", `{"match": "labels"}`, `"list":[]`, "a site's job")
+		wantResult(t, a, reader, "overview", `{}`, `!"slots":10`) // a site takes 1,000 runs
+		wantResult(t, a, ai.Caller{Name: "shop", Right: ai.Propose, Tenant: "acme"}, "propose_schedule",
+			`{"id": "c", "definition": {"cron": "@daily", "task": "print"}}`, "only sites", "!berlin")
 		wantResult(t, a, proposer, "propose_schedule", `{"id": "a", "definition": {"cron": "@daily", "task": "print"}}`, "only sites")
 		wantResult(t, a, proposer, "propose_schedule", `{"id": "b", "definition": {"cron": "@daily", "task": "print", "requires": {"site": "berlin"}}}`, "!only sites")
 		for _, subject := range []ai.Subject{{Task: "print"}, {Schedule: "labels"}} {
@@ -262,6 +266,7 @@ func TestLongTools_NameSiteJobs(t *testing.T) {
 		}
 
 		failed := apitest.Collect(t, site.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))[0].ID.String()
+		wantRefusal(t, a, reader, "get_run", `{"id": "`+failed+`"}`, "read_api with site")
 		wantResult(t, a, reader, "read_api", `{"path": "runs/`+failed+`", "site": "berlin"}`, "out of paper", "!salary")
 		wantResult(t, a, reader, "read_api", `{"path": "runs/`+failed+`/log", "site": "berlin"}`, `"lines":[`)
 		wantRefusal(t, a, ai.Caller{Tenant: "acme"}, "read_api", `{"path": "runs", "site": "berlin"}`, "not allowed")
@@ -302,5 +307,11 @@ func TestLongTools_ObserverAnswersLikeLeader(t *testing.T) {
 			apitest.WantEqual(t, c.input, wantResult(t, observer, reader, c.tool, c.input, c.want), wantResult(t, leader, reader, c.tool, c.input))
 		}
 		wantRefusal(t, observer, proposer, "propose_schedule", `{"id": "x", "definition": {"cron": "@daily", "task": "order", "input": 1}}`, "cannot decode")
+
+		for _, id := range []string{"a", "b", "c"} {
+			w.Stop(id)
+		}
+		_, err := observer.Call(t.Context(), proposer, "propose_action", json.RawMessage(`{"do": "pause", "schedule": "x"}`))
+		apitest.WantErr(t, "proposal without a leader", err, scheduler.ErrNoLeader)
 	})
 }

@@ -2,10 +2,12 @@ package ai_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -83,5 +85,36 @@ func TestProposeChange_ZoneWaitsForPerson(t *testing.T) {
 		apitest.WantEqual(t, "state", p.State, ai.Open)
 		apitest.NoError(t, apitest.ErrOf(a.Approve(t.Context(), p.ID, p.Digest, "reviewer")))
 		apitest.WantEqual(t, "zone", field(t, s, "poll", "zone"), `"Asia/Tokyo"`)
+	})
+}
+
+func TestProposeSchedule_WarnsIfNoWorkerHasTheLabels(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithLabel("gpu", "a10g"), scheduler.WithFunc(scheduler.NewJob[int]("train"), func(context.Context, int) error { return nil }))
+		a := newAdvisor(t, s, ai.Config{})
+		for fields, want := range map[string]string{
+			`"task": "train"`:                                                       "!no worker",
+			`"task": "train", "requires": {"gpu": []}`:                              "!no worker",
+			`"task": "train", "requires": {"gpu": ["a10", "a10g"]}`:                 "!no worker",
+			`"task": "train", "requires": {"gpu": "a10"}`:                           "no worker",
+			`"task": "train", "requires": {"disk": []}`:                             "no worker",
+			`"steps": [{"name": "a", "task": "train", "requires": {"gpu": "a10"}}]`: "no worker",
+		} {
+			input := `{"id": "x", "definition": {"cron": "@daily", ` + fields + `}}`
+			wantResult(t, a, proposer, "check_schedule", input, want)
+			wantResult(t, a, proposer, "propose_schedule", input, want)
+		}
+	})
+}
+
+func TestTools_NameScheduleInsteadOfStepsTask(t *testing.T) {
+	withSchedules(t, 0, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		definition := `{"cron": "@daily", "steps": [{"name": "a", "task": "` + apitest.Echo.Name() + `"}]}`
+		apitest.NoError(t, s.DefineSchedule(t.Context(), "payroll", 0, json.RawMessage(definition)))
+		apitest.NoError(t, apitest.ErrOf(s.RunNow(t.Context(), "payroll")))
+		time.Sleep(5 * time.Second)
+
+		wantResult(t, a, reader, "list_runs", `{}`, `"schedule":"payroll"`)
+		wantResult(t, a, reader, "check_schedule", `{"id": "x", "definition": {"cron": "@daily", "task": "typo"}}`, "known tasks", "!schedule.steps")
 	})
 }

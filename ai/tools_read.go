@@ -112,7 +112,7 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 
 	found, warning, err := ts.analyzer.partialFindings(ctx)
 	found = slices.DeleteFunc(found, func(f Finding) bool { // health has these, and they would displace the others
-		return slices.ContainsFunc(health.Problems, func(p scheduler.HealthProblem) bool { return p.Kind == f.Rule })
+		return slices.ContainsFunc(health.Problems, func(p scheduler.HealthProblem) bool { return p.Kind == f.Rule || f.duplicates(p.Kind, p.Subject) })
 	})
 	return schedulerOverview{health, stats, slots, found[:min(len(found), 5)], warning, states, alerts}, err
 }
@@ -134,6 +134,7 @@ type resultPage[T any] struct {
 	List  []T    `json:"list"`
 	More  string `json:"more,omitzero"`  // how to get the rest
 	Fault string `json:"fault,omitzero"` // why the list may be incomplete
+	Sites string `json:"sites,omitzero"` // see [toolset.siteNote]
 }
 
 type scheduleSummary struct {
@@ -188,7 +189,11 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 		}
 		p.List = append(p.List, scheduleSummary{sc.ID, sc.Trigger.Describe(), sc.Task, sc.Next, sc.Paused, sc.Tenant})
 	}
-	return p, nil
+
+	// Unlike the tools of aboutJob, this one keeps its list, since match is a substring.
+	var err error
+	p.Sites, _, err = ts.siteNote(ctx, c, Subject{Task: in.Task, Schedule: cmp.Or(in.Match, in.Prefix)})
+	return p, err
 }
 
 type scheduleDetail struct {
@@ -289,6 +294,7 @@ func (ts *toolset) explainTick(ctx context.Context, c Caller, in struct {
 type runSummary struct {
 	ID       scheduler.RunID `json:"id"`
 	Task     string          `json:"task"`
+	Schedule string          `json:"schedule,omitzero"` // if the task does not identify the job
 	State    string          `json:"state"`
 	Retrying bool            `json:"retrying,omitzero"`
 	Asked    time.Time       `json:"asked"`
@@ -343,6 +349,9 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 			return nil, err
 		}
 		line := runSummary{ID: r.ID, Task: r.Task, State: r.State.String(), Asked: r.ID.Time()}
+		if r.Task == stepsTask {
+			line.Schedule = r.Schedule
+		}
 		line.Retrying = !r.State.Final() && r.Cause() != ""
 		line.Error, _, _ = strings.Cut(r.Error, "\n")
 		if cause := r.Cause(); !detailed[cause] {
@@ -365,11 +374,11 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 ) (any, error) {
 	id, err := ts.resolveRunID(ctx, c, in.ID)
 	if err != nil {
-		return nil, err
+		return nil, ts.suggestSites(ctx, c, err)
 	}
 	e, err := ts.sched.Explain(ctx, id)
 	if err != nil {
-		return nil, err
+		return nil, ts.suggestSites(ctx, c, err)
 	}
 	if c.Tenant != "" && e.Run.Tenant != c.Tenant {
 		return nil, fmt.Errorf("run %v: %w", in.ID, scheduler.ErrNotFound)
@@ -550,6 +559,7 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 	if slices.ContainsFunc(found, func(f scheduler.Finding) bool { return f.Rule == scheduler.RuleRefused }) {
 		out.Findings = append(out.Findings, ts.planner.taskChoices(ctx, c.Tenant))
 	}
+	out.Findings = append(out.Findings, placementWarnings(ctx, ts.sched, &preview)...)
 	if out.Changes, err = diffDefinitions(before, ts.withoutInput(preview.Definition())); err != nil {
 		return nil, err
 	}
