@@ -63,3 +63,12 @@ func Example_commands() {
 	// Output:
 	// no live worker has a handler for task "backup" <nil>
 }
+
+var _ = func(rsync *exec.Program) {
+	rsync.Judge = func(exit exec.Exit) error {
+		if exit.Code == 0 || exit.Code == 24 {
+			return nil
+		}
+		return fmt.Errorf("exit code %d", exit.Code) // retried
+	}
+}

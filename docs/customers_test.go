@@ -73,6 +73,12 @@ func closeAccount(ctx context.Context, client scheduler.Client, c customer) erro
 	return nil
 }
 
+func TestCustomers_SignUpWithoutNode(t *testing.T) {
+	client := schedulertest.NewClient(t)
+	err := saveDigest(t.Context(), client, customer{ID: "c42", Cron: "0 8 * * *", Zone: "Europe/Berlin"})
+	apitest.NoError(t, err)
+}
+
 func TestCustomers_SeeTheirMistakes(t *testing.T) {
 	client := schedulertest.NewClient(t)
 	for _, tc := range []struct{ cron, zone, field, want string }{

@@ -5,6 +5,9 @@ package docs_test
 import (
 	"context"
 	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
 	"net/http"
 	"os"
 	"time"
@@ -20,6 +23,11 @@ import (
 )
 
 // runs.md
+
+var _ = func(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID) error {
+	err := s.Cancel(ctx, id)
+	return err
+}
 
 var _ = func(ctx context.Context, s *scheduler.Scheduler, card Card) (scheduler.RunID, error) {
 	run, err := Charge.Enqueue(ctx, s, card, scheduler.In(time.Hour), scheduler.Priority(scheduler.High))
@@ -94,6 +102,13 @@ var _ = func(config *console.Config, tenantOf func(*http.Request) string) {
 
 // limits.md
 
+var _ = func(w http.ResponseWriter, err error) {
+	if e, ok := errors.AsType[*scheduler.OverloadedError](err); ok && e.RetryAfter > 0 {
+		w.Header().Set("Retry-After", fmt.Sprint(math.Ceil(e.RetryAfter.Seconds())))
+		http.Error(w, "too busy", http.StatusServiceUnavailable)
+	}
+}
+
 var _ = func(ctx context.Context, s *scheduler.Scheduler) error {
 	_, err := Sync.Enqueue(ctx, s, "a/b", scheduler.Priority(scheduler.Low), scheduler.StartWithin(24*time.Hour))
 	return err
@@ -109,6 +124,11 @@ var _ = []scheduler.Option{
 
 // placement.md
 
+var _ = func(ctx context.Context) []int {
+	gpus := scheduler.Current(ctx).Units("gpu") // such as [4 5 6 7]
+	return gpus
+}
+
 var (
 	Tune    = scheduler.NewJob[string]("model.tune", scheduler.Uses("gpu", 8), scheduler.Preemptible())
 	Predict = scheduler.NewJob[string]("model.predict", scheduler.Uses("gpu", 1), scheduler.Priority(scheduler.Critical))
@@ -122,6 +142,10 @@ var _ = func(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID) (s
 }
 
 // workers.md
+
+var _ = func(mux *http.ServeMux, worker *remote.Worker) {
+	mux.Handle("GET /readyz", worker.ReadinessHandler())
+}
 
 var _ = func(server *grpc.Server, s *scheduler.Scheduler) {
 	remote.Register(server, s, remote.RequireToken(os.Getenv("WORKER_TOKEN")))
@@ -146,6 +170,12 @@ var _ = func(mux *http.ServeMux) (*scheduler.Scheduler, error) {
 }
 
 // calendars.md
+
+var _ = func() scheduler.Trigger {
+	stocktaking := scheduler.Days("2027-01-09")
+	trigger := scheduler.Cron("0 9 * * MON-FRI", scheduler.WorkingDays(stocktaking))
+	return trigger
+}
 
 var _ = func() scheduler.Trigger {
 	closed := scheduler.Days("2027-12-24", "2027-12-31")
