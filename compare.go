@@ -24,7 +24,7 @@ type RunComparison struct {
 
 	// NewLines holds the first and last ten log lines that the success did not have,
 	// ignoring times, durations and IDs. Of new lines that differ only in their values,
-	// the first stands for all. OmittedLines counts the other new lines.
+	// only the first is listed. OmittedLines counts the other new lines.
 	NewLines     []string `json:"new_lines,omitempty"`
 	OmittedLines int      `json:"omitted_lines,omitzero"`
 
