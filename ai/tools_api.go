@@ -186,12 +186,12 @@ func (ts *toolset) pageOf(list []any, match string, offset int) (page []any, nex
 }
 
 // shortenLists replaces the middle of each long list in decoded JSON with a count, in place.
-// Either end may hold the newest items.
+// Either end may hold the newest items. It also drops health reasons, which repeat the problems.
 func shortenLists(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		if v["problems"] != nil {
-			delete(v, "reasons") // a node's health has each text in both
+			delete(v, "reasons")
 		}
 		for name, value := range v {
 			v[name] = shortenLists(value)
