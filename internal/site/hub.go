@@ -27,7 +27,7 @@ const (
 func (r Refusal) Error() string {
 	switch r {
 	case Removed:
-		return "the site was removed from the hub; to attach it again, give it another name or an empty data directory"
+		return `the site was removed from the hub; to attach it again, stop it and start it on the directory that "escapement recover DATA_DIR NEW_DIR" creates, or give it another name or an empty data directory`
 	case NameTaken:
 		return "the name belongs to a site with other data, as after a wipe or restore; remove that site from the hub, or use another name"
 	case Cloned:
