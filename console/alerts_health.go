@@ -20,7 +20,7 @@ func (in *alertRuleInput) loadHealth(ctx context.Context, s *scheduler.Scheduler
 	requests.Wait()
 
 	in.node, _ = n.Replica.Identity()
-	in.sitesGrouped = len(in.sites) > 0 // the leader may be unreachable, or of an earlier release
+	in.sitesGrouped = in.sites != nil // the leader may be unreachable, or of an earlier release
 }
 
 // healthAlerts raises an alert for each of the nodes' errors and warnings.

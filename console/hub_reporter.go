@@ -61,9 +61,7 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 		} else {
 			l = &listedIncident{alert: r.describe(ctx, &record.Value)}
 		}
-		_, present := active.Problems[record.Key]
-		retried := record.Value.Problem.reportsFailedJob() && record.Value.Problem.Values.Retrying > 0 // stays open for jobQuietPeriod
-		l.alert.Cleared = !record.Value.Resolved.IsZero() || retried && !present
+		l.alert.Cleared = !record.Value.Resolved.IsZero() || r.jobRecovered(&record, active.Problems)
 		listed[record.Key] = l
 		alerts = append(alerts, l.alert)
 
@@ -73,6 +71,22 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 	}
 	r.listed = listed
 	return alerts, nil
+}
+
+// jobRecovered reports whether an incident is about a job that no longer fails. It stays
+// open for [jobQuietPeriod] to limit messages, but needs no attention at the hub.
+func (r *hubReporter) jobRecovered(record *records.Record[notify.Incident[Need]], active map[string]Need) bool {
+	sent := &record.Value.Problem
+	current, present := active[record.Key]
+	if !sent.reportsFailedJob() || current.Values.Retrying > 0 {
+		return false
+	}
+
+	replica := internals.Node(r.sched).Replica
+	if sc := replica.Schedule(sent.Values.Schedule); sc != nil {
+		return !replica.Attention().Has(sc.Spec.Task, sc.ID)
+	}
+	return !present
 }
 
 // advance stores the next state of an incident, if it has one.

@@ -89,7 +89,7 @@ type peerResponse struct {
 
 	SitePoll     time.Duration       `json:"site_poll,omitempty"`
 	SiteReports  []sitestatus.Report `json:"site_reports,omitempty"`
-	SiteAlerts   []sitestatus.Group  `json:"site_alerts,omitempty"`
+	SiteAlerts   []sitestatus.Group  `json:"site_alerts,omitzero"`
 	SiteRuns     map[uint64]int      `json:"site_runs,omitempty"`     // with Workers
 	SiteProblems []health.Problem    `json:"site_problems,omitempty"` // with Trouble
 

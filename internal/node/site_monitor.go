@@ -119,7 +119,7 @@ func (m *SiteMonitor) Alerts(ctx context.Context) []sitestatus.Group {
 
 func (m *SiteMonitor) localAlerts() []sitestatus.Group {
 	summary := m.Summary()
-	return sitestatus.Limit(summary.Groups(false))
+	return append([]sitestatus.Group{}, sitestatus.Limit(summary.Groups(false))...) // never nil
 }
 
 func (m *SiteMonitor) leaderReports(ctx context.Context, sessions []uint64) []sitestatus.Report {

@@ -151,6 +151,43 @@ func TestLongSiteAlerts_SuccessfulRetryLeavesOverview(t *testing.T) {
 	})
 }
 
+func TestLongSiteAlerts_RecoveredJobLeavesOverview(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		wantShown := func(when string, want ...string) {
+			var got []string
+			for _, need := range f.overview() {
+				got = append(got, need.Title)
+			}
+			slices.Sort(got)
+			apitest.WantLines(f.T, when, got, want...)
+		}
+		var inbox fleetInbox
+		f.startHub(inbox.option())
+		f.write("default.yaml", fleetFile("a"))
+		f.broken.Store(true)
+		f.startSite("berlin", f.TempDir(), asCommand())
+		time.Sleep(time.Second)
+		run, err := fleetJob.Enqueue(f.Context(), f.hub, 0, scheduler.Requires("site"))
+		apitest.NoError(f.T, err)
+		time.Sleep(150 * time.Second)
+		wantShown("while both fail", "Site berlin/a failed", "Site berlin: job failed")
+		apitest.WantEqual(f.T, "messages", len(inbox.Take()), 2)
+
+		f.broken.Store(false)
+		time.Sleep(90 * time.Second)
+		wantShown("after a successful tick", "Site berlin: job failed")
+		apitest.NoError(f.T, f.hub.RetryNow(f.Context(), run.ID()))
+		time.Sleep(time.Minute)
+		wantShown("after a successful retry")
+		apitest.WantEqual(f.T, "alerts in the status", len(f.status().Alerts), 0)
+
+		f.broken.Store(true)
+		time.Sleep(90 * time.Second)
+		wantShown("after another failure", "Site berlin/a failed")
+		apitest.WantLines(f.T, "messages within the hour", inbox.Take())
+	})
+}
+
 func TestLongSiteAlerts_FollowerIsNotReady(t *testing.T) {
 	fixture := sync.OnceValue(func() *fleetFixture { // the network must be created inside the bubble
 		return &fleetFixture{net: sim.NewNetwork(1, sim.LinkConfig{}), dir: t.TempDir(), stopHub: func() {}}
