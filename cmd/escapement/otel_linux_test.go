@@ -94,6 +94,9 @@ func TestLongOTel_TracesCommandOnWorker(t *testing.T) {
 			t.Errorf("got %s, want a URL without its password", got)
 		}
 	}
+	if failures := b.records("attempt failed"); len(failures) != 1 || hex.EncodeToString(failures[0].TraceId) != callerTrace {
+		t.Errorf("the node's log: got %v, want one failure in the caller's trace", failures)
+	}
 	apitest.WantEqual(t, "records of listeners", len(b.records(`"listening"`)), 3)
 	for _, want := range []string{"escapement.runs.enqueued", "escapement.run.start_lateness", `"escapement"`, `"reporting"`, "service.instance.id"} {
 		if !strings.Contains(b.metricsText(), want) {

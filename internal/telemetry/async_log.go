@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
@@ -33,6 +35,11 @@ const (
 type logEntry struct {
 	handler *logHandler
 	record  slog.Record
+	span    trace.SpanContext // all that is kept of the record's context
+}
+
+func (e *logEntry) deliver(ctx context.Context) {
+	writeIfEnabled(trace.ContextWithSpanContext(ctx, e.span), e.handler.target(), e.record)
 }
 
 func newAsyncLog(handler slog.Handler) *asyncLog {
@@ -70,19 +77,19 @@ func (l *asyncLog) refreshLevel() {
 	time.AfterFunc(levelCacheTTL, func() { l.levelState.Store(levelStale) })
 }
 
-func (l *asyncLog) write(entry logEntry) { writeIfEnabled(entry.handler.target(), entry.record) }
+func (l *asyncLog) write(entry logEntry) { entry.deliver(noSpan) }
 
 const keyLines = "lines" // a count
 
 func (l *asyncLog) logDropped(n int) {
 	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
 	r.AddAttrs(slog.Int(keyLines, n))
-	writeIfEnabled(l.handler, r)
+	writeIfEnabled(noSpan, l.handler, r)
 }
 
-func writeIfEnabled(handler slog.Handler, r slog.Record) {
-	if handler.Enabled(noSpan, r.Level) {
-		_ = handler.Handle(noSpan, r) // there is nowhere to report it
+func writeIfEnabled(ctx context.Context, handler slog.Handler, r slog.Record) {
+	if handler.Enabled(ctx, r.Level) {
+		_ = handler.Handle(ctx, r) // there is nowhere to report it
 	}
 }
 
@@ -97,8 +104,8 @@ type logHandler struct {
 
 func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return h.lines.enabled(level) }
 
-func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
-	h.lines.put(logEntry{h, r.Clone()})
+func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
+	h.lines.put(logEntry{h, r.Clone(), trace.SpanContextFromContext(ctx)})
 	return nil
 }
 

@@ -1,11 +1,14 @@
 package telemetry
 
 import (
+	"context"
 	"log/slog"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -202,5 +205,14 @@ func (l *dedupingFailureLogger) writeLocked(f failedAttempt, suppressed int) {
 	if f.stack != "" {
 		attrs = append(attrs, slog.String(keyStack, f.stack))
 	}
-	l.log.LogAttrs(noSpan, f.level, f.message, attrs...) //nolint:sloglint // it is one of the constants above
+	l.logInTrace(noSpan, &f, attrs)
+}
+
+// logInTrace logs f under the span that enqueued its run. An attempt that is lost with its
+// process exports no span, so only this record shows the failure in the caller's trace.
+func (l *dedupingFailureLogger) logInTrace(ctx context.Context, f *failedAttempt, attrs []slog.Attr) {
+	if m := f.run.More; m != nil {
+		ctx = trace.ContextWithRemoteSpanContext(ctx, parseTraceContext(ctx, m.Trace).parent)
+	}
+	l.log.LogAttrs(ctx, f.level, f.message, attrs...) //nolint:sloglint // it is one of the constants above
 }

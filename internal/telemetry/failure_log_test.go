@@ -1,6 +1,7 @@
 package telemetry_test
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -8,6 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -51,6 +55,44 @@ func TestFailed_RateLimitsDuplicates(t *testing.T) {
 		}
 		wantLog(t, buf.take(), line("boom", " left_out=98"))
 	})
+}
+
+// A spanRecorder keeps the trace and span ID of each record's context.
+type spanRecorder struct {
+	slog.Handler
+	spans []string
+}
+
+func (h *spanRecorder) Handle(ctx context.Context, _ slog.Record) error {
+	span := trace.SpanContextFromContext(ctx)
+	h.spans = append(h.spans, span.TraceID().String()+"-"+span.SpanID().String())
+	return nil
+}
+
+func TestFailed_CarriesTraceOfRun(t *testing.T) {
+	const caller = "0123456789abcdef0123456789abcdef-00000000000000a1"
+	for stored, want := range map[string]string{
+		"00-" + caller + "-01": caller,
+		"00-" + caller + "-01" + store.TraceSeparator + "vendor=1": caller,
+		"": trace.TraceID{}.String() + "-" + trace.SpanID{}.String(),
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := &spanRecorder{Handler: slog.NewTextHandler(t.Output(), nil)}
+			tel, err := telemetry.New(nil, nil, h)
+			tel = mustNew(t, tel, err)
+			tel.Start()
+
+			r := newFailedRun("worker lost")
+			r.More.Trace = stored
+			tel.Failed(r, store.OutcomeCrashed, 0)
+			if err := tel.Close(); err != nil {
+				t.Fatal(err)
+			}
+			if len(h.spans) != 1 || h.spans[0] != want {
+				t.Errorf("trace %q: got records in %v, want one in %s", stored, h.spans, want)
+			}
+		})
+	}
 }
 
 func TestFailed_FinalFailureIsLast(t *testing.T) {
