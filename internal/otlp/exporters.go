@@ -3,6 +3,7 @@ package otlp
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -30,7 +31,8 @@ type exporterConfig struct {
 }
 
 // loadExporterConfig reads the variables of TRACES, METRICS or LOGS. It rejects malformed
-// endpoints and headers, which the exporters would ignore and log with their credentials.
+// endpoints and headers, which the exporters would ignore and log with their credentials, and
+// unreadable certificates, without which they would continue.
 func loadExporterConfig(signal string) (c exporterConfig, _ error) {
 	name := "OTEL_" + signal + "_EXPORTER"
 	for kind := range strings.SplitSeq(cmp.Or(getenv(name), "otlp"), ",") {
@@ -60,6 +62,17 @@ func loadExporterConfig(signal string) (c exporterConfig, _ error) {
 	_, insecure := exporterSetting(signal, "INSECURE")
 	_, certificate := exporterSetting(signal, "CERTIFICATE")
 	c.insecure = endpoint == "" && insecure == "" && certificate == ""
+
+	for _, setting := range []string{"CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"} {
+		name, path := exporterSetting(signal, setting)
+		if path == "" {
+			continue
+		}
+		// The error omits the value, which may be a key instead of its path.
+		if _, err := os.ReadFile(path); err != nil {
+			return c, fmt.Errorf("%s must name a readable file: %w", name, errors.Unwrap(err))
+		}
+	}
 
 	name, headers := exporterSetting(signal, "HEADERS")
 	for header := range strings.SplitSeq(headers, ",") {

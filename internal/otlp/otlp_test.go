@@ -53,6 +53,8 @@ func TestExporterConfig_RejectsInvalidVariables(t *testing.T) {
 		"OTEL_EXPORTER_OTLP_ENDPOINT":     "me:secret@example.com:4317",
 		"OTEL_EXPORTER_OTLP_HEADERS":      "Authorization: Basic secret==",
 		"OTEL_EXPORTER_OTLP_LOGS_HEADERS": "key=secret%",
+		"OTEL_EXPORTER_OTLP_CERTIFICATE":  "missing.pem",
+		"OTEL_EXPORTER_OTLP_CLIENT_KEY":   "-----BEGIN secret",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)
