@@ -59,6 +59,26 @@ func TestService_OwnFlagReplacesStandardOne(t *testing.T) {
 	}
 }
 
+func TestService_AcceptsOnlyMeaningfulEmptyFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, want := range map[string]string{
+		"region":        "reached Setup",
+		"smtp-url":      "reached Setup",
+		"worker-labels": "reached Setup",
+		"data-dir":      "--data-dir is empty",
+	} {
+		svc := &serve.Service{Name: "shop", Flags: new(flag.FlagSet)}
+		svc.Flags.String("region", "eu", "")
+		svc.Setup = func(context.Context, *service.Process) error { return errors.New("reached Setup") }
+
+		var got strings.Builder
+		runService(t.Context(), svc, &got, "--"+name+"=")
+		if !strings.Contains(got.String(), want) {
+			t.Errorf("--%s=: got %q, want %q", name, got.String(), want)
+		}
+	}
+}
+
 func TestLongService_ServesRoutesOnNodeAndWorker(t *testing.T) {
 	t.Chdir(t.TempDir())
 	svc := &serve.Service{

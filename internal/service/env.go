@@ -38,19 +38,22 @@ func (e *Env) Get(name string) string {
 func (e *Env) Reject(name string, reason error) {
 	variable := e.variable(name)
 	err := fmt.Errorf("%s %w", variable, reason)
-	if _, isFlag := e.Flags[name]; !isFlag && slices.Contains(lenientAliases, variable) {
+	if _, isFlag := e.Flags[name]; !isFlag && MayBeForJobs(variable) {
 		e.ignored = append(e.ignored, err)
 	} else {
 		e.errs = append(e.errs, err)
 	}
 }
 
+// MayBeForJobs reports whether a job could have a variable of its own with this name.
+func MayBeForJobs(name string) bool { return slices.Contains(lenientAliases, name) }
+
 // Err returns the errors so far that must prevent a start.
 func (e *Env) Err() error { return errors.Join(e.errs...) }
 
 // variable returns the name of the variable that supplies a setting.
 func (e *Env) variable(name string) string {
-	hasAlias := slices.Contains(strictAliases, name) || slices.Contains(lenientAliases, name)
+	hasAlias := slices.Contains(strictAliases, name) || MayBeForJobs(name)
 	if hasAlias && strings.TrimSpace(e.Getenv(Prefix+name)) == "" {
 		return name
 	}

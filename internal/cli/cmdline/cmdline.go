@@ -83,6 +83,13 @@ func BuildVersion() string {
 	return version.Of(main)
 }
 
+const mayBeEmpty = "may-be-empty" // a flag's annotation
+
+// AllowEmpty makes a command from [NewCommand] accept an empty value for its flag name.
+func AllowEmpty(cmd *cobra.Command, name string) {
+	_ = cmd.Flags().SetAnnotation(name, mayBeEmpty, nil) // it fails only for an unknown flag
+}
+
 // NewCommand returns a command that accepts the arguments named in use, where
 // [NAME] is optional and NAME... may repeat. Empty arguments and flags, which usually
 // come from unset shell variables, are rejected.
@@ -101,7 +108,7 @@ func NewCommand(use, short string, run func(ctx context.Context, args []string) 
 			}
 		}
 		cmd.Flags().Visit(func(f *pflag.Flag) {
-			if f.Value.Type() == "string" && f.Value.String() == "" {
+			if _, allowed := f.Annotations[mayBeEmpty]; !allowed && f.Value.Type() == "string" && f.Value.String() == "" {
 				err = fmt.Errorf("--%s is empty", f.Name)
 			}
 		})

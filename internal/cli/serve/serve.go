@@ -100,7 +100,13 @@ SLACK_WEBHOOK_URL.
 
 	// The first flag of a name wins, so a new standard flag breaks no application.
 	cmd.Flags().AddGoFlagSet(svc.Flags)
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { cmdline.AllowEmpty(cmd, f.Name) }) // as in package flag
 	cmd.Flags().AddFlagSet(standard)
+	for name, f := range flags {
+		if service.MayBeForJobs(name) { // an empty flag hides the variable
+			cmdline.AllowEmpty(cmd, f.Name)
+		}
+	}
 	return cmd
 }
 
