@@ -40,10 +40,12 @@ const (
 // An Advisor analyzes a scheduler and proposes changes, such as a new queue limit;
 // see [Proposal]. It is safe for concurrent use.
 type Advisor struct {
-	sched  *scheduler.Scheduler
-	cfg    *Config
-	log    *slog.Logger
-	budget *cpubudget.Budget
+	sched *scheduler.Scheduler
+	cfg   *Config
+	log   *slog.Logger
+
+	budget     *cpubudget.Budget // for requests
+	background *cpubudget.Budget // for cycles and analysis passes
 
 	history   *statsHistory
 	proposals *proposalStore
@@ -74,7 +76,7 @@ func New(s *scheduler.Scheduler, c Config) (*Advisor, error) {
 }
 
 func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
-	a := &Advisor{sched: s, cfg: c, log: c.Logger, budget: newCPUBudget()}
+	a := &Advisor{sched: s, cfg: c, log: c.Logger, budget: newCPUBudget(300 * time.Millisecond), background: newCPUBudget(20 * time.Millisecond)}
 	redact := &redactor{custom: c.Redact}
 	reader := newConsoleReader(s)
 	a.history = &statsHistory{sched: s}
@@ -82,7 +84,8 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.history.days = newRollupStore(s, "advisor.days", dayRetention, dayFinalAfter, a.history.computeDay)
 	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
 	a.analyzer = &ruleBasedAnalyzer{
-		sched: s, log: c.Logger, budget: a.budget, redact: redact, console: reader, history: a.history, proposals: a.proposals,
+		sched: s, log: c.Logger, budget: a.budget, passes: a.background, redact: redact,
+		console: reader, history: a.history, proposals: a.proposals,
 		last: make(chan analysisPassState, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
 	}
 	a.analyzer.last <- analysisPassState{}
@@ -122,6 +125,7 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 func (a *Advisor) Run(ctx context.Context) error {
 	if a.isDedicated(ctx) {
 		a.budget.Lift()
+		a.background.Lift()
 	}
 
 	next := time.NewTicker(a.cfg.Every)
@@ -169,7 +173,7 @@ func (a *Advisor) isDedicated(ctx context.Context) bool {
 }
 
 func (a *Advisor) runCycle(ctx context.Context) error {
-	ctx, now := throttle(ctx, a.budget), time.Now()
+	ctx, now := throttle(ctx, a.background), time.Now()
 	return errors.Join(
 		a.monitor.checkAll(ctx, now),
 		a.history.persist(ctx, now),
@@ -186,10 +190,12 @@ func (a *Advisor) runCycle(ctx context.Context) error {
 //
 // If a rule fails, Findings returns its error along with the other rules' findings.
 func (a *Advisor) Findings(ctx context.Context) (found []Finding, err error) {
-	return a.analyzer.findings(ctx)
+	return a.analyzer.findings(ctx, a.analyzer.evaluate)
 }
 
 // Analyze reports the status, failures and findings of a run, task, schedule or queue.
+// Unlike [Advisor.Findings], it waits at most five seconds for the analysis rules. It then
+// uses their previous findings and adds the fact "missing", while the rules continue.
 //
 // It returns [scheduler.ErrInvalid] for an empty subject and
 // [scheduler.ErrNotFound] for an unknown one.

@@ -3,6 +3,7 @@ package ai
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -82,7 +83,8 @@ var rules = []analysisRule{
 type ruleBasedAnalyzer struct {
 	sched     *scheduler.Scheduler
 	log       *slog.Logger
-	budget    *cpubudget.Budget
+	budget    *cpubudget.Budget // for forecasts
+	passes    *cpubudget.Budget // for analysis passes
 	redact    *redactor
 	console   *consoleReader
 	history   *statsHistory
@@ -94,10 +96,12 @@ type ruleBasedAnalyzer struct {
 	lastSchedule  string               // cursor of loadSchedules
 	disabledUntil map[string]time.Time // rules that panicked
 	skipping      map[string]bool      // schedules that recently skipped ticks
+	finished      analysisPassState    // the latest complete pass, without its input
+	requested     *requestedPass       // nil unless one is in progress
 }
 
-func (a *ruleBasedAnalyzer) findings(ctx context.Context) (found []Finding, err error) {
-	found, err = a.evaluate(ctx)
+func (a *ruleBasedAnalyzer) findings(ctx context.Context, evaluate func(context.Context) ([]Finding, error)) (found []Finding, err error) {
+	found, err = evaluate(ctx)
 	if ctx.Err() != nil {
 		return found, err
 	}
@@ -105,7 +109,7 @@ func (a *ruleBasedAnalyzer) findings(ctx context.Context) (found []Finding, err 
 	verdicts = slices.DeleteFunc(verdicts, func(v Finding) bool {
 		return slices.ContainsFunc(found, func(f Finding) bool { return f.duplicates(v.Rule, v.Schedule) })
 	})
-	found, err = append(verdicts, found...), cmp.Or(err, verdictErr)
+	found, err = append(verdicts, found...), errors.Join(err, verdictErr)
 	if len(found) == 0 {
 		return found, err
 	}
@@ -126,14 +130,73 @@ func (a *ruleBasedAnalyzer) findings(ctx context.Context) (found []Finding, err 
 	return found, err
 }
 
-// partialFindings returns the findings of the analysis rules. If only some rules
-// fail, their error is returned as a warning.
+// partialFindings returns the findings for an interactive request. It returns a warning
+// if the analysis is still in progress or only some rules fail.
 func (a *ruleBasedAnalyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
-	found, err = a.findings(ctx)
+	found, err = a.findings(ctx, a.evaluatePromptly)
+	if errors.Is(err, errAnalyzing) {
+		return found, a.redact.clean(err.Error()), nil
+	}
 	if err != nil && len(found) > 0 {
 		return found, a.redact.clean("some rules failed: " + err.Error()), nil
 	}
 	return found, "", err
+}
+
+// maxPassWait is how long after the start of a pass requests still wait for it.
+const maxPassWait = 5 * time.Second
+
+var errAnalyzing = errors.New("the analysis is still in progress")
+
+// A requestedPass is an evaluation that requests share and that may outlast them.
+type requestedPass struct {
+	started time.Time
+	done    chan struct{} // closed once found and err are set
+	found   []Finding
+	err     error
+}
+
+// evaluatePromptly is like evaluate, but a throttled pass can take minutes. It then leaves
+// the pass running and returns the previous one's findings with errAnalyzing.
+func (a *ruleBasedAnalyzer) evaluatePromptly(ctx context.Context) ([]Finding, error) {
+	a.mu.Lock()
+	if a.requested == nil {
+		a.requested = &requestedPass{started: time.Now(), done: make(chan struct{})}
+		go a.runRequested(context.WithoutCancel(ctx), a.requested)
+	}
+	p := a.requested
+	a.mu.Unlock()
+
+	select {
+	case <-p.done:
+		return slices.Clone(p.found), p.err
+	case <-ctx.Done():
+		return nil, fmt.Errorf("ai: list findings: %w", context.Cause(ctx))
+	case <-time.After(time.Until(p.started.Add(maxPassWait))):
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.finished.ended.IsZero() {
+		return nil, fmt.Errorf("%w, so only health problems are reported; ask again later", errAnalyzing)
+	}
+	age := formatDuration(time.Since(a.finished.ended))
+	return slices.Clone(a.finished.found), fmt.Errorf("%w; health problems are current, but other findings are from %s ago", errAnalyzing, age)
+}
+
+// runRequested completes p. If the scheduler stops, its reads fail and end the pass.
+func (a *ruleBasedAnalyzer) runRequested(ctx context.Context, p *requestedPass) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			a.log.ErrorContext(ctx, "advisor analysis panicked", slog.Any(keyError, cause))
+			p.err = errors.New("ai: list findings: internal error; see the server log")
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.requested = nil
+		close(p.done)
+	}()
+	p.found, p.err = a.evaluate(ctx)
 }
 
 // An analysisPassState holds the progress and results of one pass over the analysis
@@ -167,12 +230,16 @@ func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	if l.done() || l.input != nil && now.Sub(l.input.now) > maxResumeAge {
 		l = analysisPassState{}
 	}
-	err := a.resume(throttle(ctx, a.budget), &l)
+	err := a.resume(throttle(ctx, a.passes), &l)
 	l.ended = time.Now()
 	l.took += l.ended.Sub(now)
 	if err != nil {
 		return nil, fmt.Errorf("ai: list findings: %w", err)
 	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.finished = analysisPassState{found: l.found, ended: l.ended}
 	return slices.Clone(l.found), l.err
 }
 

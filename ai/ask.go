@@ -142,16 +142,19 @@ func (as *llmAssistant) fallbackAnswer(ctx context.Context, c Caller, about Subj
 	if r, err := as.reports.build(ctx, about); about != (Subject{}) && err == nil {
 		return as.redact.clean(r.Text)
 	}
-	found, err := as.analyzer.findings(ctx)
-	if err != nil && len(found) == 0 {
+	found, warning, err := as.analyzer.partialFindings(ctx)
+	if err != nil {
 		return "Analysis failed: " + as.redact.clean(err.Error())
 	}
-	if len(found) == 0 {
+	if len(found) == 0 && warning == "" {
 		return "The built-in checks found no problems."
 	}
 	var b strings.Builder
 	for _, f := range found[:min(len(found), 5)] {
 		fmt.Fprintf(&b, "%s: %s%s: %s.\n", f.Severity, f.Schedule, f.Task, f.Text)
+	}
+	if warning != "" {
+		fmt.Fprintf(&b, "note: %s.\n", warning)
 	}
 	return b.String()
 }

@@ -80,7 +80,14 @@ func Throttle(ctx context.Context, a *Advisor) context.Context { return throttle
 
 // SetPauseHook calls hook wherever the CPU budget could pause.
 func SetPauseHook(a *Advisor, hook func()) {
-	a.budget.TestHook = hook
+	a.budget.TestHook, a.background.TestHook = hook, hook
+}
+
+// SetPassHook calls hook wherever an analysis pass could pause.
+func SetPassHook(a *Advisor, hook func()) { a.background.TestHook = hook }
+
+func ThrottleBackground(ctx context.Context, a *Advisor) context.Context {
+	return throttle(ctx, a.background)
 }
 
 var RunsCycles = (*Advisor).runsCycles

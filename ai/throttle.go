@@ -9,16 +9,17 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// newCPUBudget returns the CPU limit that all of the advisor's analysis shares. It
-// allows 0.5% of a core, because over 1% affects the p99 latency of runs.
-func newCPUBudget() *cpubudget.Budget {
+// newCPUBudget returns a limit of 0.5% of a core. Requests share one and background work
+// another, so that neither waits for the other. Over 1% affects the p99 latency of runs.
+func newCPUBudget(burst time.Duration) *cpubudget.Budget {
 	// Idle time counts as pauses already taken, up to MaxCredit. An occasional 20 ms
 	// burst of work then takes about 250 ms instead of four seconds.
-	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
+	const pauseRatio = 200
+	return &cpubudget.Budget{PauseRatio: pauseRatio, MaxCredit: pauseRatio * burst}
 }
 
 // throttle returns a context that keeps queries within the CPU budget and lets them
-// read data that is a second or two stale.
+// read data that is a few seconds stale.
 func throttle(ctx context.Context, budget *cpubudget.Budget) context.Context {
 	if cpubudget.IsMetered(ctx) {
 		return ctx

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -34,7 +35,7 @@ func TestThrottle_SharesCPUBudgetAcrossCallers(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if worked, took := callers*slices*slice, time.Since(started)+4*time.Second; took < 200*worked || took > 201*worked {
+		if worked, took := callers*slices*slice, time.Since(started)+time.Minute; took < 200*worked || took > 201*worked {
 			t.Errorf("%v of work took %v including the initial credit, want 200 times as long", worked, took)
 		}
 
@@ -51,6 +52,57 @@ func TestThrottle_SharesCPUBudgetAcrossCallers(t *testing.T) {
 		if err := throttled.Err(); !errors.Is(err, context.Canceled) || time.Since(started) > 0 {
 			t.Errorf("got %v after %v, want immediate cancellation", err, time.Since(started))
 		}
+	})
+}
+
+func TestThrottle_BackgroundWorkDoesNotDelayRequests(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, _ *schedulertest.Scheduler, a *ai.Advisor) {
+		work := func(ctx context.Context) time.Duration {
+			started := time.Now()
+			for i := 0; i < 500 && ctx.Err() == nil; i++ {
+				time.Sleep(200 * time.Microsecond) // simulates CPU work in virtual time
+			}
+			return time.Since(started)
+		}
+		if took := work(ai.ThrottleBackground(t.Context(), a)); took < 15*time.Second {
+			t.Errorf("100 ms of background work took %v, want it throttled", took)
+		}
+		if took := work(ai.Throttle(t.Context(), a)); took > time.Second {
+			t.Errorf("a request of 100 ms took %v, want a burst", took)
+		}
+	})
+}
+
+// The pass is blocked until finishPass, so a request that waited for it would never return.
+func TestTools_AnswerDuringSlowAnalysis(t *testing.T) {
+	withSchedules(t, 1, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		gate := make(chan struct{})
+		ai.SetPassHook(a, func() { <-gate })
+		star := func(id string) {
+			apitest.NoError(t, s.Schedule(t.Context(), id, scheduler.Cron("* 0 * * *"), apitest.Echo.With("")))
+		}
+		finishPass := func() {
+			close(gate)
+			synctest.Wait()
+		}
+
+		star("early")
+		wantResult(t, a, reader, "findings", `{}`, "only health problems", "!star-minute")
+		wantResult(t, a, reader, "overview", `{}`, "only health problems")
+		r, err := a.Analyze(t.Context(), ai.Subject{Schedule: "early"})
+		apitest.NoError(t, err)
+		if !slices.ContainsFunc(r.Facts, func(f ai.Fact) bool { return f.Name == "missing" }) {
+			t.Errorf("got facts %v, want one about the missing findings", r.Facts)
+		}
+		finishPass()
+		wantResult(t, a, reader, "findings", `{}`, `"early"`, "!in progress")
+
+		time.Sleep(time.Hour)
+		gate = make(chan struct{})
+		star("newer")
+		wantResult(t, a, reader, "findings", `{}`, `"early"`, `!"newer"`, "other findings are from")
+		finishPass()
+		wantResult(t, a, reader, "findings", `{}`, `"early"`, `"newer"`, "!in progress")
 	})
 }
 
