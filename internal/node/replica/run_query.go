@@ -91,6 +91,11 @@ func Relaxed(ctx context.Context) context.Context {
 	return context.WithValue(ctx, staleReadContextKey{}, true)
 }
 
+// IsRelaxed reports whether ctx is [Relaxed] and not also [Linearizable].
+func IsRelaxed(ctx context.Context) bool {
+	return ctx.Value(staleReadContextKey{}) != nil && ctx.Value(linearizableReadContextKey{}) == nil
+}
+
 // HasDefaultConsistency reports whether ctx is neither [Relaxed] nor [Linearizable].
 func HasDefaultConsistency(ctx context.Context) bool {
 	return ctx.Value(staleReadContextKey{}) == nil && ctx.Value(linearizableReadContextKey{}) == nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -14,12 +15,21 @@ import (
 // so that a paced bulk operation does not act on what no longer matches.
 const maxPageAge = 100 * time.Millisecond
 
+// maxRelaxedPageAge outlasts the pauses of a throttled reader, which would otherwise spend
+// each time slice on reading the page again.
+const maxRelaxedPageAge = 3 * time.Second
+
 // Find yields the schedules that match q, and are failing if onlyFailing is set, by ID. It
 // omits new IDs, so that a loop that creates schedules ends. The only error is that of ctx.
 func (r *Reconciler) Find(ctx context.Context, query store.ScheduleQuery, onlyFailing bool) iter.Seq2[*store.Schedule, error] {
 	return func(yield func(*store.Schedule, error) bool) {
 		var newest uint64
 		r.node.Replica.View(func(st *store.State) { newest = st.Meta().Schedule })
+
+		maxAge := maxPageAge
+		if replica.IsRelaxed(ctx) {
+			maxAge = maxRelaxedPageAge
+		}
 
 		q := query
 		q.Active = q.Active || onlyFailing
@@ -31,7 +41,7 @@ func (r *Reconciler) Find(ctx context.Context, query store.ScheduleQuery, onlyFa
 				if sc.Number <= newest && !yield(sc, nil) {
 					return
 				}
-				if ctx.Err() != nil || time.Since(read) >= maxPageAge {
+				if ctx.Err() != nil || time.Since(read) >= maxAge {
 					next = sc.ID
 					break
 				}

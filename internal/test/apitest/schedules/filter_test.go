@@ -178,6 +178,36 @@ func TestSchedules_ChangesDuringIteration(t *testing.T) {
 	})
 }
 
+// A deleted schedule is yielded only if its page was not read again.
+func TestFindSchedules_RelaxedKeepsPageAcrossPauses(t *testing.T) {
+	for name, c := range map[string]struct {
+		with  func(context.Context) context.Context
+		pause time.Duration
+		want  string
+	}{
+		"default":    {context.WithoutCancel, time.Second, "a c"},
+		"relaxed":    {scheduler.Relaxed, time.Second, "a b c"},
+		"long pause": {scheduler.Relaxed, time.Minute, "a c"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				scheduleFor(t, s, "shop", "a", "b", "c")
+				var ids []string
+				for sc, err := range s.FindSchedules(c.with(t.Context()), scheduler.ScheduleFilter{}) {
+					apitest.NoError(t, err)
+					ids = append(ids, sc.ID)
+					if sc.ID == "a" {
+						apitest.NoError(t, s.DeleteSchedule(t.Context(), "b"))
+						time.Sleep(c.pause)
+					}
+				}
+				apitest.WantEqual(t, "schedules", strings.Join(ids, " "), c.want)
+			})
+		})
+	}
+}
+
 func TestSchedules_ChangeByFilter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
