@@ -28,7 +28,7 @@ func ExampleProcess_streaming() { //nolint:testableexamples // it runs until a s
 					fmt.Fprintf(w, "data: %s\n\n", event)
 				case <-r.Context().Done():
 					return
-				case <-ctx.Done(): // shutdown has begun
+				case <-ctx.Done(): // shutdown started
 					return
 				}
 			}

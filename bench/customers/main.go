@@ -49,8 +49,8 @@ var (
 )
 
 type benchmark struct {
-	config   *program.BenchmarkConfig
-	node     nodeProcess
+	config *program.BenchmarkConfig
+	node   nodeProcess
 
 	messages     atomic.Int64 // received by the webhook
 	firstMessage atomic.Pointer[time.Time]
