@@ -167,12 +167,14 @@ func (a *ruleBasedAnalyzer) evaluatePromptly(ctx context.Context) ([]Finding, er
 	p := a.requested
 	a.mu.Unlock()
 
+	timeout := time.NewTimer(time.Until(p.started.Add(maxPassWait)))
+	defer timeout.Stop()
 	select {
 	case <-p.done:
 		return slices.Clone(p.found), p.err
 	case <-ctx.Done():
 		return nil, fmt.Errorf("ai: list findings: %w", context.Cause(ctx))
-	case <-time.After(time.Until(p.started.Add(maxPassWait))):
+	case <-timeout.C:
 	}
 
 	a.mu.Lock()
