@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,8 +93,8 @@ func (c *connection) attach(held []*store.HubLease) error {
 	if err := c.conn.Send(hello); err != nil {
 		return err
 	}
-	// The round trip is still unknown, and may exceed the timeouts that apply before a ping.
-	_ = c.ping(MaxRoundTrip) // Receive reports the cause
+	// The round trip may exceed the timeouts that apply before a ping.
+	_ = c.ping() // Receive reports the cause
 
 	f, err := c.conn.Receive()
 	if rejected, ok := f.(*session.ConnectionRejectedFrame); ok {
@@ -174,14 +175,16 @@ func (c *connection) write(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := c.ping(time.Duration(c.roundTrip.Load())); err != nil {
+		if err := c.ping(); err != nil {
 			return err
 		}
 	}
 }
 
-// ping sends a heartbeat, which extends the timeouts of both sides by slack.
-func (c *connection) ping(slack time.Duration) error {
+// ping sends a heartbeat, which extends the timeouts of both sides by the round trip.
+// Until the first pong has been read, it assumes the longest one.
+func (c *connection) ping() error {
+	slack := cmp.Or(time.Duration(c.roundTrip.Load()), MaxRoundTrip)
 	wall, _ := c.Node.Replica.Now()
 	return c.conn.Send(&session.Ping{Sent: int64(time.Since(c.began)), Wall: wall, Pause: int64(pingInterval - time.Second + slack)})
 }
