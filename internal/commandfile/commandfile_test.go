@@ -76,6 +76,26 @@ func TestOptions_RunPrograms(t *testing.T) {
 	}
 }
 
+func TestOptions_KeepPasswordsOutOfResults(t *testing.T) {
+	me, err := user.Current()
+	if err != nil || runtime.GOOS != "linux" {
+		t.Skip("user needs Linux and a named user")
+	}
+	opts, err := load(fmt.Sprintf(`commands:
+  - task: dump
+    shell: echo $PGPASSWORD $API_TOKEN /backup/postgres-1.sql $COOKIE
+    env: {PGPASSWORD: hunter22, API_TOKEN: correct-horse, POSTGRES_PASSWORD: postgres, COOKIE: id=4711}
+    user: %s
+`, me.Username))
+	apitest.NoError(t, err)
+	s := apitest.StartRealTime(t, append(opts, apitest.Quiet)...)
+
+	exit, err := apitest.Enqueue(t, s, exec.Command("dump"), exec.Args{}).Wait(t.Context())
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, "stored output", exit.Output, "*** *** /backup/postgres-1.sql id=4711\n")
+	apitest.WantEqual(t, "displayed output", exit.MaskedOutput, "*** *** /backup/***-1.sql ***\n")
+}
+
 func TestOptions_SendRequests(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `"%s %s %t"`, r.Method, r.URL.Path, r.Header.Get("Authorization") == "Bearer from-env")

@@ -112,7 +112,7 @@ func (c *converter) program() exec.Program {
 		addSystemVariables(&p, systemVariableFiles...)
 		addLogin(&p)
 	}
-	p.MaskEnv = credentialNames(p.Env)
+	hidePlainSecrets(&p)
 	return p
 }
 

@@ -1,10 +1,13 @@
 package commandfile
 
 import (
+	"context"
 	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/secret"
+	"github.com/escapement-go/scheduler/worker/exec"
 )
 
 // A PlainSecret is a variable under env that is named like a secret.
@@ -28,12 +31,28 @@ func (f *File) PlainSecrets() (found []PlainSecret) {
 	return found
 }
 
-// credentialNames returns the variables that clearly hold credentials.
-func credentialNames(env map[string]string) (names []string) {
-	for name, value := range env {
-		if secret.IsCredential(name, value) {
-			names = append(names, name)
+var (
+	// neverStored matches the names whose values are removed even from a stored result. It
+	// must not grow with package secret's list, since later steps consume that result.
+	neverStored = regexp.MustCompile(`(?i)(PASS(WORD|WD|PHRASE|CODE)|(^|_)PASS|_PWD?|SECRET|TOKEN|SECRET_KEY_BASE|` +
+		`(API|APP|ACCESS|AUTH|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER|LICENSE)_?KEY)(_?\d+)?$`)
+
+	// plainWord matches a password such as "postgres", which output may contain by chance.
+	plainWord = regexp.MustCompile(`^[a-z_-]{1,12}$`)
+)
+
+// hidePlainSecrets masks the variables that clearly hold credentials. The program gets the
+// same environment. Where removing a value could corrupt a result, it is masked only for display.
+func hidePlainSecrets(p *exec.Program) {
+	for name, value := range p.Env {
+		if !secret.IsCredential(name, value) || p.Secrets[name] != nil { // a name in both remains an error
+			continue
 		}
+		if plainWord.MatchString(value) || !neverStored.MatchString(name) {
+			p.MaskEnv = append(p.MaskEnv, name)
+			continue
+		}
+		delete(p.Env, name)
+		p.Secrets[name] = func(context.Context) (string, error) { return value, nil }
 	}
-	return names
 }

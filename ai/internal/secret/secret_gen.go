@@ -2,8 +2,8 @@
 //   $ bundle -prefix= github.com/escapement-go/scheduler/internal/secret
 
 // Package secret recognizes the names of passwords and keys, so that their values can be
-// masked in what people and models read. A name is only a hint, so it must never change
-// the data that a handler receives.
+// masked in what people and models read. A name is only a hint, so adding one must never
+// change the data that a handler receives.
 //
 // A name that ends in a word for a credential is secret everywhere. Other names count only
 // where they usually hold one: "key" in an input, but not in "duplicate key: 7".
