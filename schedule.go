@@ -304,7 +304,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 // Omitted fields are unchanged, and null resets a field to its default, which for a run
 // option is the task's. A new task brings its own defaults: the schedule keeps only the
 // options that differ from those of the old task. A new trigger keeps the old trigger's
-// compatible options, such as the zone, and is rejected if it cannot keep the calendars.
+// compatible options, such as the zone. An interval loses the calendars, which is logged.
 //
 // A new schedule requires a task and a trigger. iCalendar data must be inline. A note
 // set with [By] overrides the note field.

@@ -266,14 +266,12 @@ func (p *schedulePatch) triggerError(field string, err error) error {
 }
 
 // inheritTriggerOptions copies options such as the zone and jitter from old to its
-// replacement t, if t's kind of trigger supports them. It always copies the calendars,
-// since dropping them would let the schedule fire on a holiday.
+// replacement t, if t's kind of trigger supports them.
 func inheritTriggerOptions(t, old *store.Trigger) {
 	t.Jitter, t.From, t.Until = old.Jitter, old.From, old.Until
-	t.Except = old.Except
 	wallClock := followsWallClock(t)
 	if wallClock {
-		t.Zone, t.DST = old.Zone, old.DST
+		t.Zone, t.DST, t.Except = old.Zone, old.DST, old.Except
 	}
 	if wallClock || t.Jitter > 0 {
 		t.HashKey = old.HashKey
@@ -291,20 +289,16 @@ func followsWallClock(t *store.Trigger) bool {
 // are stored in t.Except.
 func (p *schedulePatch) applyExclusions(t *store.Trigger) error {
 	except, working := SplitWorkingDays(t.Except)
-	except, exceptErr := p.convertExclusions("except", p.Except, except, followsWallClock(t))
-	working, workingErr := p.convertExclusions("working_days", p.WorkingDays, working, t.Kind == store.TriggerCron)
+	except, exceptErr := p.convertExclusions("except", p.Except, except)
+	working, workingErr := p.convertExclusions("working_days", p.WorkingDays, working)
 	t.Except = slices.Concat(except, AsWorkingDays(working))
 	return cmp.Or(exceptErr, workingErr)
 }
 
 // convertExclusions converts the entries of the named field, "except" or "working_days",
-// to their stored form. It returns old if the patch omits that field, which requires
-// that the trigger supports it.
-func (p *schedulePatch) convertExclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion, supported bool) (list []store.Exclusion, err error) {
+// to their stored form. It returns old if the patch omits that field.
+func (p *schedulePatch) convertExclusions(field string, entries []schedfile.Exclusion, old []store.Exclusion) (list []store.Exclusion, err error) {
 	if !p.Has(field) {
-		if len(old) > 0 && !supported {
-			return nil, p.FieldError(field, fmt.Errorf("the new trigger cannot keep the calendars in %q: use a cron expression, or unset the field to remove them: %w", field, store.ErrInvalid))
-		}
 		return old, nil
 	}
 	for i := range entries {

@@ -140,6 +140,9 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 
 		// Retry the read-modify-write on a conflict, unless the version is pinned.
 		err = r.Put(ctx, d)
+		if err == nil && old != nil && losesCalendars(&old.Trigger, &d.Schedule.Trigger) {
+			r.log.Warn("schedule lost its calendars, which its new trigger does not support", keyScheduleID, id)
+		}
 		if version != 0 || !errors.Is(err, store.ErrConflict) {
 			return err
 		}
@@ -150,6 +153,10 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 			return err
 		}
 	}
+}
+
+func losesCalendars(old, replacement *store.Trigger) bool {
+	return len(old.Except) > 0 && !followsWallClock(replacement)
 }
 
 // Draft is a dry run of [Reconciler.Change], which edits a schedule. It returns the

@@ -55,15 +55,23 @@ func TestDefineSchedule_NewTaskKeepsOnlyOwnLabels(t *testing.T) {
 	})
 }
 
-func TestDefineSchedule_NewTriggerNeverDropsCalendars(t *testing.T) {
+func TestDefineSchedule_IntervalDropsCalendarsWithWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, withIdleTask("job"))
+		var log apitest.LogBuffer
+		s := apitest.Start(t, withIdleTask("job"), log.Capture(slog.LevelWarn))
 		for _, field := range []string{"except", "working_days"} {
 			for _, trigger := range []string{`"every": "1h"`, `"cron": "@every 1h"`, `"after": "1h"`, `"after_all": ["b"]`} {
+				log.Reset()
 				define(t, s, "a", fmt.Sprintf(`{"cron": "0 9 * * MON", "task": "job", %q: [{"days": ["2000-05-01"]}]}`, field))
-				wantEditRefused(t, s, "a", "{"+trigger+"}", field)
+				define(t, s, "a", `{"cron": "0 8 * * MON"}`)
 				wantInDefinition(t, s, "a", "2000-05-01")
-				define(t, s, "a", fmt.Sprintf(`{%s, %q: null}`, trigger, field))
+
+				define(t, s, "a", "{"+trigger+"}")
+				if got := string(getSchedule(t, s, "a").Definition()); strings.Contains(got, field) {
+					t.Errorf("%s kept %s: %s", trigger, field, got)
+				}
+				synctest.Wait() // the node logs asynchronously
+				apitest.WantEqual(t, "warnings", log.CountLines("lost its calendars"), 1)
 			}
 		}
 	})
