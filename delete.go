@@ -77,10 +77,8 @@ func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, e
 
 // Purge removes the data of deleted and expired runs from the files of every node, and
 // waits for the nodes to finish. Without it, they do so within a day. Existing backups
-// and the log archive are not changed.
-//
-// Purge also erases the version history of deleted schedules, which holds their inputs,
-// unless they were declared. Otherwise that history lasts until retention removes it.
+// and the log archive are not changed. Deleted schedules keep their versions; see
+// [Scheduler.PurgeSchedules].
 //
 // Each node rewrites its database and discards its Raft log, so call Purge once after a
 // series of deletions. A node that is down meanwhile later needs a full copy of the data.
@@ -92,5 +90,16 @@ func (s *Scheduler) Purge(ctx context.Context) (err error) {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return componentsOf(s).node.Purge(ctx)
+	return componentsOf(s).node.Purge(ctx, store.Purge{})
+}
+
+// PurgeSchedules is like [Scheduler.Purge], but also erases the versions of all deleted
+// schedules, which hold their inputs. Otherwise those last until retention removes them.
+// A schedule that was declared keeps its versions, so that a rollback can restore it.
+func (s *Scheduler) PurgeSchedules(ctx context.Context) (err error) {
+	defer annotate(&err, "purge deleted data and schedules")
+	if err := s.check(); err != nil {
+		return err
+	}
+	return componentsOf(s).node.Purge(ctx, store.Purge{Schedules: true})
 }

@@ -67,7 +67,9 @@ type NeedAbout struct {
 	// At a hub, Sites lists the sites that have the alert, up to about 1,000, and Count is
 	// their number. The other fields describe it at Site, where it opened last.
 	Site  string    `json:"site,omitempty"`
-	Sites *[]string `json:"sites,omitempty"` // a pointer keeps the type comparable
+	Sites *[]string `json:"sites,omitempty"`
+
+	// Sites is a pointer, so that the type stays comparable.
 }
 
 // Figures holds run metrics for the last 15 minutes.

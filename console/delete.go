@@ -13,9 +13,16 @@ func (h *runHTTPHandler) delete(q *apiRequest, in runPathParams) (noContent, err
 	return noContent{}, h.sched.DeleteRun(q.ctx(), in.ID)
 }
 
-func (h *runHTTPHandler) purge(q *apiRequest, _ noContent) (noContent, error) {
+type purgeInput struct {
+	Schedules *bool `query:"schedules"` // also erase the versions of deleted schedules that were not declared
+}
+
+func (h *runHTTPHandler) purge(q *apiRequest, in purgeInput) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, fmt.Errorf("%w: purging requires access to all tenants and queues", errForbidden)
+	}
+	if in.Schedules != nil && *in.Schedules {
+		return noContent{}, h.sched.PurgeSchedules(q.ctx())
 	}
 	return noContent{}, h.sched.Purge(q.ctx())
 }

@@ -25,7 +25,11 @@ func (a *app) purgeCommand() *cobra.Command {
 	return a.buildCommand(apiCommand{
 		use: "purge", route: "POST purge",
 		run: func(ctx context.Context, r *apiRequest, _ []string) error {
-			if err := a.confirm(ctx, "Rewrite every node's files to remove deleted data now?"); err != nil {
+			question := "Rewrite every node's files to remove deleted data now?"
+			if r.query.Get("schedules") == "true" {
+				question = "Erase the versions of all deleted schedules, and rewrite every node's files now?"
+			}
+			if err := a.confirm(ctx, question); err != nil {
 				return err
 			}
 			return a.callAndPrint(ctx, r, details())

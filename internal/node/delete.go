@@ -250,12 +250,14 @@ func (r *RunService) DeleteBatches(_ context.Context, selected iter.Seq2[BulkRun
 
 // Purge makes every node remove deleted data from its files, and waits for them. Errors:
 // those of [storageops.Service.Purge]; [store.ErrFormatLevel].
-func (n *Node) Purge(ctx context.Context) error {
-	if err := n.Replica.RequireLevel(ctx, format.Erasure.Level(), "purging deleted data"); err != nil {
+func (n *Node) Purge(ctx context.Context, request store.Purge) error {
+	command := store.Command{Kind: store.KindPurge, Purge: &request}
+	level, feature := command.RequiredLevel()
+	if err := n.Replica.RequireLevel(ctx, level, feature); err != nil {
 		return err
 	}
 	if err := n.Runs.deleteOrphanedPages(ctx); err != nil {
 		return err
 	}
-	return n.Storage.Purge(ctx)
+	return n.Storage.Purge(ctx, request)
 }

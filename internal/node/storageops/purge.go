@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/health"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/replica"
@@ -177,10 +176,8 @@ func (p *purger) statusOf(ctx context.Context, node string) *PurgeStatus {
 // caller must check that the format level allows it. Errors: [cluster.ErrOutcomeUnknown]
 // if a node failed or did not respond, or if ctx is done first, in which case the nodes
 // still purge.
-func (s *Service) Purge(ctx context.Context) error {
-	purge := new(store.Purge)
-	s.replica.View(func(st *store.State) { purge.Schedules = format.ManagedSchedules.Open(st) })
-	res, err := s.replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: purge})
+func (s *Service) Purge(ctx context.Context, request store.Purge) error {
+	res, err := s.replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: &request})
 	if err == nil {
 		err = nodeerr.ResultError(res)
 	}

@@ -89,6 +89,7 @@ var writes = map[string]write{
 	"Scheduler.DeleteRun":       {(*fx).canceledRun, byRun((*scheduler.Scheduler).DeleteRun)},
 	"Scheduler.DeleteMany":      {(*fx).canceledRun, func(c ctx, f *fx) error { return wantOne(f.follower.DeleteMany(c, f.filter())) }},
 	"Scheduler.Purge":           {(*fx).canceledRun, func(c ctx, f *fx) error { return f.follower.Purge(c) }},
+	"Scheduler.PurgeSchedules":  {(*fx).canceledRun, func(c ctx, f *fx) error { return f.follower.PurgeSchedules(c) }},
 	"Scheduler.Signal":          {(*fx).pendingRun, func(c ctx, f *fx) error { return proceed.Send(c, f.follower, f.run, 1) }},
 	"Scheduler.SendSignal":      {(*fx).revivedRun, func(c ctx, f *fx) error { return apitest.ErrOf(f.follower.SendSignal(c, f.signal())) }},
 	"Update.Call, on a node":    {(*fx).revivedDesk, func(c ctx, f *fx) error { return apitest.ErrOf(ask.Call(c, f.follower, f.run, 1)) }},

@@ -15,6 +15,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/schedulertest"
@@ -253,19 +254,30 @@ func TestScheduleClient_SurvivesLostResponses(t *testing.T) {
 	})
 }
 
-func TestPurge_ErasesVersionsOfDeletedSchedules(t *testing.T) {
+func TestPurge_ErasesVersionsOfDeletedSchedulesOnlyOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, s := t.Context(), apitest.Start(t, knowsNewsletter, scheduler.WithSchedule("declared", everyMorning, newsletter.With("")))
 		for _, id := range []string{"left", "stays"} {
 			apitest.NoError(t, s.Schedule(ctx, id, everyMorning, newsletter.With("")))
 		}
 		apitest.NoError(t, errors.Join(s.DeleteSchedule(ctx, "left"), s.DeleteSchedule(ctx, "declared"), s.Purge(ctx)))
+		apitest.WantEqual(t, "versions after Purge", len(apitest.Collect(t, s.ScheduleVersions(ctx, "left"))), 1)
+
+		apitest.NoError(t, s.PurgeSchedules(ctx))
 		for id, want := range map[string]int{"left": 0, "stays": 1, "declared": 1} {
 			apitest.WantEqual(t, "versions of "+id, len(apitest.Collect(t, s.ScheduleVersions(ctx, id))), want)
 		}
 
 		apitest.NoError(t, s.Schedule(ctx, "left", everyMorning, newsletter.With("")))
 		apitest.WantEqual(t, "versions after returning", len(apitest.Collect(t, s.ScheduleVersions(ctx, "left"))), 1)
+	})
+}
+
+func TestPurge_OfSchedulesNeedsItsLevel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, apitest.WithMaxLevel(format.ManagedSchedules.Level()-1))
+		apitest.NoError(t, s.Purge(t.Context()))
+		apitest.WantErr(t, "PurgeSchedules", s.PurgeSchedules(t.Context()), scheduler.ErrFormatLevel)
 	})
 }
 
