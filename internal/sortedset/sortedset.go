@@ -46,6 +46,10 @@ func (s *Set) Add(v string) {
 	s.size++
 
 	chunk := s.chunks[c]
+	if i == maxChunk.Get() && c == len(s.chunks)-1 { // members that arrive in order fill their chunks
+		s.chunks = append(s.chunks, []string{v})
+		return
+	}
 	if len(chunk) == cap(chunk) { // append would double the capacity
 		chunk = append(make([]string, 0, len(chunk)*5/4+1), chunk...)
 	}
@@ -77,6 +81,9 @@ func (s *Set) Remove(v string) {
 func (s *Set) search(v string) (chunk, index int, found bool) {
 	if s.Len() == 0 {
 		return 0, 0, false
+	}
+	if last := s.chunks[len(s.chunks)-1]; v > last[len(last)-1] { // as when loading from disk
+		return len(s.chunks) - 1, len(last), false
 	}
 	chunk = sort.Search(len(s.chunks)-1, func(c int) bool { return s.chunks[c][len(s.chunks[c])-1] >= v })
 	index, found = slices.BinarySearch(s.chunks[chunk], v)
