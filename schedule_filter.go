@@ -43,9 +43,8 @@ func (f *ScheduleFilter) hasCondition() bool {
 }
 
 func (f *ScheduleFilter) query() store.ScheduleQuery {
-	sorted := func(names []string) []string { return slices.Sorted(slices.Values(names)) }
 	return store.ScheduleQuery{
-		Tenants: sorted(f.Tenants), Tasks: sorted(f.Tasks), Queues: sorted(f.Queues),
+		Tenants: f.Tenants, Tasks: f.Tasks, Queues: f.Queues,
 		Prefix: f.Prefix, Text: f.Text, Paused: f.Paused, After: f.After,
 	}
 }
@@ -89,6 +88,25 @@ func (s *Scheduler) FindSchedules(ctx context.Context, f ScheduleFilter) iter.Se
 			}
 			count++
 			if !yield(publicSchedule(s, sc, wall, elapsed), nil) || count == f.Limit {
+				return
+			}
+		}
+	}
+}
+
+// outlineSchedules is like [Scheduler.FindSchedules] for a caller that only counts. It
+// ignores f.Limit.
+func outlineSchedules(ctx context.Context, s *Scheduler, f ScheduleFilter) iter.Seq2[reconcile.Outline, error] {
+	return func(yield func(reconcile.Outline, error) bool) {
+		if err := s.awaitReadable(ctx); err != nil {
+			yield(reconcile.Outline{}, opError(err, "schedules"))
+			return
+		}
+		for o, err := range componentsOf(s).reconciler.Outlines(ctx, f.query(), f.Failing) {
+			if err != nil {
+				err = opError(err, "schedules")
+			}
+			if !yield(o, err) {
 				return
 			}
 		}

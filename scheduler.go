@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"sync/atomic"
 	"time"
 
@@ -335,6 +336,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Reconciler:   func(s *Scheduler) *reconcile.Reconciler { return componentsOf(s).reconciler },
 	EncodeQueue:  encodeQueue,
 	DecodeQueue:  decodeQueue,
+	OutlineSchedules: func(ctx context.Context, s *Scheduler, f any) iter.Seq2[reconcile.Outline, error] {
+		return outlineSchedules(ctx, s, f.(ScheduleFilter))
+	},
 	DescribeInput: func(s *Scheduler, task string, input []byte) (string, bool) {
 		return componentsOf(s).reconciler.DescribeInput(task, input)
 	},

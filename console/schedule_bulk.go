@@ -32,7 +32,7 @@ func (in *scheduleBulkInput) validate() error {
 }
 
 // scheduleSkipReason returns why the bulk action of request r must skip s, or "".
-func (h *bulkActionHTTPHandler) scheduleSkipReason(r *http.Request, action string, s *scheduler.Schedule) string {
+func (h *bulkActionHTTPHandler) scheduleSkipReason(r *http.Request, action string, s reconcile.Outline) string {
 	switch {
 	case action == "pause" && s.Paused:
 		return "paused"
@@ -40,7 +40,7 @@ func (h *bulkActionHTTPHandler) scheduleSkipReason(r *http.Request, action strin
 		return "not paused"
 	case s.Declared:
 		return skipDeclared
-	case h.config.authorize(r, ChangeSchedule, scheduleTarget(s)) != nil:
+	case h.config.authorize(r, ChangeSchedule, Target{Schedule: s.Schedule, Task: s.Task, Queue: s.Queue, Tenant: s.Tenant}) != nil:
 		return errForbidden.Error()
 	}
 	return ""
@@ -53,23 +53,26 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 	case in.Action == "delete" && in.isEmpty():
 		return out, invalid("deleting schedules requires at least one filter")
 	}
-	if f, ok := in.within(q.scope); ok {
-		out.Go = goScheduleSnippet(in.Action, &f)
+	f, canMatch := in.within(q.scope)
+	if !canMatch {
+		out.conclude(q, ChangeSchedule, in.asTarget(), nil)
+		return out, nil
 	}
+	out.Go = goScheduleSnippet(in.Action, &f)
 
 	skipped := make(map[string]int)
-	for s, err := range in.find(q.ctx(), h.sched, q.scope, "") {
+	for s, err := range internals.OutlineSchedules(q.ctx(), h.sched, f) {
 		if err != nil {
 			return out, err
 		}
 		out.Matching++
-		if reason := h.scheduleSkipReason(q.http, in.Action, &s); reason != "" {
+		if reason := h.scheduleSkipReason(q.http, in.Action, s); reason != "" {
 			skipped[reason]++
 			continue
 		}
 		out.Will++
 		if len(out.Schedules) < maxExamples {
-			out.Schedules = append(out.Schedules, s.ID)
+			out.Schedules = append(out.Schedules, s.Schedule)
 		}
 	}
 	out.conclude(q, ChangeSchedule, in.asTarget(), skipped)
@@ -120,16 +123,17 @@ func (h *bulkActionHTTPHandler) changeSchedules(q *apiRequest, action string, in
 func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Request, scope Scope, action string, f *schedulesFilter) error {
 	selected := func(yield func(reconcile.Subject, error) bool) {
 		for s, err := range f.find(op.ctx, h.sched, scope, "") {
+			subject := reconcile.Subject{Schedule: s.ID, Task: s.Task, Queue: s.Queue, Tenant: s.Tenant}
 			reason := ""
 			if err == nil {
-				reason = h.scheduleSkipReason(r, action, &s)
+				reason = h.scheduleSkipReason(r, action, reconcile.Outline{Subject: subject, Paused: s.Paused, Declared: s.Declared})
 			}
 			if reason == skipDeclared {
 				op.mu.Lock()
 				op.state.Declared++
 				op.mu.Unlock()
 			}
-			if reason == "" && !yield(reconcile.Subject{Schedule: s.ID, Task: s.Task, Queue: s.Queue, Tenant: s.Tenant}, err) {
+			if reason == "" && !yield(subject, err) {
 				return
 			}
 		}

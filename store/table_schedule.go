@@ -124,6 +124,20 @@ func (r ScheduleRef) Declared() bool {
 	return r.row[0]&flagDeclared != 0
 }
 
+// Paused reports whether the schedule is paused. It decodes nothing.
+func (r ScheduleRef) Paused() bool {
+	if r.sc != nil {
+		return r.sc.Paused
+	}
+	return r.row[0]&flagPaused != 0
+}
+
+// Names returns the schedule's ID and the names in its run options. It decodes nothing.
+func (r ScheduleRef) Names() (id, task, queue, tenant string) {
+	n := r.names()
+	return r.id, n.Task, n.Queue, n.Tenant
+}
+
 // Schedules yields all schedules, in no order.
 func (t *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 	return func(yield func(ScheduleRef) bool) {

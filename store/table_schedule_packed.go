@@ -23,6 +23,7 @@ type scheduleEntry struct {
 const (
 	flagMayRearm = 1 << iota // see [scheduleEntry.mayRearm]
 	flagDeclared             // see [ScheduleRef.Declared]
+	flagPaused               // see [ScheduleRef.Paused]
 )
 
 // A schedule is kept encoded to save memory only if no tick is due within packHorizon ns.
@@ -158,6 +159,9 @@ func (e *scheduleEncoder) entry(sc *Schedule, n uint32, fields []byte) *schedule
 	}
 	if sc.Declared != 0 {
 		e.row[0] |= flagDeclared
+	}
+	if sc.Paused {
+		e.row[0] |= flagPaused
 	}
 	e.row = append(binary.AppendUvarint(e.row, uint64(len(sc.Spec.Tenant))), sc.Spec.Tenant...)
 	spec, header := e.sharedSpec(sc.Spec), len(e.row)

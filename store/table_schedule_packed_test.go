@@ -85,14 +85,15 @@ func TestDirtyBytes_CountsScheduleDefinitions(t *testing.T) {
 	}
 }
 
-// Startup checks this flag on every schedule, so it must not need decoding.
-func TestPacking_PreservesDeclaredFlag(t *testing.T) {
+// Startup and bulk previews read these of every schedule, so they must not need decoding.
+func TestPacking_PreservesFlagsAndNames(t *testing.T) {
 	m, kept := newMachine(t), memstore.New(memstore.Options{})
-	for id, sum := range map[string]uint64{"manual": 0, "declared": 7} {
+	for id, sum := range map[string]uint64{"manual": 0, "declared": 7, "paused": 0} {
 		c := put(0, m.wall+minute)
 		c.Schedule.Schedule.ID, c.Schedule.Declared = id, sum
 		m.mustApply(c)
 	}
+	m.mustApply(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "paused", Paused: true}})
 	f := m.s.TakeFlush()
 	f.Rest()
 	if err := kept.Commit(f, nil); err != nil {
@@ -102,8 +103,13 @@ func TestPacking_PreservesDeclaredFlag(t *testing.T) {
 	loaded := loadState(t, kept)
 	for where, s := range map[string]*store.State{"after a flush": m.s, "after a restart": loaded} {
 		for p := range s.Schedules() {
-			if id := p.Schedule().ID; p.Declared() != (id == "declared") {
-				t.Errorf("%s: schedule %q: Declared = %v", where, id, p.Declared())
+			sc := p.Schedule()
+			if p.Declared() != (sc.ID == "declared") || p.Paused() != (sc.ID == "paused") {
+				t.Errorf("%s: schedule %q: Declared = %v, Paused = %v", where, sc.ID, p.Declared(), p.Paused())
+			}
+			id, task, queue, tenant := p.Names()
+			if got, want := [...]string{id, task, queue, tenant}, [...]string{sc.ID, sc.Spec.Task, sc.Spec.Queue, sc.Spec.Tenant}; got != want {
+				t.Errorf("%s: Names = %q, want %q", where, got, want)
 			}
 		}
 	}

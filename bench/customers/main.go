@@ -41,11 +41,15 @@ var (
 const (
 	defaultSteps = "idle,pages,storm,outage,pages"
 	schedulePage = "schedules?limit=100"
+	pausePreview = "schedules/bulk/preview?action=pause"
 )
 
 var (
 	routinePages = []string{"status", "overview", "/metrics", "schedules/reminder-7", schedulePage}
-	otherPages   = []string{"/readyz", "pulse", "runs", "causes", "tasks?schedules=10", "workflows", "queues?omit_tenants=true", "tenants", "queues/reminders", "nodes?omit_tenants=true", "demand?lead=5m", "forecast", "lint"}
+	otherPages   = []string{
+		"/readyz", "pulse", "runs", "causes", "tasks?schedules=10", "workflows", "queues?omit_tenants=true", "tenants", "queues/reminders",
+		"nodes?omit_tenants=true", "demand?lead=5m", pausePreview, pausePreview + "&failing=true", "forecast", "lint",
+	}
 )
 
 type benchmark struct {
@@ -191,7 +195,7 @@ func (b *benchmark) pages(ctx context.Context) error {
 		}
 		err := program.Pause(ctx, program.Pick(b.config, 5*time.Second, 0))
 		for i, path := range paths {
-			fmt.Printf("  %-28s %-32s then %s\n", path, first[i], b.timePage(ctx, path))
+			fmt.Printf("  %-48s %-32s then %s\n", path, first[i], b.timePage(ctx, path))
 		}
 		return err
 	})

@@ -7,6 +7,7 @@ package bridge
 import (
 	"context"
 	"io"
+	"iter"
 
 	"go.opentelemetry.io/otel/metric"
 
@@ -43,6 +44,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Get, Await func(ctx context.Context, s Scheduler, id store.RunID) (Run, *store.Run, error)
 
 	Reconciler func(Scheduler) *reconcile.Reconciler
+
+	// OutlineSchedules yields the matches of a scheduler.ScheduleFilter, for counting.
+	OutlineSchedules func(ctx context.Context, s Scheduler, filter any) iter.Seq2[reconcile.Outline, error]
 
 	// EncodeQueue and DecodeQueue convert to and from the JSON of a scheduler.Queue.
 	EncodeQueue func(store.Queue) ([]byte, error)

@@ -123,9 +123,6 @@ func (s schedulesServer) ReadSchedules(ctx context.Context, q *pb.ReadSchedulesR
 	}
 
 	query := store.ScheduleQuery{Tenants: q.Tenants, Tasks: q.Tasks, Queues: q.Queues, Prefix: q.Prefix, Text: q.Text, After: q.After}
-	for _, names := range [][]string{query.Tenants, query.Tasks, query.Queues} {
-		slices.Sort(names)
-	}
 	if q.ByPaused {
 		query.Paused = &q.Paused
 	}

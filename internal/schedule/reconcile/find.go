@@ -31,8 +31,7 @@ func (r *Reconciler) Find(ctx context.Context, query store.ScheduleQuery, onlyFa
 			maxAge = maxRelaxedPageAge
 		}
 
-		q := query
-		q.Active = q.Active || onlyFailing
+		q := prepareQuery(query, onlyFailing)
 		for ctx.Err() == nil {
 			page, next := r.findPage(&q, onlyFailing)
 			read := time.Now()
@@ -53,6 +52,44 @@ func (r *Reconciler) Find(ctx context.Context, query store.ScheduleQuery, onlyFa
 		}
 		yield(nil, ctx.Err())
 	}
+}
+
+// An Outline is what a bulk action must know to select a schedule.
+type Outline struct {
+	Subject
+	Paused, Declared bool
+}
+
+// Outlines is like [Reconciler.Find] for a caller that only counts. It decodes no schedule
+// unless onlyFailing is set, and may include new IDs.
+func (r *Reconciler) Outlines(ctx context.Context, query store.ScheduleQuery, onlyFailing bool) iter.Seq2[Outline, error] {
+	return func(yield func(Outline, error) bool) {
+		q := prepareQuery(query, onlyFailing)
+		for ctx.Err() == nil {
+			page, next := r.findPage(&q, onlyFailing)
+			for _, ref := range page {
+				o := Outline{Paused: ref.Paused(), Declared: ref.Declared()}
+				o.Schedule, o.Task, o.Queue, o.Tenant = ref.Names()
+				if !yield(o, nil) {
+					return
+				}
+			}
+			if next == "" {
+				return
+			}
+			q.After = next
+		}
+		yield(Outline{}, ctx.Err())
+	}
+}
+
+// prepareQuery returns q with sorted copies of its lists, as the store requires.
+func prepareQuery(q store.ScheduleQuery, onlyFailing bool) store.ScheduleQuery {
+	for _, names := range []*[]string{&q.Tenants, &q.Tasks, &q.Queues} {
+		*names = slices.Sorted(slices.Values(*names))
+	}
+	q.Active = q.Active || onlyFailing
+	return q
 }
 
 func (r *Reconciler) findPage(q *store.ScheduleQuery, onlyFailing bool) (page []store.ScheduleRef, next string) {
