@@ -528,6 +528,24 @@ func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	}
 }
 
+// dropLatePayloads removes the results and errors of the reports in c whose runs have
+// already finished. [store.State.Apply] rejects those reports, but the Raft log would still
+// hold their data, even if the run has been deleted and purged.
+func (r *leaseTracker) dropLatePayloads(st *store.State, c *store.Complete) {
+	cloned := false
+	for i := range c.Reports {
+		id, fence := c.Reports[i].Run, c.Reports[i].Fence
+		if _, leased := r.leases[id]; leased || fence > st.Meta().Fence || st.LiveRun(id) != nil {
+			continue
+		}
+		if !cloned { // the caller may still keep the report as a late result
+			c.Reports, cloned = slices.Clone(c.Reports), true
+		}
+		rep := &c.Reports[i]
+		rep.Result, rep.Error, rep.Typed = nil, "", nil
+	}
+}
+
 // settle processes c, a worker's report of finished attempts, before Raft commits it.
 // It frees those attempts' worker slots early, so that the log entry carrying c can
 // also lease the slots to other runs. It also sets each failed attempt's retry delay.

@@ -85,6 +85,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	switch {
 	case c.Complete != nil:
+		d.tracker.dropLatePayloads(e.st, c.Complete)
 		d.tracker.settle(e.st, c.Complete)
 	case c.Schedule != nil:
 		d.timers.triggers.stamp(e, c.Schedule)

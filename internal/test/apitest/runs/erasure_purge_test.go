@@ -2,8 +2,10 @@ package runs_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -113,6 +116,33 @@ func TestLongPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
 			t.Error("the journal is empty")
 		}
 	})
+}
+
+func TestPurge_LateResultOfDeletedRunIsNotStored(t *testing.T) {
+	for name, failure := range map[string]error{"result": nil, "error": errors.New(marker)} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, dir, release := t.Context(), t.TempDir(), make(chan struct{})
+				s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks(plain.Name()))
+				partition := remotetest.StartWorker(t, s, scheduler.WithHandler(plain, func(_ context.Context, in string) (string, error) {
+					<-release
+					return in, failure
+				}))
+				id := apitest.Enqueue(t, s, plain, marker).ID()
+				time.Sleep(time.Second)
+				apitest.WantState(t, s, id, scheduler.Running)
+				partition(true) // the worker misses the cancellation
+				err := errors.Join(s.Cancel(ctx, id), s.DeleteRun(ctx, id), s.Purge(ctx))
+
+				close(release)
+				apitest.NoError(t, err)
+				time.Sleep(time.Second)
+				partition(false)
+				time.Sleep(time.Minute)
+				wantErased(t, s, dir)
+			})
+		})
+	}
 }
 
 func TestLongPurge_ErasesExpiredRunsWithinADay(t *testing.T) {
