@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strings"
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
@@ -66,7 +67,7 @@ type EditResult struct {
 
 // Cause returns the invalid field, if there is one, and r.Err without a position in
 // [Edit].Fields, which the application did not write. Every mistake in a cron expression
-// or zone matches [store.ErrInvalid].
+// or zone matches [store.ErrInvalid], whose own text is omitted so that a form can show it.
 func (r EditResult) Cause() (field string, err error) {
 	if r.Err == nil {
 		return "", nil
@@ -77,6 +78,12 @@ func (r EditResult) Cause() (field string, err error) {
 	}
 	if errors.Is(r.Err, cron.ErrSyntax) || errors.Is(r.Err, cron.ErrUnknownZone) {
 		out.cause = errors.Join(r.Err, store.ErrInvalid)
+	}
+	if errors.Is(out, store.ErrInvalid) {
+		sentinel := store.ErrInvalid.Error()
+		out.text = strings.TrimSuffix(strings.TrimPrefix(out.text, sentinel+": "), ": "+sentinel)
+	} else if out.text == r.Err.Error() {
+		return field, r.Err // a wrapped gRPC status would repeat its code in its message
 	}
 	return field, out
 }

@@ -322,8 +322,7 @@ def _list_request(where: ScheduleFilter) -> pb.ReadSchedulesRequest:
 
 def _error(schedule_id: str, result: pb.ScheduleResult) -> Error:
     if result.fault.name == "invalid":
-        description = result.message.removeprefix("invalid: ").removesuffix(": invalid")
-        return ScheduleError(description, result.field)
+        return ScheduleError(result.message, result.field)
     message = f"schedule {schedule_id!r}: {result.message}"
     if result.fault.run:
         return DuplicateError(message, str(uuid.UUID(bytes=result.fault.run)))

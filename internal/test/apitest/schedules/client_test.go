@@ -121,6 +121,18 @@ func TestScheduleClient_ReturnsErrorsOfNode(t *testing.T) {
 	})
 }
 
+func TestScheduleClient_DescribesMistakeWithoutSentinel(t *testing.T) {
+	forEachScheduleClient(t, func(t *testing.T, c scheduler.ScheduleClient) {
+		for _, expr := range []string{"0 25 * * *", "0 8 30 2 *"} {
+			err := c.Set(t.Context(), "a", scheduler.Cron(expr), newsletter.With(""))
+			apitest.WantErr(t, expr, err, scheduler.ErrInvalid)
+			if got := errors.Unwrap(err).Error(); !strings.Contains(got, expr) || strings.Contains(got, scheduler.ErrInvalid.Error()) {
+				t.Errorf("got %q, want only the description of %q", got, expr)
+			}
+		}
+	})
+}
+
 func TestLongScheduleClient_BatchesAndPages(t *testing.T) {
 	forEachScheduleClient(t, func(t *testing.T, c scheduler.ScheduleClient) {
 		var specs []scheduler.ScheduleSpec
@@ -232,6 +244,7 @@ func TestScheduleClient_AuthorizesAgainAfterConcurrentChange(t *testing.T) {
 				err = c.Delete(ctx, "a")
 			}
 			apitest.WantEqual(t, action, status.Code(err), codes.PermissionDenied)
+			apitest.WantEqual(t, "reason", status.Convert(errors.Unwrap(err)).Message(), "not yours")
 			apitest.WantEqual(t, "get", status.Code(apitest.ErrOf(c.Get(ctx, "a"))), codes.PermissionDenied)
 			apitest.WantEqual(t, "tenant", getThrough(t, scheduler.SchedulesOf(s), "a").Tenant, "other")
 		})
