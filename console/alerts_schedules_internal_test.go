@@ -120,6 +120,7 @@ func compareWithFullScan(t *testing.T, s *scheduler.Scheduler) []Need {
 	q, end := e.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
 	defer end()
 	indexed, full := &alertRuleInput{now: time.Now()}, &alertRuleInput{now: time.Now(), next: []NextTick{}}
+	applied := replica.Raft().Applied()
 	apitest.NoError(t, e.overview.loadSchedules(q, indexed))
 
 	var ids []string
@@ -129,11 +130,19 @@ func compareWithFullScan(t *testing.T, s *scheduler.Scheduler) []Need {
 		ids, full.schedules, full.next = append(ids, sc.ID), append(full.schedules, row), addNextTick(full.next, &sc)
 	}
 	full.verdicts = failing.Judge(replica, ids...)
+	groups := replica.Attention().Groups(failing.MaxPerTask)
+
+	// Reading takes simulated time, in which the node may have applied a tick.
+	synctest.Wait()
+	if replica.Raft().Applied() != applied {
+		return compareWithFullScan(t, s)
+	}
+
 	want := tickAlerts(full)
 	apitest.WantEqual(t, "alerts", tickAlerts(indexed), want)
 	apitest.WantEqual(t, "next ticks", indexed.next, full.next)
 
-	for task, group := range replica.Attention().Groups(failing.MaxPerTask) {
+	for task, group := range groups {
 		for _, id := range group.IDs {
 			alerted := slices.ContainsFunc(want, func(n Need) bool { return n.Values.Schedule == id && n.Values.Task == task })
 			if !alerted && full.verdicts[failing.Job{Schedule: id}].Streak == 0 {
