@@ -2,7 +2,6 @@
 version: "2"
 
 run:
-  timeout: 20m
   tests: true
   modules-download-mode: readonly
   allow-parallel-runners: true
