@@ -1,8 +1,10 @@
 package console_test
 
 import (
+	"context"
 	"errors"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -81,6 +83,26 @@ func TestScheduleBulk_SkipsScheduleThatMovesAfterSelection(t *testing.T) {
 		w.mustDo(&op, "POST schedules/delete?tenant=acme", "")
 		apitest.WantEqual(t, "deleted", w.awaitOperation(op.ID).Done, 2)
 		w.wantSchedules("", "acme-0")
+	})
+}
+
+func TestScheduleBulk_CanceledPreviewStops(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		w.addSchedules("acme", 3)
+		ctx, cancel := context.WithCancel(w.Context())
+		defer cancel()
+
+		checks := 0
+		cancelOnFirst := func(_ *http.Request, _ console.Action, on console.Target) error {
+			if on.Schedule != "" {
+				checks++
+				cancel()
+			}
+			return nil
+		}
+		req := httptest.NewRequestWithContext(ctx, http.MethodGet, "/api/v1/schedules/bulk/preview?action=pause", nil)
+		console.New(w.s, console.Config{Authorize: cancelOnFirst}).ServeHTTP(httptest.NewRecorder(), req)
+		apitest.WantEqual(t, "schedules authorized", checks, 1)
 	})
 }
 

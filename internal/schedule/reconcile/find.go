@@ -68,6 +68,10 @@ func (r *Reconciler) Outlines(ctx context.Context, query store.ScheduleQuery, on
 		for ctx.Err() == nil {
 			page, next := r.findPage(&q, onlyFailing)
 			for _, ref := range page {
+				if err := ctx.Err(); err != nil { // the caller may be slow to authorize each one
+					yield(Outline{}, err)
+					return
+				}
 				o := Outline{Paused: ref.Paused(), Declared: ref.Declared()}
 				o.Schedule, o.Task, o.Queue, o.Tenant = ref.Names()
 				if !yield(o, nil) {
