@@ -144,8 +144,13 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 		}
 	}
 	out, err := h.reload(q, prev.ID, locateFieldError(err, body))
+	if err != nil {
+		return Schedule{}, err
+	}
+
+	warnings.checkCalendars(prev, fields, out.Definition)
 	out.Warnings = warnings.list
-	return out, err
+	return out, nil
 }
 
 // authorizeNewDefaults authorizes the queue and tenant that a schedule takes from its new

@@ -14,7 +14,7 @@ import (
 
 // A Warning points out a likely mistake in a write that succeeded.
 type Warning struct {
-	Kind string `json:"kind"` // unknown_queue, signal_not_awaited, input_rejected, input_field_ignored
+	Kind string `json:"kind"` // unknown_queue, signal_not_awaited, input_rejected, input_field_ignored, calendars_removed
 	Text string `json:"text"`
 }
 
@@ -66,6 +66,22 @@ func (w *warningCollector) checkEnqueue(req *enqueueRequest) {
 	target := req.asTarget()
 	w.checkQueue(target.Queue)
 	w.checkInput(target.Task, req.input())
+}
+
+// checkCalendars warns of calendars that schedule prev lost in an edit that did not
+// name them. saved is the definition after the edit.
+func (w *warningCollector) checkCalendars(prev *scheduler.Schedule, edit, saved Fields) {
+	if prev.Version == 0 || !edit.hasTrigger() {
+		return
+	}
+	before := comparableDefinition(prev)
+	for _, field := range []string{"except", "working_days"} {
+		_, named := edit[field]
+		removed := before[field] != nil && saved[field] == nil
+		if removed && !named {
+			w.add("calendars_removed", fmt.Sprintf(message.CalendarsRemoved, field, prev.Version))
+		}
+	}
 }
 
 // checkSignal warns if run r, just signaled, holds that signal and no step waits for it.

@@ -183,3 +183,26 @@ func TestClient_ClassifiesNetworkFailures(t *testing.T) {
 		t.Errorf("a failed download left %v and the contents %q", files, data)
 	}
 }
+
+func TestSchedulesSet_WarnsOfRemovedCalendars(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		for _, field := range []string{"except", "working_days"} {
+			set := "schedules set " + field
+			quiet := func(flags string) {
+				sh.Helper()
+				if strings.Contains(sh.run(set+" --json "+flags, 0), `"warnings"`) {
+					sh.Errorf("%s: got a warning", flags)
+				}
+			}
+			quiet(`--task echo --input "x" --cron '0 9 * * MON' --` + strings.ReplaceAll(field, "_", "-") + ` '{"days":["2000-12-25"]}'`)
+			quiet("--cron '0 8 * * MON'")
+
+			sh.run(set+" --every 1h", 0, `Warning: .* "`+field+`", .* roll back to version 2`)
+			quiet("--every 2h")
+
+			sh.run("schedules rollback "+field+" 2", 0)
+			sh.run("schedules show "+field+" --json", 0, "2000-12-25")
+			quiet("--every 1h --unset " + field)
+		}
+	})
+}

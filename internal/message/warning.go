@@ -9,6 +9,7 @@ const (
 	InputRejected      = "the handler of task %q cannot decode the input: %s"
 	InputParamsInvalid = "the command of task %q rejects the input: %s"
 	InputFieldsIgnored = "the handler of task %q ignores these input fields: %s"
+	CalendarsRemoved   = "the new trigger does not support %q, so its calendars were removed: to restore them, roll back to version %d"
 )
 
 // Errors for a request that would create a schedule without a trigger.

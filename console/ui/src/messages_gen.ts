@@ -70,6 +70,7 @@ export const patterns = [
   { id: 'SkippedInARow', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') has skipped (?<b>-?\d+) ticks in a row: run (?<c>\S+) from (?<d>(?:[^;]|;\S)+?) is still unfinished \(set a timeout to limit its duration\)$/ },
   { id: 'TaskHeld', stored: false, pattern: /^task (?<a>"(?:[^"\\]|\\.)*"|'.+?') is held because its runs keep crashing their process: next probe run in (?<b>\S+); resume queue (?<c>"(?:[^"\\]|\\.)*"|'.+?') to release it$/ },
   { id: 'SkippedForCleanup', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') has skipped (?<b>-?\d+) ticks in a row: run (?<c>\S+) is waiting for cleanup step (?<d>"(?:[^"\\]|\\.)*"|'.+?') \(set a total timeout on the step\)$/ },
+  { id: 'CalendarsRemoved', stored: false, pattern: /^the new trigger does not support (?<a>"(?:[^"\\]|\\.)*"|'.+?'), so its calendars were removed: to restore them, roll back to version (?<b>-?\d+)$/ },
   { id: 'CronOverlapElapsed', stored: false, pattern: /^the schedule fires both times, because the DST policy does not apply when the minute or hour is \* or \*\/n$/ },
   { id: 'AwaitingClockSync', stored: false, pattern: /^run appears due, but is waiting up to two minutes for the system clock to synchronize after the restart$/ },
   { id: 'ProcessOutOfMemory', stored: false, pattern: /^the process of (?<a>"(?:[^"\\]|\\.)*"|'.+?') restarted after running out of memory; raise its memory limit or lower its concurrency$/ },

@@ -454,6 +454,7 @@ export const messagesZh: Record<MessageID, string> = {
   OutboxNotPruned: '无法删除过期的 outbox.Once 结果：{a}',
   QueueIsNew: '队列 {a} 原本不存在，现已创建',
   QueueIsNewNear: '队列 {a} 原本不存在，现已创建，但有一个名称相近的队列 {b}',
+  CalendarsRemoved: '新的触发器不支持 {a}，其日历已被移除：如需恢复，请回滚到版本 {b}',
   SignalNotAwaited: '该运行没有在等待信号 {a}，信号将保持未读，直到运行等待它',
   SignalNotAwaitedBy: '该运行在等待 {a}，因此信号 {b} 保持未读',
   InputRejected: '任务 {a} 的处理函数无法解码该输入：{b}',
