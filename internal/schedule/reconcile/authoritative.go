@@ -168,6 +168,20 @@ func (s *DeclaredSchedules) ids() map[string]bool {
 	return ids
 }
 
+// trackPruned makes [Reconciler.cancelStranded] cover the schedules of owner that were
+// pruned before a restart, or by another node.
+func (r *Reconciler) trackPruned(owner string) {
+	if !r.cfg.Authoritative {
+		return
+	}
+	for _, p := range r.loadPruned() {
+		sc := r.tombstone(p.ID)
+		if sc != nil && sc.Pruned != nil && sc.App == owner {
+			r.deleted.Store(sc.ID, sc)
+		}
+	}
+}
+
 // cancelStranded cancels the waiting runs of deleted schedules once their task is deleted
 // too. They would stay pending, and execute whenever a task of that name is added.
 func (r *Reconciler) cancelStranded(ctx context.Context) {

@@ -61,6 +61,8 @@ func (r *Reconciler) prune(ctx context.Context, files *DeclaredSchedules) error 
 	if r.cancelPrune != nil {
 		r.cancelPrune() // superseded by the new files
 	}
+	r.trackPruned(files.Owner)
+
 	sources := newCachedSources(r.cfg.Sources)
 	deferred, err := r.pruneOnce(ctx, files, sources, true)
 	if err != nil || !deferred {

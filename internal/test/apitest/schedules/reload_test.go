@@ -332,6 +332,31 @@ func TestAuthoritativeFiles_CancelRetriesOfDeletedJob(t *testing.T) {
 	})
 }
 
+func TestAuthoritativeFiles_CancelRunsOfDeletedJobAfterRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, path := t.TempDir(), filepath.Join(t.TempDir(), "schedules.yaml")
+		start := func(task string) *scheduler.Scheduler {
+			_, option := feedOf(t, returning(task, "", scheduler.Timeout(time.Second), apitest.ExactBackoff(time.Hour, 3)))
+			s := apitest.Start(t, option, scheduler.WithDataDir(dir), scheduler.WithApp("serve", 1), scheduler.WithScheduleFile(path))
+			time.Sleep(70 * time.Second)
+			return s
+		}
+		writeFile(t, path, "schedules: [{id: a, task: job, cron: '* * * * *', input: 5}]")
+		s := start("job")
+		editFile(t, path, "schedules: []")
+		unscheduled := enqueueNamed(t, s, "job", 5)
+		apitest.NoError(t, s.Shutdown(t.Context()))
+
+		s = start("job")
+		apitest.WantEqual(t, "live runs while the command exists", apitest.Live(t, s), 2)
+		apitest.NoError(t, s.Shutdown(t.Context()))
+
+		s = start("other")
+		apitest.WantEqual(t, "live runs", apitest.Live(t, s), 1)
+		apitest.WantState(t, s, unscheduled.ID(), scheduler.Scheduled)
+	})
+}
+
 func TestLongAuthoritativeFiles_OlderCopyDoesNotRevertCluster(t *testing.T) {
 	dir := t.TempDir()
 	path := func(id string) string { return filepath.Join(dir, id+".yaml") }
