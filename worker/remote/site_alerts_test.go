@@ -236,6 +236,19 @@ func TestLongSiteAlerts_OneSiteCannotHideOthers(t *testing.T) {
 	})
 }
 
+func TestSiteAlerts_PausingClearsFailedSchedule(t *testing.T) {
+	table, sites := sitestatus.NewTable(), map[uint64]sitestatus.Site{1: {Name: "paused"}, 2: {Name: "active"}}
+	for id, site := range sites {
+		failed := sitestatus.Schedule{ID: "nightly", LastOutcome: "failed", Failed: 1, Alert: true, Paused: id == 1}
+		report := sitestatus.Report{Session: id, Status: &sitestatus.Status{Schedules: []sitestatus.Schedule{failed}}}
+		table.Put(site.Name, report)
+		apitest.WantEqual(t, site.Name, report.Troubled(), id == 2)
+	}
+	summary := table.Summarize(sites)
+	apitest.WantLines(t, "shown", summary.Groups(false)[0].Sites, "active")
+	apitest.WantLines(t, "sent", summary.Groups(true)[0].Sites, "active", "paused")
+}
+
 func TestSiteAlerts_ClearedOnesNeedNoAttention(t *testing.T) {
 	table, sites := sitestatus.NewTable(), map[uint64]sitestatus.Site{1: {Name: "cleared"}, 2: {Name: "open"}}
 	for id, site := range sites {

@@ -76,7 +76,7 @@ func (r *Report) hubAlerts(site string) (alerts []Alert) {
 	for i, sc := range r.Status.Schedules { // outside "escapement serve", the rules ignore a brief failure
 		if sc.Alert && i < health.MaxListed {
 			recovered := sc.LastOutcome != store.Failed.String() && !sc.Retrying
-			alerts = append(alerts, Alert{Problem: sc.hubProblem(site), Schedule: sc.ID, Cleared: recovered})
+			alerts = append(alerts, Alert{Problem: sc.hubProblem(site), Schedule: sc.ID, Cleared: recovered || sc.Paused})
 		}
 	}
 
