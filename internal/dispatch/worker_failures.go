@@ -31,6 +31,7 @@ type failureTracker struct {
 const (
 	doubtAfter    = 3    // consecutive failures
 	judgeAfter    = 5    // failures before a worker's health can fall
+	confirmAfter  = 3    // failures at a poor health after which a report waits for no attempt
 	outlastEvery  = 16   // consecutive failures between looks at the running attempts of others
 	attemptWindow = 32   // attempts that a worker's failure rate averages over
 	significant   = 20.0 // G statistic at which health falls; it stays down above half of this
@@ -56,6 +57,7 @@ type taskFailures struct {
 type workerAttempts struct {
 	failed, of float64 // decaying counts
 	streak     int     // consecutive failures
+	confirmed  int     // of those, the ones since its health became poor
 	health     int     // percent of the other workers' success rate
 
 	streakFrom, success, last uint64 // see taskFailures.attempts
@@ -147,7 +149,12 @@ func (a *workerAttempts) count(failed bool, number uint64, began, elapsed int64)
 		return
 	}
 	if a.streak == 0 {
-		a.streakFrom, a.streakBegan = number, began
+		a.streakFrom, a.streakBegan, a.confirmed = number, began, 0
+	}
+	if a.health < poorHealth {
+		a.confirmed++
+	} else {
+		a.confirmed = 0
 	}
 	a.failed, a.streak, a.failedAt, a.probeAt = a.failed+1, a.streak+1, elapsed, elapsed+a.pause
 }
@@ -209,6 +216,22 @@ func (f *failureTracker) judge(task string, t *taskFailures, a *workerAttempts, 
 func (f *failureTracker) runsElsewhere(task string, t *taskFailures) bool {
 	for _, l := range f.tracker.leases {
 		if l.spec != nil && l.spec.Task == task && !t.bySession[l.session].doubted() {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitsOutcome reports whether an attempt that began during a's streak may still end it.
+// Failures often end sooner than successes, so a streak can outlast the outage that caused
+// it. Further failures limit the wait, in case that attempt hangs.
+func (f *failureTracker) awaitsOutcome(task string, session uint64, a *workerAttempts) bool {
+	if a.streak < judgeAfter || a.confirmed >= confirmAfter {
+		return false
+	}
+	for _, l := range f.tracker.leases {
+		duringStreak := a.streakBegan <= l.since && l.since < a.failedAt
+		if l.session == session && duringStreak && l.spec != nil && l.spec.Task == task {
 			return true
 		}
 	}
@@ -361,6 +384,9 @@ func (d *Dispatcher) FailingWorkers() []FailingWorker {
 		for session, a := range t.bySession {
 			w := d.tracker.workers[session]
 			if w == nil || a.health >= poorHealth || now-a.suspendedAt < reportAfter || now-a.failedAt >= reportFor {
+				continue
+			}
+			if d.index.failures.awaitsOutcome(task, session, a) {
 				continue
 			}
 			found := all[session]

@@ -111,3 +111,40 @@ func TestFailures_OutageThatBusyWorkerMissesPenalizesNobody(t *testing.T) {
 		}
 	}
 }
+
+// Failures end sooner than successes, so an ordinary failure after an outage extends the
+// outage's streak while the worker's good attempts are still running.
+func TestFailures_ReportWaitsForRunningAttempts(t *testing.T) {
+	for name, tc := range map[string]struct {
+		then     func(*fleet, dispatch.LeaseGrant)
+		reported int
+	}{
+		"succeeds": {func(f *fleet, g dispatch.LeaseGrant) { f.end(g, store.OutcomeSucceeded) }, 0},
+		"fails":    {func(f *fleet, g dispatch.LeaseGrant) { f.end(g, store.OutcomePermanent) }, 1},
+		"hangs":    {func(f *fleet, _ dispatch.LeaseGrant) { f.serve(3, 0) }, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFleet(t, store.RouteLeastLoaded, 2, 2)
+			useOnly := func(i int) {
+				f.d.SetCapacity(f.sessions[i], 2, 0)
+				f.d.SetCapacity(f.sessions[1-i], 0, 0)
+			}
+			useOnly(0)
+			f.serve(15, 0)
+			running := f.wantGranted(f.enqueue(spec(), 0))[0]
+			useOnly(1)
+			f.serve(5)
+			useOnly(0)
+			f.serve(1, 0)
+
+			f.pass(6 * time.Second)
+			if got := f.d.FailingWorkers(); len(got) > 0 {
+				t.Errorf("failing workers = %v while an attempt may still succeed", got)
+			}
+			tc.then(f, running)
+			if got := f.d.FailingWorkers(); len(got) != tc.reported {
+				t.Errorf("failing workers = %v, want %d", got, tc.reported)
+			}
+		})
+	}
+}
