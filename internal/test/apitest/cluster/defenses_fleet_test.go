@@ -358,7 +358,11 @@ func (f *fleet) count(result *fleetResult) {
 
 		// Chance decides which single attempts a kill hits, and no defense can save them.
 		unavoidable := r.Attempt == 1 && r.Failures == 0
-		if r.State == scheduler.Succeeded {
+
+		// A killed remote worker keeps such an attempt for two minutes, so each hit also
+		// costs this schedule a dozen ticks, with or without defenses.
+		byChance := f.workers > 0 && r.Schedule == "one-shot"
+		if r.State == scheduler.Succeeded && !byChance {
 			result.succeeded++
 		} else if r.State == scheduler.Failed && !unavoidable {
 			result.failed++
