@@ -20,7 +20,7 @@ const (
 	Level3 = 3 // frozen in release 0.4.0
 	Level4 = 4 // frozen in release 0.5.0
 	Level5 = 5 // frozen in release 0.6.0
-	Level6 = 6
+	Level6 = 6 // frozen in release 0.7.0
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].
