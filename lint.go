@@ -85,7 +85,7 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 	if err != nil {
 		return nil, err
 	}
-	return s.lint(ctx, p, started)
+	return lintPlan(ctx, s, p, started)
 }
 
 // LintSchedules is like [Scheduler.Lint] on a started scheduler, but examines only the
@@ -100,7 +100,7 @@ func (s *Scheduler) LintSchedules(ctx context.Context, ids ...string) (found []F
 	if err != nil {
 		return nil, err
 	}
-	return s.lint(ctx, p, started, ids...)
+	return lintPlan(ctx, s, p, started, ids...)
 }
 
 // PreviewSchedule is a dry run of [Scheduler.DefineSchedule]. It returns the resulting
@@ -132,7 +132,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	if err != nil {
 		return Schedule{}, nil, err
 	}
-	all, err := s.lint(ctx, p, true, id)
+	all, err := lintPlan(ctx, s, p, true, id)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
@@ -144,8 +144,8 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	return sc, slices.DeleteFunc(all, func(f Finding) bool { return f.Schedule != id }), nil
 }
 
-// lint checks the proposed schedules, and the stored ones in ids, or all without ids.
-func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool, ids ...string) (found []Finding, err error) {
+// lintPlan checks the proposed schedules, and the stored ones in ids, or all without ids.
+func lintPlan(ctx context.Context, s *Scheduler, p *reconcile.Plan, started bool, ids ...string) (found []Finding, err error) {
 	if started {
 		if p.History.Durations, err = componentsOf(s).reconciler.RecentDurations(ctx); err != nil {
 			return nil, err
