@@ -1,0 +1,32 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format7Records extends the level-6 records with every field and command that
+// level 7 adds. Commands are appended in the order of their kinds.
+func format7Records() map[string]record {
+	records := format6Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level7, store.Level7
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level7
+
+	return records
+}
+
+func TestFormat7_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level7, format7Records()) }
+
+// A cluster that is held at level 6 must accept everything that release accepted.
+func TestFormat7_KeepsLevel6CommandsAtLevel6(t *testing.T) {
+	for _, c := range format6Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level6 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
