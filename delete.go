@@ -44,7 +44,7 @@ func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, e
 	if err := cmp.Or(s.check(), f.check()); err != nil {
 		return 0, err
 	}
-	if ctx, err = s.catchUp(ctx); err != nil {
+	if ctx, err = s.catchUp(ctx); err != nil || f.hasEmptyList() {
 		return 0, err
 	}
 	n := componentsOf(s).node

@@ -214,6 +214,9 @@ func changeMany(
 	if err != nil {
 		return 0, opError(err, "%s runs", verb)
 	}
+	if f.hasEmptyList() {
+		return 0, nil
+	}
 	n := componentsOf(s).node
 	ctx = n.Replica.BulkOperation(ctx, f.auditParams())
 
@@ -350,7 +353,8 @@ func (s *Scheduler) workerNameLookup() func(*store.Run) string {
 	}
 }
 
-// RunFilter selects runs. Zero fields match everything.
+// RunFilter selects runs. Zero fields match everything. In a call that changes runs, a
+// list that is empty but not nil matches nothing.
 type RunFilter struct {
 	Tasks    []string
 	Queues   []string
@@ -393,6 +397,14 @@ func (f *RunFilter) hasCondition() bool {
 	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta)+len(f.Workers) > 0 ||
 		f.Key != "" || f.UniqueKey != "" || f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
+
+// hasEmptyList reports whether f has a list that is present but names nothing.
+func (f *RunFilter) hasEmptyList() bool {
+	noState := isEmptyList(f.States) && !f.Retrying // a run matches either field
+	return noState || isEmptyList(f.Tasks) || isEmptyList(f.Queues) || isEmptyList(f.Tenants) || isEmptyList(f.Workers)
+}
+
+func isEmptyList[T any](list []T) bool { return list != nil && len(list) == 0 }
 
 func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{

@@ -14,7 +14,8 @@ import (
 )
 
 // ScheduleFilter selects schedules. Zero fields match everything, and a list matches
-// any of its names.
+// any of its names. In a call that changes schedules, a list that is empty but not nil
+// matches nothing.
 type ScheduleFilter struct {
 	Tenants []string // "" selects schedules without a tenant
 	Tasks   []string
@@ -40,6 +41,11 @@ func (f *ScheduleFilter) check() error {
 
 func (f *ScheduleFilter) hasCondition() bool {
 	return len(f.Tenants)+len(f.Tasks)+len(f.Queues) > 0 || f.Prefix != "" || f.Text != "" || f.Paused != nil || f.Failing
+}
+
+// hasEmptyList reports whether f has a list that is present but names nothing.
+func (f *ScheduleFilter) hasEmptyList() bool {
+	return isEmptyList(f.Tenants) || isEmptyList(f.Tasks) || isEmptyList(f.Queues)
 }
 
 func (f *ScheduleFilter) query() store.ScheduleQuery {
@@ -159,7 +165,7 @@ func changeSchedules(
 	if err = cmp.Or(s.check(), f.check()); err == nil {
 		ctx, err = s.catchUp(ctx)
 	}
-	if err != nil {
+	if err != nil || f.hasEmptyList() {
 		return counts, err
 	}
 	ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())

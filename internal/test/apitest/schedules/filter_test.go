@@ -269,3 +269,38 @@ func TestLongDeleteSchedules_TombstonesArePrunedGradually(t *testing.T) {
 		}
 	})
 }
+
+func TestBulkChanges_EmptyListMatchesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, none := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes)), []string{}
+		scheduleFor(t, s, "ash", "active", "paused")
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "paused"))
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, ""))
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
+
+		for _, f := range []scheduler.ScheduleFilter{{Tenants: none, Prefix: "a"}, {Tasks: none, Tenants: []string{"ash"}}, {Queues: none, Text: "a"}} {
+			for _, change := range []func(context.Context, scheduler.ScheduleFilter) (scheduler.ScheduleCounts, error){s.PauseSchedules, s.ResumeSchedules, s.DeleteSchedules} {
+				if counts, err := change(t.Context(), f); counts.Changed != 0 || err != nil {
+					t.Errorf("%+v: got %+v, %v, want no change", f, counts, err)
+				}
+			}
+			if len(foundIDs(t, s, f)) == 0 {
+				t.Errorf("%+v: a query must ignore the empty list", f)
+			}
+		}
+		counts, err := s.PauseSchedules(t.Context(), scheduler.ScheduleFilter{Tenants: none})
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "paused by only an empty list", counts.Changed, 0)
+
+		echo := []string{apitest.Echo.Name()}
+		for _, f := range []scheduler.RunFilter{
+			{Tasks: none, Queues: []string{"default"}}, {Tasks: echo, Tenants: none}, {Tasks: echo, Queues: none}, {Tasks: echo, Workers: none}, {Tasks: echo, States: []scheduler.RunState{}},
+		} {
+			for _, change := range []func(context.Context, scheduler.RunFilter) (int, error){s.RetryMany, s.CancelMany, s.DeleteMany} {
+				if n, err := change(t.Context(), f); n != 0 || err != nil {
+					t.Errorf("%+v: got %d, %v, want no change", f, n, err)
+				}
+			}
+		}
+	})
+}
