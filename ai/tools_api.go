@@ -17,7 +17,7 @@ import (
 
 const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), tasks/{name}/command, nodes (workers, labels, health), " +
 	"sites, audit?target= (who changed or paused what), queues, tenants, runs?parent={id} (steps), runs/{id}/retry-plan, runs/{id}/log. " +
-	"An empty path lists more."
+	"Use tenant_exact=, task_exact= or queue_exact= for a name with commas. An empty path lists more."
 
 // An apiRoute is a route of the HTTP API that the tool read_api serves.
 type apiRoute struct {

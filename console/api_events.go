@@ -7,8 +7,8 @@ import (
 )
 
 type eventsQuery struct {
-	Topics []string `query:"topics"` // runs, schedules, queues, health, run:{id}, schedule:{id}
-	After  uint64   `query:"after"`  // last log index the client has seen; Last-Event-ID takes precedence
+	Topics []string `query:"topics" exact:"topics_exact"` // runs, schedules, queues, health, run:{id}, schedule:{id}
+	After  uint64   `query:"after"`                       // last log index the client has seen; Last-Event-ID takes precedence
 }
 
 // A Message is the data of a server-sent event. A stream starts with a "ready"

@@ -33,9 +33,9 @@ type Queue struct {
 }
 
 type workerDemandQuery struct {
-	Queue  []string `query:"queue"`  // queues to include; default all
-	Within string   `query:"within"` // target time for starting all ready runs; default 1m
-	Lead   string   `query:"lead"`   // also count the runs that become due within this time, at most 1h; default 0
+	Queue  []string `query:"queue" exact:"queue_exact"` // queues to include; default all
+	Within string   `query:"within"`                    // target time for starting all ready runs; default 1m
+	Lead   string   `query:"lead"`                      // also count the runs that become due within this time, at most 1h; default 0
 }
 
 // Demands reports the worker concurrency needed, for use by an autoscaler.

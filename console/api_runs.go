@@ -23,10 +23,10 @@ type Run struct {
 // actions. List parameters may be repeated or comma-separated.
 type runsFilter struct {
 	State    []string          `query:"state"` // scheduled, retrying (scheduled after a failure), blocked, ready, assigned, running, succeeded, failed, canceled, expired, skipped
-	Task     []string          `query:"task"`
-	Queue    []string          `query:"queue"`
-	Tenant   []string          `query:"tenant"`
-	Worker   []string          `query:"worker"` // node or remote worker that executed one of the attempts
+	Task     []string          `query:"task" exact:"task_exact"`
+	Queue    []string          `query:"queue" exact:"queue_exact"`
+	Tenant   []string          `query:"tenant" exact:"tenant_exact"`
+	Worker   []string          `query:"worker" exact:"worker_exact"` // node or remote worker that executed one of the attempts
 	Schedule string            `query:"schedule"`
 	Parent   scheduler.RunID   `query:"parent"` // only steps of this run
 	Cause    string            `query:"cause"`

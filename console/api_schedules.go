@@ -15,9 +15,9 @@ type Schedules struct {
 }
 
 type schedulesFilter struct {
-	Tenant  []string `query:"tenant"`
-	Task    []string `query:"task"`
-	Queue   []string `query:"queue"`
+	Tenant  []string `query:"tenant" exact:"tenant_exact"`
+	Task    []string `query:"task" exact:"task_exact"`
+	Queue   []string `query:"queue" exact:"queue_exact"`
 	Prefix  string   `query:"prefix"`  // start of the ID
 	Text    string   `query:"text"`    // substring of the ID or task, ignoring case
 	Paused  *bool    `query:"paused"`  // only paused schedules; if false, only the others

@@ -128,6 +128,9 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 		return out, invalid("parameter action must be retry, cancel or delete")
 	}
 
+	if err := checkUnambiguous(q, h.sched, in.runsFilter); err != nil {
+		return out, err
+	}
 	f, err := in.matcher(q)
 	if err != nil || f.matchesNothing { // omit the Go snippet, whose filter would match out-of-scope runs
 		return out, err

@@ -257,6 +257,12 @@ func (d *document) input(t reflect.Type, params *[]any, op object) {
 			}
 			*params = append(*params, p)
 		}
+		if name, ok := f.Tag.Lookup("exact"); ok {
+			*params = append(*params, object{
+				"name": name, "in": "query", "schema": d.schema(f.Type), "explode": true,
+				"description": "like " + f.Tag.Get("query") + ", but each value is one name, even if it has commas",
+			})
+		}
 		if _, ok := f.Tag.Lookup("body"); ok {
 			op["requestBody"] = object{"content": object{"application/json": object{"schema": d.bodySchema(f.Type)}}}
 		}

@@ -53,6 +53,9 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 	case in.Action == "delete" && in.isEmpty():
 		return out, invalid("deleting schedules requires at least one filter")
 	}
+	if err := checkUnambiguous(q, h.sched, runsFilter{}); err != nil {
+		return out, err
+	}
 	f, canMatch := in.within(q.scope)
 	if !canMatch {
 		out.conclude(q, ChangeSchedule, in.asTarget(), nil)

@@ -65,6 +65,9 @@ func (f *apiFlag) String() string { return strings.Join(f.rawValues, ",") }
 func (f *apiFlag) Type() string { return strings.Replace(f.schema.kind(), "boolean", "bool", 1) }
 
 func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) error {
+	if f.takesExactNames() {
+		return f.applyExactNames(r)
+	}
 	value, err := parseValues(&f.schema, f.rawValues, stdin)
 	if err != nil {
 		return exit.Errorf(exit.Usage, "invalid %s: %w", f.name(), err)
@@ -87,6 +90,19 @@ func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) err
 		}
 	default:
 		r.query.Add(f.field, fmt.Sprint(value))
+	}
+	return nil
+}
+
+func (f *apiFlag) takesExactNames() bool { return f.inQuery && strings.HasSuffix(f.field, "_exact") }
+
+// applyExactNames passes each value on as it is, even one that looks like JSON.
+func (f *apiFlag) applyExactNames(r *apiRequest) error {
+	for _, name := range f.rawValues {
+		if _, err := parseValue("string", name, nil); err != nil {
+			return exit.Errorf(exit.Usage, "invalid %s: %w", f.name(), err)
+		}
+		r.query.Add(f.field, name)
 	}
 	return nil
 }

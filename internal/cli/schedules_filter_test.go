@@ -54,3 +54,16 @@ func TestLongSchedulesList_StreamsAndDetectsTruncation(t *testing.T) {
 	body = strings.TrimSuffix(body, "]}")
 	sh.run("schedules list", 6, "the list is incomplete")
 }
+
+func TestFilters_NameWithCommas(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		for id, tenant := range map[string]string{"short": "Elm", "long": "Elm, Ltd.", "json": "[1,2]"} {
+			sh.run("schedules set "+id+" --task echo --cron @yearly --tenant '"+tenant+"'", 0)
+		}
+		sh.run("schedules delete --tenant 'Elm, Ltd.' -y", 2, "ambiguous.*--tenant-exact")
+		sh.run("schedules delete --tenant-exact '' -y", 2, "must not be empty")
+		sh.run("schedules delete --tenant-exact 'Elm, Ltd.' -y", 0, `done +1`)
+		sh.run("schedules delete --tenant-exact [1,2] -y", 0, `done +1`)
+		sh.run("schedules list", 0, `TRIGGER\nshort .*\n$`)
+	})
+}

@@ -7,6 +7,7 @@
 package httpbind
 
 import (
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
@@ -37,6 +38,7 @@ var cacheBuster = regexp.MustCompile(`(?i)^(_|_?(t|ts|cb|nocache|cachebust(er)?)
 //
 //	path:"id"      the path wildcard {id}
 //	query:"state"  a query parameter; a slice takes repeated or comma-separated values
+//	exact:"name"   beside query, a second parameter whose values are added to the slice unsplit
 //	query:"meta."  a map of all parameters with that prefix
 //	body:""        the JSON body, which may be absent
 //
@@ -111,7 +113,7 @@ func (b *binder) bindFields(v reflect.Value) error {
 			text := b.request.PathValue(name)
 			err = paramError(name, text, parseScalar(value, text))
 		} else if name, ok := field.Tag.Lookup("query"); ok {
-			err = b.bindParam(name, value)
+			err = cmp.Or(b.bindParam(name, value), b.bindExact(field.Tag.Get("exact"), value))
 		} else if _, ok := field.Tag.Lookup("body"); ok {
 			b.body = value.Addr().Interface()
 		} else if field.Anonymous {
@@ -144,6 +146,33 @@ func (b *binder) bindParam(name string, v reflect.Value) error {
 	return nil
 }
 
+// bindExact appends each value of the named parameter, if there is one, to the slice v.
+func (b *binder) bindExact(name string, v reflect.Value) error {
+	if name == "" {
+		return nil
+	}
+	values := b.query[name]
+	delete(b.query, name)
+	for _, text := range values {
+		if text == "" && b.allowEmpty {
+			continue
+		}
+		if err := b.appendItem(v, text); err != nil {
+			return paramError(name, text, err)
+		}
+	}
+	return nil
+}
+
+func (b *binder) appendItem(list reflect.Value, text string) error {
+	item := reflect.New(list.Type().Elem()).Elem()
+	if err := b.set(item, text); err != nil {
+		return err
+	}
+	list.Set(reflect.Append(list, item))
+	return nil
+}
+
 func (b *binder) bindPrefix(prefix string, v reflect.Value) error {
 	for name := range b.query {
 		key, ok := strings.CutPrefix(name, prefix)
@@ -171,11 +200,9 @@ func (b *binder) set(v reflect.Value, text string) error {
 		return errEmpty
 	case v.Kind() == reflect.Slice:
 		for part := range strings.SplitSeq(text, ",") {
-			item := reflect.New(v.Type().Elem()).Elem()
-			if err := b.set(item, part); err != nil {
+			if err := b.appendItem(v, part); err != nil {
 				return fmt.Errorf("list item %w", err)
 			}
-			v.Set(reflect.Append(v, item))
 		}
 		return nil
 	}

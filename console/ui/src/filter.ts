@@ -1,4 +1,4 @@
-import { go, to } from './router';
+import { exactParam, go, listParams, nameParam, to } from './router';
 import { states } from './marks';
 import { displayError } from './stored';
 import { date, hm, local, ms, now } from './time';
@@ -24,7 +24,10 @@ export const filterKeys: Record<string, Key> = {
   text: 'Text',
 };
 
-export const isKey = (k: string) => k in filterKeys || k.startsWith('meta.');
+// baseKey returns the key of which k is the exact form, or else k.
+export const baseKey = (k: string): string => listParams.find(key => exactParam(key) === k) ?? k;
+
+export const isKey = (k: string) => baseKey(k) in filterKeys || k.startsWith('meta.');
 export const keyWord = (k: string) => (k.startsWith('meta.') ? k.slice(5) : t(filterKeys[k]!));
 
 // filterOf leaves of an address what chooses runs.
@@ -34,20 +37,31 @@ export const setFilter = (query: URLSearchParams) => go(to('runs', query));
 
 export function without(query: URLSearchParams, ...keys: string[]): URLSearchParams {
   const q = new URLSearchParams(query);
-  for (const k of keys) q.delete(k);
+  for (const k of keys.flatMap(key => [key, exactParam(key)])) q.delete(k);
   return q;
 }
 
 export function withValue(query: URLSearchParams, key: string, value: string): URLSearchParams {
   const q = new URLSearchParams(query);
+  q.delete(exactParam(key));
   q.set(key, value);
   return q;
 }
 
-export const values = (query: URLSearchParams, key: string) => query.getAll(key).flatMap(v => v.split(',')).filter(Boolean);
+// withNames replaces the values of a key with names, which may contain commas.
+export function withNames(query: URLSearchParams, key: string, names: string[]): URLSearchParams {
+  const params = names.map(name => nameParam(key, name));
+  const list = params.filter(([k]) => k === key).map(([, name]) => name);
+  return new URLSearchParams([...without(query, key), ...(list.length ? [[key, list.join()]] : []), ...params.filter(([k]) => k !== key)]);
+}
+
+// withTyped sets a key to what a user typed: "a,b" is a list, and "Acme, Inc." is a name.
+export const withTyped = (query: URLSearchParams, key: string, text: string): URLSearchParams => (text.includes(', ') ? withNames(query, key, [text]) : withValue(query, key, text));
+
+export const values = (query: URLSearchParams, key: string) => [...query.getAll(key).flatMap(v => v.split(',')), ...query.getAll(exactParam(key))].filter(Boolean);
 
 // The values of these filters are not lists, and may contain commas.
-const single = ['key', 'unique_key', 'text'];
+const isSingle = (key: string) => ['key', 'unique_key', 'text', 'schedule'].includes(key) || key.startsWith('meta.');
 
 const time = (text: string) => {
   const at = ms(text);
@@ -61,12 +75,15 @@ export function chips(query: URLSearchParams, causes: Cause[] = []): { keys: str
   const from = query.get('from');
   const until = query.get('to');
   if (from && until) list.push({ keys: ['from', 'to'], name: t('Created between'), text: `${time(from)} – ${time(until)}` });
-  for (const k of new Set(query.keys())) {
+  for (const k of new Set([...query.keys()].map(baseKey))) {
     if (!isKey(k) || (from && until && (k === 'from' || k === 'to'))) continue;
-    list.push({ keys: [k], name: keyWord(k), text: valueText(k, single.includes(k) ? query.getAll(k) : values(query, k), causes) });
+    list.push({ keys: [k], name: keyWord(k), text: valueText(k, isSingle(k) ? query.getAll(k) : values(query, k), causes) });
   }
   return list;
 }
+
+// quoteName tells a name with commas from a list.
+export const quoteName = (name: string): string => (name.includes(',') ? `“${name}”` : name);
 
 function valueText(key: string, list: string[], causes: Cause[]): string {
   switch (key) {
@@ -80,7 +97,7 @@ function valueText(key: string, list: string[], causes: Cause[]): string {
     case 'parent':
       return (list[0] ?? '').slice(-8);
   }
-  return list.join(', ');
+  return listParams.includes(key) ? list.map(quoteName).join(', ') : list.join(', ');
 }
 
 // The server reports only current causes, so remember their errors for when the last run has been retried.

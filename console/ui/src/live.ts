@@ -1,7 +1,7 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { dated, get, lost, Problem, seen } from './api';
-import { apiURL, asOf } from './router';
+import { apiURL, asOf, nameParam } from './router';
 
 // What a page shows is asked for again when the event stream says that it has changed, and every few seconds where there is no stream.
 // Nothing is drawn again by that: Preact changes the texts that differ, so focus, scroll and what is unfolded stay.
@@ -22,7 +22,8 @@ let topics = '';
 
 // connect opens one stream for all that the page listens to. A hidden tab closes its stream: a console that is left open costs nothing.
 function connect() {
-  const wanted = document.hidden ? '' : [...new Set([...listeners].map(l => l.topic).filter(Boolean))].sort().join();
+  const names = document.hidden ? [] : [...new Set([...listeners].map(l => l.topic).filter(Boolean))].sort();
+  const wanted = String(new URLSearchParams(names.map(name => nameParam('topics', name))));
   if (wanted === topics && source?.readyState !== EventSource.CLOSED) return;
   source?.close();
   source = undefined;
@@ -33,7 +34,7 @@ function connect() {
   }
 
   // What has changed since the page was answered is told at once.
-  const stream = new EventSource(apiURL(`events?topics=${encodeURIComponent(wanted)}&after=${seen()}`));
+  const stream = new EventSource(apiURL(`events?${wanted}&after=${seen()}`));
   source = stream;
   stream.onopen = () => {
     streaming.value = true;

@@ -11,7 +11,7 @@ import { openBulk } from './pages/bulk';
 import { short } from './parts';
 import { places } from './places';
 import { toggleTheme } from './prefs';
-import { go, seenAt, to } from './router';
+import { go, namesQuery, seenAt, to } from './router';
 import { can, has } from './session';
 import { atWall, date, local, minuteOf, now, zone } from './time';
 import type { Queue, Run, RunPage, Schedule, Schedules, Tasks } from './types';
@@ -52,7 +52,7 @@ function Palette({ close }: { close: () => void }) {
     { group: 'Actions', icon: 'retry', text: t('View failed runs'), go: to('runs', { state: 'failed' }) },
     ...(can('bulk') && can('retry') ? tasks : [])
       .filter(x => x.failed)
-      .map((x): Found => ({ group: 'Actions', icon: 'retry', text: t('Retry failed runs of {task} …', { task: x.task }), run: () => openBulk('retry', new URLSearchParams({ state: 'failed', task: x.task })) })),
+      .map((x): Found => ({ group: 'Actions', icon: 'retry', text: t('Retry failed runs of {task} …', { task: x.task }), run: () => openBulk('retry', namesQuery({ state: 'failed', task: x.task })) })),
     ...(can('enqueue') ? schedules : []).map((s): Found => ({ group: 'Actions', icon: 'play', text: t('Run {id} now …', { id: s.id }), run: () => confirmRunSchedule(s) })),
     ...(can('change_queue') ? queues : []).map((x): Found => {
       const stands = !!(x.paused || x.closed);

@@ -40,11 +40,22 @@ export const asOf = () => route.value.query.get('as_of') ?? '';
 
 type Query = URLSearchParams | Record<string, string> | string | null | undefined;
 
-// to is the address of a page: to('schedules', id, 'versions') or to('runs', {state: 'failed'}).
+// listParams are the parameters that the server splits at commas. Each has an exact form, which it does not split.
+export const listParams = ['task', 'queue', 'tenant', 'worker', 'topics'];
+
+export const exactParam = (key: string): string => `${key}_exact`;
+
+/** Returns the parameter that passes one name. It uses the exact form only if it must, since a site of an older release lacks it. */
+export const nameParam = (key: string, name: string): [string, string] => [listParams.includes(key) && name.includes(',') ? exactParam(key) : key, name];
+
+/** Returns a query in which each value is one name, never a list. */
+export const namesQuery = (names: Record<string, string>): URLSearchParams => new URLSearchParams(Object.entries(names).map(([key, name]) => nameParam(key, name)));
+
+// to is the address of a page: to('schedules', id, 'versions') or to('runs', {state: 'failed'}). A record's values are names, not lists.
 export function to(...parts: (string | Exclude<Query, string>)[]): string {
   const path = parts.filter((p): p is string => typeof p === 'string');
   const query = parts.find(p => p && typeof p !== 'string') as URLSearchParams | Record<string, string> | undefined;
-  return addressOf(mount + path.map(encodeURIComponent).join('/'), new URLSearchParams(query), asOf());
+  return addressOf(mount + path.map(encodeURIComponent).join('/'), query instanceof URLSearchParams ? new URLSearchParams(query) : namesQuery(query ?? {}), asOf());
 }
 
 function addressOf(path: string, query: URLSearchParams, past: string): string {

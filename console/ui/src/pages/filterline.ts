@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import { chips, filterKeys, isKey, setFilter, withValue, without } from '../filter';
+import { chips, filterKeys, isKey, setFilter, withNames, withTyped, withValue, without } from '../filter';
 import { toast } from '../floats';
 import { h } from '../h';
 import { icon } from '../icons';
@@ -54,13 +54,13 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
       .map(x => ({ text: `${key}:${x.value}`, more: tally ? num(x.n) : '', done: true }));
   }
 
-  const enter = (typed: string) => {
+  const enter = (typed: string, suggested = false) => {
     if (!typed.trim()) return;
     const [k, value] = splitFilter(typed);
     if (k === 'from' || k === 'to') return enterTime(k, value);
     text.value = '';
     at.value = -1;
-    setFilter(withValue(query, k || 'text', value));
+    setFilter(suggested ? withNames(query, k, [typed.slice(k.length + 1)]) : withTyped(query, k || 'text', value));
   };
   const enterTime = (key: 'from' | 'to', typed: string) => {
     const time = parseBound(typed, key === 'to' ? ms(query.get('from') ?? '') : 0);
@@ -72,7 +72,7 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
   };
   const take = (hint: Hint) => {
     at.value = -1;
-    if (hint.done) enter(hint.text);
+    if (hint.done) enter(hint.text, true);
     else text.value = hint.text;
   };
   const shown = chips(query, causes);

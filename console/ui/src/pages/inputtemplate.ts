@@ -1,4 +1,5 @@
 import { useData } from '../live';
+import { namesQuery } from '../router';
 import { can } from '../session';
 import type { Run, RunPage } from '../types';
 
@@ -7,7 +8,7 @@ import type { Run, RunPage } from '../types';
 // offered: they belong to someone else, and some are redacted.
 export function useInputTemplate(task: string): string {
   const once = 2 ** 27;
-  const latest = useData<RunPage>(task && can('read_input') ? `runs?task=${encodeURIComponent(task)}&limit=1` : null, '', once).value?.runs[0];
+  const latest = useData<RunPage>(task && can('read_input') ? `runs?${namesQuery({ task })}&limit=1` : null, '', once).value?.runs[0];
   const template = withoutValues(useData<Run>(latest && `runs/${latest.id}`, '', once).value?.input);
   return template === null ? '' : JSON.stringify(template, null, 2);
 }

@@ -6,7 +6,7 @@ import { type Data, useData } from '../live';
 import { mark, state } from '../marks';
 import { button, copy, facts, json, link, missing, note, runCall, runID, snippet, waiting, when } from '../parts';
 import { gateWord, reason, sentence, telling } from '../reasons';
-import { mount, to } from '../router';
+import { mount, namesQuery, to } from '../router';
 import { can, has } from '../session';
 import { displayError } from '../stored';
 import { clock, goDuration, ms, now, span } from '../time';
@@ -40,7 +40,7 @@ export function Run({ id }: { id: string }) {
   const data = useData<Answer>(full && `runs/${full}`, `run:${full}`, 2000);
   const why = useData<Explanation>(full && `runs/${full}/explain`, `run:${full}`, 2000).value;
   const r = data.value;
-  const usual = useData<Tally>(r?.state === 'running' ? `runs/tally?task=${encodeURIComponent(r.task)}&state=succeeded&by=task` : null, '', 60000).value?.counts?.[0];
+  const usual = useData<Tally>(r?.state === 'running' ? `runs/tally?${namesQuery({ task: r.task })}&state=succeeded&by=task` : null, '', 60000).value?.counts?.[0];
   if (!r) return !whole && found && !full ? missing() : waiting(data);
 
   const kind = kindOf(r);

@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { cancelRun, isOver, operations } from '../actions';
 import { get, Problem } from '../api';
 import { barLegend } from '../bars';
-import { causeText, filterOf, isKey, values, withValue, without } from '../filter';
+import { causeText, filterOf, isKey, values, withNames, withValue, without } from '../filter';
 import { ask, dialog, dialogBody, dialogFoot } from '../floats';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
@@ -150,7 +150,7 @@ function useRuns(filter: string): List {
 }
 
 function head(query: URLSearchParams, list: List, causes: Cause[]) {
-  const task = query.get('task');
+  const task = values(query, 'task').join(', ');
   const title = query.get('cause') ? t('Failures with the same cause') : task ? tx('Runs of {task}', { task }) : t('Runs');
   const noMatches = list.rows?.length === 0 && !list.more;
   const one = !!query.get('cause');
@@ -263,7 +263,7 @@ function Facet({ by, title, query, list }: { by: Field; title: Key; query: URLSe
   const counts = (data.value?.counts ?? []).filter((c: Count) => c[by]);
   const n = new Map(counts.map(c => [c[by]!, c.n]));
   const names = data.value ? (list ?? counts.map(c => c[by]!)) : [];
-  if (!names.length || (!list && names.length === 1 && !query.get(by))) return null; // one value is no choice
+  if (!names.length || (!list && names.length === 1 && !values(query, by).length)) return null; // one value is no choice
   const shown = all.value || list ? names : names.slice(0, 8);
   return h(
     'section.facet',
@@ -282,7 +282,7 @@ function facetLink(query: URLSearchParams, key: string, value: string, n: number
   const chosen = values(query, key);
   const on = chosen.includes(value);
   const left = chosen.filter(v => v !== value);
-  const next = on ? (left.length ? withValue(query, key, left.join()) : without(query, key)) : withValue(query, key, value);
+  const next = withNames(query, key, on ? left : [value]);
   return h(
     'li',
     { key: value },

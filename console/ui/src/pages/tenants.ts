@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { pauseTenant } from '../actions';
+import { withNames } from '../filter';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
 import { type Data, useData } from '../live';
@@ -86,7 +87,7 @@ function TenantTable({ page, byName, running, reload }: TableProps): Kids {
   const list = page.tenants;
   const hasAllActive = !byName && (page.total === list.length || list.some(tenant => tenant.leased + tenant.waiting === 0));
   const names = list.map(tenant => tenant.name).sort();
-  const shown = names.some(name => name.includes(',')) ? '' : `&tenant=${encodeURIComponent(names.join(','))}`; // a filter splits at commas
+  const shown = `&${withNames(new URLSearchParams(), 'tenant', names)}`;
   const retained = useData<Tally>(`runs/tally?by=tenant${shown}`, '', 10000);
   // These are the states that queues count as waiting.
   const backlog = useData<Tally>(`runs/tally?by=tenant,state&state=ready,scheduled,retrying${hasAllActive ? '' : shown}`, 'queues', 3000);
