@@ -185,3 +185,9 @@ def test_rejection_after_lost_response_is_unknown(node):
 def test_wait_times_out(node):
     with escapement.Client(node.address) as client, pytest.raises(TimeoutError):
         client.wait("0" * 32, timeout=0.05)
+
+
+def test_descriptors_have_paths_of_their_own():
+    assert pb.Report.DESCRIPTOR.file.name == "escapement/v1/workers.proto"
+    assert pb.Report.DESCRIPTOR.full_name == "escapement.v1.Report"
+    assert pb.Status.DESCRIPTOR.file.name == "escapement/python/status.proto"

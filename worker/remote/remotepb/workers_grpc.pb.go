@@ -51,7 +51,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             (unknown)
-// source: workers.proto
+// source: escapement/v1/workers.proto
 
 package remotepb
 
@@ -459,7 +459,7 @@ var Workers_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 	},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -617,7 +617,7 @@ var Declarations_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -959,7 +959,7 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 			ServerStreams: true,
 		},
 	},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1109,7 +1109,7 @@ var Schedules_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1215,7 +1215,7 @@ var RunUpdates_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1363,7 +1363,7 @@ var Streams_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1515,7 +1515,7 @@ var RunLookup_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1669,7 +1669,7 @@ var WorkflowUpdates_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1823,7 +1823,7 @@ var Sites_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -1933,7 +1933,7 @@ var SiteClaims_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }
 
 const (
@@ -2043,5 +2043,5 @@ var SiteCalls_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
-	Metadata: "workers.proto",
+	Metadata: "escapement/v1/workers.proto",
 }

@@ -6,8 +6,11 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 
 	"github.com/bufbuild/protocompile"
@@ -18,9 +21,19 @@ import (
 )
 
 const (
-	file = "workers.proto"
+	// file is the path under which the protocol is registered. Protobuf's registry is global
+	// and keyed by path, so a bare name would collide with an application's own file.
+	file = "escapement/v1/workers.proto"
 	dir  = ".." // source and output directory
 )
+
+// source resolves file to the source in dir.
+var source = &protocompile.SourceResolver{Accessor: func(name string) (io.ReadCloser, error) {
+	if name != file {
+		return nil, fs.ErrNotExist
+	}
+	return os.Open(filepath.Join(dir, path.Base(file)))
+}}
 
 func main() {
 	if err := run(); err != nil {
@@ -31,7 +44,7 @@ func main() {
 
 func run() error {
 	compiler := protocompile.Compiler{
-		Resolver:       &protocompile.SourceResolver{ImportPaths: []string{dir}},
+		Resolver:       source,
 		SourceInfoMode: protocompile.SourceInfoStandard, // for the comments
 	}
 	files, err := compiler.Compile(context.Background(), file)
@@ -71,7 +84,7 @@ func generate(plugin string, request []byte) error {
 		return fmt.Errorf("%s", response.GetError())
 	}
 	for _, f := range response.File {
-		if err := os.WriteFile(filepath.Join(dir, f.GetName()), []byte(f.GetContent()), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, path.Base(f.GetName())), []byte(f.GetContent()), 0o644); err != nil {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 const (
 	pythonDir    = "../../../../python/src/escapement"
+	statusFile   = "escapement/python/status.proto"
 	pythonHeader = "# Code generated from workers.proto by go generate. DO NOT EDIT.\n\n"
 )
 
@@ -36,10 +37,10 @@ message StatusDetail { string type_url = 1; bytes value = 2; }`
 // descriptors with protobuf's public API, in a private pool.
 func generatePython() error {
 	compiler := protocompile.Compiler{Resolver: protocompile.CompositeResolver{
-		&protocompile.SourceResolver{ImportPaths: []string{dir}},
-		&protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(map[string]string{"status.proto": statusProto})},
+		source,
+		&protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(map[string]string{statusFile: statusProto})},
 	}}
-	files, err := compiler.Compile(context.Background(), file, "status.proto")
+	files, err := compiler.Compile(context.Background(), file, statusFile)
 	if err != nil {
 		return err
 	}
