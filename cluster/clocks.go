@@ -65,6 +65,10 @@ func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
 // A longer one must be verified, because the wall clock may have been wrong.
 const maxUnverifiedLeap = int64(time.Second)
 
+// maxPause is the longest plausible pause of a virtual machine, in ns. A wall clock that has
+// gained more on the boot clock is wrong.
+const maxPause = int64(365 * 24 * time.Hour)
+
 // maxBaselineDrift is how inaccurate, in ns, the stored readings from which downtime is
 // measured may become before they are replaced.
 const maxBaselineDrift = maxUnverifiedLeap / 10
@@ -103,10 +107,17 @@ func (c *clusterClock) downtime(m store.Meta, wall int64, verified bool) (downti
 	if verified && m.Known != nil {
 		return max(0, wall-m.Known.Ahead()-m.Elapsed), true
 	}
-	if measured, ok := c.downtimeWithinBoot(m); ok {
-		return measured, true
+
+	// If the wall clock shows a longer outage than the boot clock, either it was set forward
+	// or the machine was paused. Only verifying it can tell, as after a reboot.
+	byWall := max(0, wall-m.Wall)
+	byBoot, sameBoot := c.downtimeWithinBoot(m)
+	pause := byWall - byBoot
+	mayHavePaused := pause > maxUnverifiedLeap && pause < maxPause
+	if sameBoot && !mayHavePaused {
+		return byBoot, true
 	}
-	return max(0, wall-m.Wall), verified
+	return byWall, verified
 }
 
 // stop lets the clock follow peers' readings again, once this node is no longer leader.

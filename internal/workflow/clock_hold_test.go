@@ -91,6 +91,7 @@ func (f *restartFixture) wantWinner(id scheduler.RunID, want string, after time.
 func TestLongTimers_AfterRestart(t *testing.T) {
 	const years = 5 * apitest.Year
 	booted, synced := machineClock{boot: "a"}, machineClock{synced: true}
+	paused := machineClock{boot: "a", ahead: time.Minute} // only the wall clock counted that minute
 	for name, tc := range map[string]struct {
 		before, after machineClock
 		level         uint16
@@ -108,6 +109,10 @@ func TestLongTimers_AfterRestart(t *testing.T) {
 		"same boot":                    {waits: "signal 30s", before: booted, after: booted},
 		"same boot, clock set forward": {waits: "sleep 100s", before: booted, after: machineClock{boot: "a", ahead: years}, ends: time.Minute},
 		"same boot, clock set back":    {waits: "signal 100s", before: booted, after: machineClock{boot: "a", ahead: -years}, ends: time.Minute},
+		"same boot, paused":            {waits: "sleep 100s", before: booted, after: paused},
+		"same boot, paused briefly":    {waits: "sleep 200s", before: booted, after: paused, ends: 100 * time.Second},
+		"timeout during a pause":       {waits: "signal 90s", before: booted, after: paused, ends: 100 * time.Second},
+		"same boot, paused, NTP":       {waits: "signal 90s", before: booted, after: machineClock{boot: "a", ahead: time.Minute, synced: true}},
 		"boot clock set back":          {waits: "signal 30s", before: machineClock{boot: "a", asleep: time.Hour}, after: booted, ends: 40 * time.Second},
 		"reboot":                       {waits: "signal 30s", before: booted, after: machineClock{boot: "b"}, ends: 40 * time.Second},
 		"reboot, years ahead":          {waits: "signal 24h", before: booted, after: machineClock{boot: "b", ahead: years}, ends: 10 * time.Minute},
@@ -184,6 +189,29 @@ func TestLongTimers_SurviveClockThatIsYearsAhead(t *testing.T) {
 		f.wantWinner(sleep, "sleep 1h", 59*time.Minute)
 		f.wantWinner(timeout, "signal 2h", time.Hour)
 		apitest.WantState(t, f.s, finished, scheduler.Succeeded)
+	})
+}
+
+// A steppedClock's boot clock does not advance with Step.
+type steppedClock struct{ *clock.SkewedClock }
+
+func (steppedClock) Uptime() (string, time.Duration) { return "a", time.Since(apitest.Epoch) }
+
+func TestLongTimers_FalsePauseIsCorrected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := steppedClock{apitest.ClockAt(apitest.Epoch)}
+		f := newRestartFixture(t, c)
+		sleep, timeout := f.race("sleep 1h"), f.race("signal 2h")
+
+		wrong := steppedClock{apitest.ClockAt(time.Now().Add(24 * time.Hour))}
+		wrong.SetSynchronised(false)
+		f.restart(time.Minute, wrong)
+		time.Sleep(time.Minute)
+		wrong.Step(-24 * time.Hour)
+		wrong.SetSynchronised(true)
+
+		f.wantWinner(sleep, "sleep 1h", 58*time.Minute)
+		f.wantWinner(timeout, "signal 2h", time.Hour)
 	})
 }
 
