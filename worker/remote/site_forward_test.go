@@ -320,6 +320,31 @@ func TestLongForward_FollowsQuietLogOverDistantLink(t *testing.T) {
 	}, handler)
 }
 
+func TestLongForward_CarriesLargeRequestOverDistantLink(t *testing.T) {
+	withOperatedSite(t, func(f *hubFixture, api hubAPI, berlin *scheduler.Scheduler) {
+		setRoundTrip := func(d time.Duration) {
+			f.network.SetPath("berlin", "hub", sim.LinkConfig{Latency: d / 2})
+			f.network.SetPath("hub", "berlin", sim.LinkConfig{Latency: d / 2})
+			time.Sleep(time.Minute)
+		}
+
+		setRoundTrip(2 * time.Second)
+		items := make([]string, 1000)
+		for i := range items {
+			items[i] = fmt.Sprintf(`{"id": "customer-%060d", "task": "ship", "input": 0, "cron": "0 3 * * *"}`, i)
+		}
+		api.want(`POST schedules/batch?site=berlin {"schedules": [`+strings.Join(items, ",")+`]}`, http.StatusOK, `"failed":0`, "0999")
+
+		setRoundTrip(5 * time.Second)
+		stubAPI(berlin, func(w http.ResponseWriter, r *http.Request) {
+			size, _ := io.Copy(io.Discard, r.Body)
+			fmt.Fprint(w, size)
+		})
+		api.want("POST schedules/batch?site=berlin "+strings.Repeat(" ", 100<<10), http.StatusOK, "102400")
+		api.want("POST schedules/batch?site=berlin "+strings.Repeat(" ", 2<<20), http.StatusServiceUnavailable, "2048 KiB", "not applied")
+	})
+}
+
 func TestLongForward_DoesNotDelayOutcomes(t *testing.T) {
 	withHub(t, func(f *hubFixture) {
 		uplink := chansync.NewMutex() // one queue of 512 kbit/s

@@ -50,6 +50,7 @@ type Message struct {
 	Ticket   Ticket          `json:"ticket,omitzero"`
 	Seq      int             `json:"seq"`
 	Denied   bool            `json:"denied,omitzero"` // the site grants no access
+	Want     int             `json:"want,omitzero"`   // bytes of the request's body; at least minPart are sent
 	Question json.RawMessage `json:"question,omitempty"`
 	Head     *Head           `json:"head,omitempty"`
 	Data     []byte          `json:"data,omitempty"`

@@ -85,7 +85,7 @@ func (r *Router) Do(ctx context.Context, t Ticket, c *Call, announce func(contex
 	for lastMessage := time.Now(); ; check.Reset(announceInterval) {
 		select {
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return c.interrupted(context.Cause(ctx))
 		case d := <-c.inbox:
 			if ended, err := c.receive(d); ended || err != nil {
 				return err
@@ -124,6 +124,15 @@ func (r *Router) Deliver(m *Message) Reply {
 	return Reply{}
 }
 
+// interrupted adds the request's size to err if the deadline passed while its body was in transit.
+func (c *Call) interrupted(err error) error {
+	if c.next == 0 || c.Fetched || !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	return fmt.Errorf("the link carried only %d of the request's %d KiB in time, so it was not applied; send less at once: %w",
+		(c.Request.Size-len(c.Body))>>10, c.Request.Size>>10, err)
+}
+
 func (c *Call) receive(d delivery) (ended bool, _ error) {
 	defer close(d.reply) // rejects the message unless it has a reply
 
@@ -156,7 +165,8 @@ func (c *Call) receive(d delivery) (ended bool, _ error) {
 }
 
 func (c *Call) reply(m *Message) Reply {
-	reply := Reply{Accepted: true, Data: c.Body[:min(len(c.Body), minPart)]}
+	size := min(max(m.Want, minPart), maxPart)
+	reply := Reply{Accepted: true, Data: c.Body[:min(len(c.Body), size)]}
 	c.Body = c.Body[len(reply.Data):]
 	c.Fetched = len(c.Body) == 0
 	c.next++

@@ -33,7 +33,8 @@ const (
 // A Server executes a hub's requests at a site.
 //
 // Responses share the link with outcomes and heartbeats. To keep its buffers empty, only one
-// part is in transit at a time, and its size adapts so that it takes about targetDelay.
+// part is in transit at a time, and its size adapts so that it takes about targetDelay. The parts
+// of a request adapt likewise.
 type Server struct {
 	grant   func() *Grant
 	send    func(context.Context, *Message) (Reply, error)
@@ -84,13 +85,11 @@ func (s *Server) serve(ctx context.Context, e *exchange) error {
 	if err != nil || grant == nil || reply.Request == nil {
 		return err
 	}
-	roundTrip := time.Since(began)
-	q, body := reply.Request, reply.Data
-	for len(body) < q.Size {
-		if reply, err = e.send(ctx, new(Message)); err != nil {
-			return err
-		}
-		body = append(body, reply.Data...)
+	e.roundTrip = time.Since(began)
+	q := reply.Request
+	body, err := e.fetchBody(ctx, reply.Data, q.Size)
+	if err != nil {
+		return err
 	}
 
 	timed, stop := context.WithTimeout(ctx, q.Timeout)
@@ -107,13 +106,15 @@ func (s *Server) serve(ctx context.Context, e *exchange) error {
 		return reply.Answer, err
 	}
 	handler.Go(func() { w.close(grant.Serve(w, r, q.Caller, ask)) })
-	return e.respond(ctx, w, roundTrip)
+	return e.respond(ctx, w)
 }
 
 // An exchange is the site's end of one request.
 type exchange struct {
 	server *Server
 	ticket Ticket
+
+	roundTrip time.Duration // the shortest so far; owned by [Server.serve]
 
 	mu  chansync.Locker
 	seq int
@@ -136,22 +137,42 @@ func (e *exchange) send(ctx context.Context, m *Message) (Reply, error) {
 	return reply, err
 }
 
-func (e *exchange) respond(ctx context.Context, w *responsePipe, roundTrip time.Duration) error {
+// fetchBody returns the request's body of total bytes, given its first part.
+func (e *exchange) fetchBody(ctx context.Context, body []byte, total int) ([]byte, error) {
+	for size := 2 * minPart; len(body) < total; {
+		began := time.Now()
+		reply, err := e.send(ctx, &Message{Want: size})
+		if err != nil {
+			return nil, err
+		}
+		body = append(body, reply.Data...)
+		size = e.nextSize(size, len(reply.Data), time.Since(began))
+	}
+	return body, nil
+}
+
+func (e *exchange) respond(ctx context.Context, w *responsePipe) error {
 	for size := minPart; ; {
 		m := w.next(size)
 		took, err := e.sendPart(ctx, m)
 		if err != nil || m.End {
 			return err
 		}
-
-		roundTrip = min(roundTrip, took)
-		switch delay := took - roundTrip; {
-		case delay > targetDelay:
-			size = max(size/2, minPart)
-		case delay < targetDelay/2 && len(m.Data) == size:
-			size = min(size*2, maxPart)
-		}
+		size = e.nextSize(size, len(m.Data), took)
 	}
+}
+
+// nextSize returns the size limit of the next part. The last had the limit size, carried
+// the given bytes, and took that long.
+func (e *exchange) nextSize(size, carried int, took time.Duration) int {
+	e.roundTrip = min(e.roundTrip, took)
+	switch delay := took - e.roundTrip; {
+	case delay > targetDelay:
+		return max(size/2, minPart)
+	case delay < targetDelay/2 && carried == size:
+		return min(size*2, maxPart)
+	}
+	return size
 }
 
 // sendPart sends m in its turn, and returns the time that it was in transit.
