@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import select
+import shutil
 import signal
 import subprocess
 import sys
@@ -63,11 +64,11 @@ class Program:
 def program(node, tmp_path):
     with contextlib.ExitStack() as stack:
 
-        def program(source, args=("main.py",), **modules):
+        def program(source, args=("main.py",), launcher=(), **modules):
             for name, text in {"main": source, **modules}.items():
                 (tmp_path / f"{name}.py").write_text(PRELUDE + textwrap.dedent(text))
             process = subprocess.Popen(
-                [sys.executable, *args, node.address],
+                [*launcher, sys.executable, *args, node.address],
                 cwd=tmp_path,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,
@@ -436,6 +437,21 @@ def test_long_only_a_fork_that_never_starts_is_killed(program):
     os.kill(healthy, signal.SIGUSR1)
     assert p.result("wait") == [healthy, signal.SIGUSR1]
     assert "No child processes" in p.call("wait").error
+
+
+@needs_proc
+@pytest.mark.parametrize("init", [False, True])
+def test_forking_worker_in_a_container_needs_an_init(program, init):
+    container = ["unshare", "--map-root-user", "--pid", "--kill-child", "--mount-proc"]
+    if not shutil.which("unshare") or subprocess.run([*container, "true"], check=False).returncode:
+        pytest.skip("cannot create a PID namespace")
+    p = program(FORKS, launcher=container + (["sh", "-c", '"$@"; exit', "init"] if init else []))
+    child = p.result("fork", "pass")
+    assert p.result("wait") == [child, 0]
+    if init:
+        assert "No child processes" in p.call("wait").error
+    p.process.kill()
+    assert ("docker run --init" in p.output()) != init
 
 
 @needs_proc

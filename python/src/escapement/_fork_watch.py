@@ -20,6 +20,11 @@ from ._fork_watchdog import EVENT, FORKED, STARTED
 _SETTLE_TIMEOUT = 1.0  # seconds
 _SETTLE_INTERVAL = 0.001
 
+_NEEDS_INIT = (
+    "a worker that forks must not be process 1, where waiting for all children never ends; "
+    "start it under an init process, as with docker run --init"
+)
+
 
 @functools.cache
 def install(worker: int) -> None:
@@ -63,6 +68,8 @@ class _Hooks:
             with self._starting:
                 if self._pipe is None:
                     self._pipe = _start_watchdog()
+                    if self._worker == 1:  # it inherits orphans, such as the watchdog
+                        logging.getLogger("escapement").warning(_NEEDS_INIT)
         except (OSError, subprocess.CalledProcessError) as error:
             logging.getLogger("escapement").warning("cannot watch a fork: %s", error)
 
