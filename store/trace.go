@@ -7,7 +7,8 @@ import (
 )
 
 // TraceSeparator separates the W3C headers traceparent, tracestate and baggage in
-// [RunMore].Trace. Only a run with [Spec].SharedTrace has more than the first.
+// [RunMore].Trace. Only a run with [Spec].SharedTrace has baggage or, below format
+// level 7, tracestate.
 const TraceSeparator = "\n"
 
 // Traceparent returns the W3C traceparent of the span that enqueued the run, or "".

@@ -48,7 +48,7 @@ func (s *server) enqueueTraced(args ...string) {
 	s.readConsoleAccess()
 	s.await("readyz", "")
 	cmd := s.command(append([]string{"runs", "enqueue", "--url", s.url}, args...)...)
-	cmd.Env = append(cmd.Env, "ESCAPEMENT_USER=operator", "ESCAPEMENT_PASSWORD="+s.password, "TRACEPARENT=00-"+callerTrace+"-"+callerSpan+"-01")
+	cmd.Env = append(cmd.Env, "ESCAPEMENT_USER=operator", "ESCAPEMENT_PASSWORD="+s.password, "TRACEPARENT=00-"+callerTrace+"-"+callerSpan+"-01", "TRACESTATE=shop=eu")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		s.Fatalf("enqueue: %v: %s", err, out)
 	}
@@ -85,6 +85,7 @@ func TestLongOTel_TracesCommandOnWorker(t *testing.T) {
 	node.stop()
 
 	span := wantRetriedRun(t, b, "report", callerSpan, "exit")
+	apitest.WantEqual(t, "tracestate", span.TraceState, "shop=eu")
 	lines := b.records(fmt.Sprintf("context 00-%s-%x-01", callerTrace, span.SpanId))
 	if len(lines) != 1 || string(lines[0].SpanId) != string(span.SpanId) {
 		t.Errorf("command's output: got %v, want one record in the span %x", lines, span.SpanId)

@@ -225,6 +225,9 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	req.Header.Set("Escapement-Index", strconv.FormatUint(c.index, 10))
 	if parent := c.env.Getenv("TRACEPARENT"); traceparentPattern.MatchString(parent) {
 		req.Header.Set("Traceparent", parent)
+		if state := c.env.Getenv("TRACESTATE"); tracestatePattern.MatchString(state) {
+			req.Header.Set("Tracestate", state)
+		}
 	}
 	if password, ok := c.base.User.Password(); ok {
 		req.SetBasicAuth(c.base.User.Username(), password)
@@ -243,8 +246,11 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	return req, nil
 }
 
-// traceparentPattern keeps a malformed variable from making the request invalid.
-var traceparentPattern = regexp.MustCompile(`^[0-9a-f-]+$`)
+// These patterns keep a malformed variable from making the request invalid.
+var (
+	traceparentPattern = regexp.MustCompile(`^[0-9a-f-]+$`)
+	tracestatePattern  = regexp.MustCompile(`^[ -~]+$`)
+)
 
 // responseError returns the CLI error, with its exit code, for an API error response
 // or for a response from something else, such as a proxy.

@@ -225,6 +225,10 @@ const BootClock Gate = 6
 // Before, it waited like an expiry until the clock was verified.
 const SleepAcrossLeap Gate = 6
 
+// StoredTraceState lets a run without [SharedTrace] store its caller's tracestate. Before, a
+// node could not parse such a run's trace context, and started a new trace.
+const StoredTraceState Gate = 7
+
 // SessionUpdates lets a node or worker change its tasks, and report a problem, while it
 // keeps its leases. Before, only a new session could have other tasks.
 const SessionUpdates Gate = 4

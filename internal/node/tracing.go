@@ -3,8 +3,10 @@ package node
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -57,6 +59,10 @@ func (t *attemptTracer) finish(x *worker.Execution, report store.Report, err err
 // setTraces gives each run of e the trace context to store. ctx has the enqueue span.
 func (r *RunService) setTraces(ctx context.Context, e *store.Enqueue) {
 	link := r.tel.Traceparent(ctx)
+	if parent, _, hasState := strings.Cut(link, store.TraceSeparator); hasState && !r.replica.AtLevel(format.StoredTraceState.Level()) {
+		link = parent
+	}
+
 	var shared bool
 	var captured, trace string // of the previous run, which is usually the same
 	for i := range e.Runs {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 
 	"go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploggrpc"
@@ -20,6 +21,13 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
+// maxBatch is the default number of spans or log records per export. That of a failure has
+// up to two strings of 4 KiB, and a Collector accepts 4 MiB over gRPC.
+const maxBatch = 256
+
+// headerName matches an HTTP token. The exporters drop a header with any other name.
+var headerName = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
+
 // An exporterConfig selects the exporter of one signal, which reads the other variables itself.
 type exporterConfig struct {
 	enabled bool
@@ -31,8 +39,8 @@ type exporterConfig struct {
 }
 
 // loadExporterConfig reads the variables of TRACES, METRICS or LOGS. It rejects malformed
-// endpoints and headers, which the exporters would ignore and log with their credentials, and
-// unreadable certificates, without which they would continue.
+// endpoints and headers, which the exporters would ignore, and unreadable certificates, without
+// which they would continue. Its errors contain no credentials.
 func loadExporterConfig(signal string) (c exporterConfig, _ error) {
 	name := "OTEL_" + signal + "_EXPORTER"
 	for kind := range strings.SplitSeq(cmp.Or(getenv(name), "otlp"), ",") {
@@ -78,7 +86,7 @@ func loadExporterConfig(signal string) (c exporterConfig, _ error) {
 	for header := range strings.SplitSeq(headers, ",") {
 		key, value, found := strings.Cut(strings.TrimSpace(header), "=")
 		_, err := url.PathUnescape(value)
-		isPair := found && err == nil && !strings.Contains(key, ":")
+		isPair := found && err == nil && headerName.MatchString(strings.TrimSpace(key))
 		if headers != "" && !isPair {
 			return c, fmt.Errorf("%s must be a comma-separated list of name=value, with percent-encoded values", name)
 		}

@@ -13,14 +13,14 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// maxStringBytes limits each string of a log record. A batch of 512 such lines fits in the
-// 4 MiB that a Collector accepts over gRPC.
+// maxStringBytes limits each string of a log record; see [maxBatch].
 const maxStringBytes = 4 << 10
 
 func (p *Pipeline) startLogs(ctx context.Context, c exporterConfig, res *resource.Resource, runLogs bool) error {
@@ -54,7 +54,8 @@ func (p *Pipeline) newLogHandler(ctx context.Context, c exporterConfig, res *res
 	if err != nil {
 		return nil, fmt.Errorf("export logs: %w", err)
 	}
-	provider := sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(sdklog.NewBatchProcessor(redactingLogExporter{exporter})))
+	batch := optionIf(getenv("OTEL_BLRP_MAX_EXPORT_BATCH_SIZE") == "", sdklog.WithExportMaxBatchSize(maxBatch))
+	provider := sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(sdklog.NewBatchProcessor(redactingLogExporter{exporter}, batch...)))
 	p.shutdowns = append(p.shutdowns, provider.Shutdown)
 	return otelslog.NewHandler(scope, otelslog.WithLoggerProvider(provider)), nil
 }
@@ -117,7 +118,7 @@ func formatValue(v any) string {
 // sanitize truncates text and replaces invalid UTF-8, which would fail a whole batch.
 func sanitize(text string) string {
 	if len(text) > maxStringBytes {
-		text = text[:maxStringBytes] + "…" // a copy, so the queue does not retain the original
+		text = text[:maxStringBytes] + redact.Ellipsis // a copy, so the queue does not retain the original
 	}
 	return strings.ToValidUTF8(text, "?")
 }

@@ -99,7 +99,8 @@ func (p *Pipeline) start(ctx context.Context, cfg Config, service string) error 
 		if err != nil {
 			return fmt.Errorf("export traces: %w", err)
 		}
-		provider := sdktrace.NewTracerProvider(sdktrace.WithResource(res), sdktrace.WithBatcher(redactingSpanExporter{exporter}))
+		batch := optionIf(getenv("OTEL_BSP_MAX_EXPORT_BATCH_SIZE") == "", sdktrace.WithMaxExportBatchSize(maxBatch))
+		provider := sdktrace.NewTracerProvider(sdktrace.WithResource(res), sdktrace.WithBatcher(redactingSpanExporter{exporter}, batch...))
 		otel.SetTracerProvider(provider)
 		p.Options = append(p.Options, scheduler.WithTracerProvider(telemetry.ContinuingProvider{TracerProvider: provider}))
 		p.shutdowns = append(p.shutdowns, provider.Shutdown)

@@ -11,6 +11,10 @@ import (
 // Placeholder replaces a secret.
 const Placeholder = "••••"
 
+// Ellipsis must follow text that is truncated before it is masked. A secret that the cut has
+// split lacks the end by which it would be recognized, so [Text] accepts this mark instead.
+const Ellipsis = "…"
+
 const (
 	secretValue = `[^\s"'&,;]+`
 	authScheme  = `(?i:(?:bearer|basic)\s+)?`
@@ -20,9 +24,9 @@ var (
 	secretLabel = secret.CredentialPattern + `["']?\s*`
 
 	// user:password@host in a URL.
-	urlPassword = regexp.MustCompile(`(://[^/\s:@]+:)[^/\s@]+@`)
+	urlPassword = regexp.MustCompile(`(://[^/\s:@]+:)[^/\s@]+(@|` + Ellipsis + `)`)
 	// Bearer and Basic credentials.
-	authCredentials = regexp.MustCompile(`(?i)\b((?:bearer|basic)\s+)[A-Za-z0-9._~+/=-]{8,}`)
+	authCredentials = regexp.MustCompile(`(?i)\b((?:bearer|basic)\s+)(?:[\w.~+/=-]{8,}|[\w.~+/=-]+(` + Ellipsis + `))`)
 	// Assignments such as token=… and password: ….
 	secretAssignment = regexp.MustCompile(`\b(` + secretLabel + `[=:]\s*["']?` + authScheme + `)` + secretValue)
 	// The same, except for a colon between two words, as in a sentence.
@@ -62,7 +66,7 @@ func maskSecrets(text string, assignment *regexp.Regexp) string {
 	if text == "" {
 		return ""
 	}
-	text = urlPassword.ReplaceAllString(text, "${1}"+Placeholder+"@")
-	text = authCredentials.ReplaceAllString(text, "${1}"+Placeholder)
+	text = urlPassword.ReplaceAllString(text, "${1}"+Placeholder+"${2}")
+	text = authCredentials.ReplaceAllString(text, "${1}"+Placeholder+"${2}")
 	return assignment.ReplaceAllString(text, "${1}"+Placeholder)
 }

@@ -13,6 +13,7 @@ func TestMain(m *testing.M) { testmain.Run(m) }
 func TestText_MasksOnlySecrets(t *testing.T) {
 	for _, want := range []string{
 		"postgres://shop:••••@db", "BEARER ••••", "Basic ••••", "X-Api-Key: ••••", "dbPw=••••", "ACCESS_KEY_2=••••",
+		"postgres://shop:••••… [cut]", "http://db:5432/…", "http://db:5432",
 		"duplicate key: 7", `step "get-token": timed out`, "",
 	} {
 		if got := redact.Text(strings.ReplaceAll(want, redact.Placeholder, "open-sesame")); got != want {

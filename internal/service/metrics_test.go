@@ -48,6 +48,13 @@ func TestMetrics_ServedBesideApplicationsProvider(t *testing.T) {
 					for _, series := range []string{`runs_started_total{task="job"}`, `run_wait_seconds_count{task="job"}`, "leader"} {
 						apitest.WantEqual(t, series, strings.Count(res.Body.String(), "\nescapement_"+series+" 1\n"), 1)
 					}
+					// The exporter derives these suffixes from each instrument's kind and unit.
+					for _, family := range []string{
+						"runs_enqueued_total counter", "commit_duration_seconds histogram", "commit_batch_size histogram",
+						"commit_entry_size_bytes histogram", "queue_depth gauge", "queue_oldest_age_seconds gauge", "worker_slots gauge",
+					} {
+						apitest.WantEqual(t, family, strings.Count(res.Body.String(), "# TYPE escapement_"+family+"\n"), 1)
+					}
 				}
 			})
 		})

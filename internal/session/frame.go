@@ -120,11 +120,27 @@ func pack(f *RunAssignmentFrame) *encodedRunAssignment {
 			specs[r.Spec] = n
 			a.Specs = append(a.Specs, r.Spec.Encode())
 		}
+		a.moveTraceState(i, &r)
 		r.Spec = nil
 		trimSignals(&r)
 		a.Grants[i] = encodedLeaseGrant{f.Grants[i].Due, n, &r}
 	}
 	return a
+}
+
+// moveTraceState moves the tracestate of r, a shallow copy of the i-th run, to a.Traces. A
+// worker before 0.8.0 ignores it there. In a run that does not share its trace, it would make
+// that worker discard the traceparent too.
+func (a *encodedRunAssignment) moveTraceState(i int, r *store.Run) {
+	if r.More == nil || r.Spec.SharedTrace || r.More.Trace == r.More.Traceparent() {
+		return
+	}
+	if a.Traces == nil {
+		a.Traces = make([]string, len(a.Grants))
+	}
+	more := *r.More
+	a.Traces[i], more.Trace = more.Trace, more.Traceparent()
+	r.More = &more
 }
 
 // maxSignalValues is the total size of the signal values that a handler can see in
@@ -185,6 +201,9 @@ func (a *encodedRunAssignment) unpack(known *store.Specs) (*RunAssignmentFrame, 
 	f := &RunAssignmentFrame{At: a.At, Grants: make([]LeaseGrant, len(a.Grants))}
 	for i, g := range a.Grants {
 		g.Run.Spec = specs[g.Spec]
+		if i < len(a.Traces) && a.Traces[i] != "" && g.Run.More != nil {
+			g.Run.More.Trace = a.Traces[i]
+		}
 		f.Grants[i] = LeaseGrant{g.Due, g.Run}
 	}
 	return f, nil

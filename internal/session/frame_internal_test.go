@@ -145,3 +145,30 @@ func TestFrame_FitsRunWithFullInbox(t *testing.T) {
 		t.Error("pack modified the stored run")
 	}
 }
+
+func TestPack_KeepsTraceStateFromOlderWorkers(t *testing.T) {
+	const trace = "parent" + store.TraceSeparator + "shop=eu"
+	run := func(shared bool) LeaseGrant {
+		return LeaseGrant{Run: &store.Run{Spec: &store.Spec{Task: "work", Queue: "default", SharedTrace: shared}, More: &store.RunMore{Trace: trace}}}
+	}
+	sent := &RunAssignmentFrame{Grants: []LeaseGrant{run(true), run(false)}}
+	for i, want := range []string{trace, "parent"} {
+		if got := pack(sent).Grants[i].Run.More.Trace; got != want {
+			t.Errorf("an older worker reads %q in run %d, want %q", got, i, want)
+		}
+	}
+
+	data, err := sent.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := new(RunAssignmentDecoder).Decode(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, g := range append(got.Grants, sent.Grants...) {
+		if g.Run.More.Trace != trace {
+			t.Errorf("got %q, want %q", g.Run.More.Trace, trace)
+		}
+	}
+}

@@ -133,6 +133,10 @@ type encodedRunAssignment struct {
 	At     int64               `msg:"a"` // send time, ns on the leader's monotonic clock
 	Specs  [][]byte            `msg:"p"`
 	Grants []encodedLeaseGrant `msg:"g"`
+
+	// Traces is empty, or has an item per grant that replaces the run's trace context unless
+	// it is "". See [encodedRunAssignment.moveTraceState].
+	Traces []string `msg:"t,omitempty"`
 }
 
 type encodedLeaseGrant struct {

@@ -1251,24 +1251,45 @@ func (z *encodedLeaseGrant) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *encodedRunAssignment) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 3
-	// string "a"
-	o = append(o, 0x83, 0xa1, 0x61)
-	o = msgp.AppendInt64(o, z.At)
-	// string "p"
-	o = append(o, 0xa1, 0x70)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Specs)))
-	for za0001 := range z.Specs {
-		o = msgp.AppendBytes(o, z.Specs[za0001])
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Traces == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
-	// string "g"
-	o = append(o, 0xa1, 0x67)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Grants)))
-	for za0002 := range z.Grants {
-		o, err = z.Grants[za0002].MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Grants", za0002)
-			return
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "a"
+		o = append(o, 0xa1, 0x61)
+		o = msgp.AppendInt64(o, z.At)
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Specs)))
+		for za0001 := range z.Specs {
+			o = msgp.AppendBytes(o, z.Specs[za0001])
+		}
+		// string "g"
+		o = append(o, 0xa1, 0x67)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Grants)))
+		for za0002 := range z.Grants {
+			o, err = z.Grants[za0002].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Grants", za0002)
+				return
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Traces)))
+			for za0003 := range z.Traces {
+				o = msgp.AppendString(o, z.Traces[za0003])
+			}
 		}
 	}
 	return
@@ -1364,6 +1385,29 @@ func (z *encodedRunAssignment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "t":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Traces")
+				return
+			}
+			if zb0005 > z5817a858limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if cap(z.Traces) >= int(zb0005) {
+				z.Traces = (z.Traces)[:zb0005]
+			} else {
+				z.Traces = make([]string, zb0005)
+			}
+			for za0003 := range z.Traces {
+				z.Traces[za0003], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Traces", za0003)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1385,6 +1429,10 @@ func (z *encodedRunAssignment) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Grants {
 		s += z.Grants[za0002].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.Traces {
+		s += msgp.StringPrefixSize + len(z.Traces[za0003])
 	}
 	return
 }

@@ -10,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -111,8 +112,7 @@ func truncate(text string) string {
 	if len(text) <= maxErrorBytes {
 		return text
 	}
-	const ellipsis = "…"
-	return strings.ToValidUTF8(text[:maxErrorBytes-len(ellipsis)], "") + ellipsis
+	return strings.ToValidUTF8(text[:maxErrorBytes-len(redact.Ellipsis)], "") + redact.Ellipsis
 }
 
 func (l *dedupingFailureLogger) add(f failedAttempt) {

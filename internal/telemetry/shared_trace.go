@@ -21,8 +21,8 @@ const (
 	maxTraceStateBytes = 512
 )
 
-// A traceContext is the value that a run with [store.Spec].SharedTrace stores in
-// [store.RunMore].Trace. Either field may be empty.
+// A traceContext is the value that a run stores in [store.RunMore].Trace. Either field may
+// be empty.
 type traceContext struct {
 	parent  trace.SpanContext
 	baggage baggage.Baggage
@@ -40,8 +40,8 @@ func parseTraceContext(ctx context.Context, stored string) (c traceContext) {
 	return c
 }
 
-// encode returns the stored form. Unlike [Telemetry.Traceparent], it keeps a span that
-// is not sampled, so that the whole workflow follows the caller's sampling decision.
+// encode returns the stored form. It keeps a span that is not sampled, so that the run
+// follows the caller's sampling decision.
 func (c traceContext) encode(ctx context.Context) string {
 	var parent traceCarrier
 	propagation.TraceContext{}.Inject(trace.ContextWithSpanContext(ctx, c.parent), &parent)
@@ -80,6 +80,22 @@ func encodeBaggage(b baggage.Baggage) string {
 // caller's trace. It needs no tracer.
 func CaptureTrace(ctx context.Context) string {
 	return traceContext{trace.SpanContextFromContext(ctx), baggage.FromContext(ctx)}.encode(ctx)
+}
+
+// CaptureSpan is like [CaptureTrace], without the baggage.
+func CaptureSpan(ctx context.Context) string {
+	return traceContext{parent: trace.SpanContextFromContext(ctx)}.encode(ctx)
+}
+
+// WithCaller returns ctx with the span of a remote caller, if its traceparent is valid.
+// captured is the caller's result of [CaptureTrace] or [CaptureSpan], and supplies the tracestate.
+func WithCaller(ctx context.Context, traceparent, captured string) context.Context {
+	caller := parseTraceparent(ctx, traceparent)
+	if !caller.IsValid() {
+		return ctx
+	}
+	state := parseTraceContext(ctx, captured).parent.TraceState()
+	return trace.ContextWithRemoteSpanContext(ctx, caller.WithTraceState(state))
 }
 
 // AdoptTrace is like [CaptureTrace] for a call that was relayed to this process.

@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -24,7 +25,7 @@ var (
 )
 
 // A ContinuingProvider makes each attempt a child of its enqueue span, instead of linking to
-// it. Unlike [store.Spec].SharedTrace, it stores nothing more, so it omits steps and baggage.
+// it. Unlike [store.Spec].SharedTrace, it omits steps and baggage.
 type ContinuingProvider struct{ trace.TracerProvider }
 
 // ContinuesTraces reports whether t has a [ContinuingProvider].
@@ -47,11 +48,15 @@ func startEnqueue(ctx context.Context, tracer trace.Tracer, task string, n int) 
 	return ctx, Span{span}
 }
 
-// Traceparent returns the span in ctx as a W3C traceparent to store with a run. It
-// returns "" if the span is not sampled.
+// Traceparent returns the span in ctx in the form to store with a run. An attempt that only
+// links to it needs its W3C traceparent, and nothing unless it is sampled. One that continues
+// its trace needs the result of [CaptureSpan], to follow the caller's sampling decision.
 func (t *Telemetry) Traceparent(ctx context.Context) string {
-	if t == nil || t.tracer == nil {
+	switch {
+	case t == nil || t.tracer == nil:
 		return ""
+	case t.continuesTraces:
+		return CaptureSpan(ctx)
 	}
 	return traceparent(ctx)
 }
@@ -81,7 +86,7 @@ func (t *Telemetry) StartAttempt(
 func (t *Telemetry) startAttempt(
 	ctx context.Context, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
-	caller := parseTraceparent(ctx, traceparent)
+	caller := parseTraceContext(ctx, traceparent).parent
 	switch {
 	case !caller.IsValid():
 		return startRunSpan(ctx, t.tracer, task, run, attempt, newRoot)
@@ -164,7 +169,7 @@ func (s Span) RecordFailure(report *store.Report) {
 	}
 
 	var attrs []attribute.KeyValue
-	text := toValidUTF8(report.Error[:min(len(report.Error), maxStatusBytes)])
+	text := statusText(report.Error)
 	if report.Panicked {
 		attrs = append(attrs, attribute.String("exception.stacktrace", text))
 		text, _, _ = strings.Cut(text, "\n")
@@ -182,10 +187,18 @@ func failsSpan(outcome store.Outcome) bool {
 }
 
 func (s Span) setError(text string, err error) {
-	s.span.SetStatus(codes.Error, toValidUTF8(text[:min(len(text), maxStatusBytes)]))
+	s.span.SetStatus(codes.Error, statusText(text))
 	if err != nil {
 		s.span.SetAttributes(attribute.String("error.type", fmt.Sprintf("%T", err)))
 	}
+}
+
+// statusText returns text as valid UTF-8 of limited length.
+func statusText(text string) string {
+	if len(text) > maxStatusBytes {
+		text = text[:maxStatusBytes] + redact.Ellipsis
+	}
+	return toValidUTF8(text)
 }
 
 type traceCarrier string

@@ -143,12 +143,16 @@ func readResult(path string) (json.RawMessage, error) {
 	return data, nil
 }
 
-func traceparent(ctx context.Context) string {
+// passTrace calls set with each W3C header of the span in ctx, if there is one.
+func passTrace(ctx context.Context, set func(name, value string)) {
 	span := trace.SpanContextFromContext(ctx)
 	if !span.IsValid() {
-		return ""
+		return
 	}
-	return fmt.Sprintf("00-%s-%s-%s", span.TraceID(), span.SpanID(), span.TraceFlags())
+	set("TRACEPARENT", fmt.Sprintf("00-%s-%s-%s", span.TraceID(), span.SpanID(), span.TraceFlags()))
+	if state := span.TraceState().String(); state != "" {
+		set("TRACESTATE", state)
+	}
 }
 
 // stopGrace returns the delay between SIGTERM and SIGKILL.

@@ -255,18 +255,21 @@ func TestWithCommand_LimitsAndUsersNeedLinux(t *testing.T) {
 }
 
 func TestCommand_PropagatesTrace(t *testing.T) {
-	span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}, TraceFlags: trace.FlagsSampled})
+	state, _ := trace.ParseTraceState("ot=th:8,shop=eu")
+	span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}, TraceFlags: trace.FlagsSampled, TraceState: state})
 	headers := make(chan string, 1)
-	address := serve(t, func(_ http.ResponseWriter, r *http.Request) { headers <- r.Header.Get("traceparent") })
+	address := serve(t, func(_ http.ResponseWriter, r *http.Request) {
+		headers <- r.Header.Get("traceparent") + " " + r.Header.Get("tracestate")
+	})
 	command, call := exec.Command("command"), exec.HTTP("call")
 	s, _ := start(t,
-		exec.WithCommand(command, sh(`echo "$TRACEPARENT"`)),
+		exec.WithCommand(command, sh(`echo "$TRACEPARENT $TRACESTATE"`)),
 		exec.WithHTTP(call, exec.Endpoint{URL: address, Allow: loopback}),
 		scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
 			return next(trace.ContextWithSpanContext(ctx, span))
 		}))
 
-	const want = "00-01000000000000000000000000000000-0200000000000000-01"
+	const want = "00-01000000000000000000000000000000-0200000000000000-01 ot=th:8,shop=eu"
 	if _, exit, err := runTask(t, s, command, exec.Args{}); exit.Output != want+"\n" || err != nil {
 		t.Errorf("the command got %q, %v", exit.Output, err)
 	}

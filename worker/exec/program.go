@@ -40,7 +40,7 @@ type Program struct {
 	//	ESCAPEMENT_UNITS_GPU       assigned units of the resource "gpu", such as 4,5; see [scheduler.Uses]
 	//	ESCAPEMENT_SHARD_INDEX     with ESCAPEMENT_SHARD_COUNT; see [scheduler.Execution.Shard]
 	//	ESCAPEMENT_RESULT          file to write a JSON result to; see Exit
-	//	TRACEPARENT                trace context, if any
+	//	TRACEPARENT, TRACESTATE    trace context, if any
 	Env map[string]string
 
 	// Dir is the working directory. Default: a temporary one, removed afterward.
@@ -291,9 +291,7 @@ func (p *Program) environment(ctx context.Context, in Args, secrets map[string]s
 			add("ESCAPEMENT_UNITS_"+envName(use.Name), strings.Trim(strings.ReplaceAll(fmt.Sprint(units), " ", ","), "[]"))
 		}
 	}
-	if trace := traceparent(ctx); trace != "" {
-		add("TRACEPARENT", trace)
-	}
+	passTrace(ctx, add)
 	return env
 }
 

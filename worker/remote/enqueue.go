@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -164,6 +165,9 @@ func callerTrace(ctx context.Context, e *store.Enqueue) string {
 		if e.Runs[i].ByName != 0 || e.SharesTrace(i) {
 			return telemetry.CaptureTrace(ctx)
 		}
+	}
+	if trace.SpanContextFromContext(ctx).TraceState().Len() > 0 {
+		return telemetry.CaptureSpan(ctx)
 	}
 	return ""
 }

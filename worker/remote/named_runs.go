@@ -10,11 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"go.opentelemetry.io/otel/propagation"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -40,7 +39,7 @@ func (r runsServer) enqueueNamed(ctx context.Context, q *pb.EnqueueRequest) (*pb
 			return nil, fmt.Errorf("enqueue %q: %w", run.Task, err)
 		}
 	}
-	results, err := r.s.EnqueueEach(propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent}), calls)
+	results, err := r.s.EnqueueEach(telemetry.WithCaller(ctx, q.Traceparent, q.TraceContext), calls)
 	if err != nil {
 		return nil, err
 	}

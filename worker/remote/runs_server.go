@@ -8,11 +8,10 @@ import (
 	"fmt"
 	"iter"
 
-	"go.opentelemetry.io/otel/propagation"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -45,7 +44,7 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent})
+	ctx = telemetry.WithCaller(ctx, q.Traceparent, q.TraceContext)
 	for i := range calls.Runs {
 		run := &calls.Runs[i]
 		run.Trace = cmp.Or(run.Trace, q.TraceContext) // a run from an outbox has its own
