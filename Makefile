@@ -307,6 +307,10 @@ newest-go: ## run the short tests of the public modules with the newest Go relea
 install-check: ## install HEAD as a user would and run the README program on released data
 	@scripts/install-check.sh $(PUBLIC_MODULES)
 
+.PHONY: neighbors-check
+neighbors-check: ## upgrade an application that uses common libraries, and check the upgrade notes' requirements
+	@scripts/neighbors-check.sh $(RELEASE) $(PUBLIC_MODULES)
+
 # The platforms whose tests run before a release.
 DIST_PLATFORMS ?= linux/amd64 $(TEST_PLATFORMS)
 
