@@ -1,4 +1,7 @@
-package workflow_test
+// Package replay_test checks how workflows record and replay steps, waits and signals. The
+// tests are outside internal/workflow, whose internal tests would otherwise make Go compile
+// the whole scheduler again for them.
+package replay_test
 
 import (
 	"context"
