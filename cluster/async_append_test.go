@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/internal/test/simnet"
 )
 
 // A blockedAppend is a log write that has not reached the disk.
@@ -205,7 +205,7 @@ func TestAsyncAppend_CallWaitsForTwoSyncs(t *testing.T) {
 		// The number of round trips varies, since Raft dials when its connections are busy.
 		for from := range c.nodes {
 			for to := range c.nodes {
-				c.net.SetPath(from, to, sim.LinkConfig{Latency: 10 * time.Microsecond})
+				c.net.SetPath(from, to, simnet.LinkConfig{Latency: 10 * time.Microsecond})
 			}
 		}
 		c.openSessions()

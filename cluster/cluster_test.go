@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/harness"
-	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/internal/test/simnet"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -20,8 +20,8 @@ import (
 // synctest and loopback otherwise.
 type testCluster struct {
 	t     *testing.T
-	net   *sim.Network // nil outside synctest
-	ports int          // last simulated port
+	net   *simnet.Network // nil outside synctest
+	ports int             // last simulated port
 	peers []cluster.Peer
 	dirs  map[string]string
 	nodes map[string]*cluster.Node
@@ -31,7 +31,7 @@ func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t, dirs: make(map[string]string), nodes: make(map[string]*cluster.Node)}
 	if clock.Virtual() {
-		c.net = sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
+		c.net = simnet.NewNetwork(1, simnet.LinkConfig{Latency: time.Millisecond})
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // let Raft's goroutines exit
 	}
 	return c

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/internal/test/simnet"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
 )
@@ -249,7 +249,7 @@ func TestLongMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
 		t.Helper()
 		for _, p := range c.peers {
 			for _, q := range c.peers {
-				c.net.SetPath(p.ID, q.ID, sim.LinkConfig{Latency: 20 * time.Millisecond})
+				c.net.SetPath(p.ID, q.ID, simnet.LinkConfig{Latency: 20 * time.Millisecond})
 			}
 		}
 		c.start("n", cluster.Config{Join: []string{"a:1", "b:1", "c:1"}})

@@ -235,7 +235,9 @@ var Escapement = ImportPolicy{
 		}},
 		{Path: "internal/test/apitarget", May: []string{".", "console"}}, // must not link offsite or worker/exec, which reach other hosts
 		{Path: "internal/test/crashtest", May: []string{"."}},
+		{Path: "internal/test/simnet"},
 		{Path: "internal/test/sim", May: []string{
+			"internal/test/simnet",
 			".", "cluster", "cluster/seglog", "worker", "internal/dispatch", "engine", "engine/cron", "dag", "store",
 			"store/boltstore", "store/memstore", "internal/telemetry",
 		}},

@@ -1,4 +1,4 @@
-package sim
+package simnet
 
 import (
 	"io"
@@ -300,4 +300,11 @@ func (c *conn) setDeadlines(read, write *time.Time) {
 		c.writeBy = *write
 		c.out.fireLocked()
 	}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
