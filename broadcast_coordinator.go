@@ -145,7 +145,7 @@ func (c *broadcastCoordinator) join(ctx context.Context, shards []*store.Run) ([
 	errs := make([]error, len(shards))
 	for i, shard := range shards {
 		results[i].Worker = shard.Worker
-		results[i].Value, errs[i] = waitForStep[json.RawMessage](ctx, c.flow, RunID(shard.ID))
+		errs[i] = waitForStep(ctx, c.flow, RunID(shard.ID), &results[i].Value)
 		lost := errors.Is(errs[i], ErrWorkerLost) || c.missedSite(i, shard)
 		if c.policy == SkipIfLost && lost {
 			results[i].Worker, results[i].Lost, errs[i] = c.workers[i].Name, true, nil

@@ -11,17 +11,16 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// redactDecodeError removes the payload's data from an error of decoding it into a T, if a
+// redactDecodeError removes the payload's data from an error of decoding it into type t, if a
 // codec protects it: a handler's errors are stored in plain text. x is nil outside a handler.
-func redactDecodeError[T any](x *worker.Execution, err error) error {
+func redactDecodeError(x *worker.Execution, t reflect.Type, err error) error {
 	if x == nil || !workerbridge.HasCodec(x) {
 		return err
 	}
-	return jsonerr.Redact(err, reflect.TypeFor[T]())
+	return jsonerr.Redact(err, t)
 }
 
-func inputDecodeError[In any](err error) error {
-	in := reflect.TypeFor[In]()
+func inputDecodeError(in reflect.Type, err error) error {
 	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case !ok:

@@ -24,81 +24,121 @@ import (
 
 // An inputChecker compares inputs and resolved results with the types of a handler.
 type inputChecker struct {
-	inputType     reflect.Type
-	decodes       func(input []byte) error
-	unknownFields func(input []byte) []string
-	checkResult   func(result []byte) error
-	command       *store.CommandInfo // nil unless the handler is from worker/exec
+	inputType  reflect.Type
+	resultType reflect.Type
+	command    *store.CommandInfo // nil unless the handler is from worker/exec
 }
 
 func newInputChecker[In, Out any]() inputChecker {
-	decodes := func(input []byte) error { return json.Unmarshal(input, new(In)) }
-	return inputChecker{reflect.TypeFor[In](), decodes, fastjson.Unknown[In], checkResult[Out], nil}
+	return inputChecker{inputType: reflect.TypeFor[In](), resultType: reflect.TypeFor[Out]()}
 }
 
+func (c inputChecker) decodes(input []byte) error {
+	return json.Unmarshal(input, reflect.New(c.inputType).Interface())
+}
+
+func (c inputChecker) unknownFields(input []byte) []string {
+	return fastjson.Unknown(c.inputType, input)
+}
+
+// handler adapts a typed function to the worker. Like all generic code of this package,
+// it is compiled again for each type in each importing package, so it only converts values
+// and leaves the logic to plain functions.
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
-	decode, warner := fastjson.Decoder[In](), new(unknownFieldWarner)
-	watcher := new(workflow.Watcher)
+	h := newHandlerState(reflect.TypeFor[In]())
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
-		input, err := resolveInput(ctx, x)
-		if err != nil {
-			return nil, err
-		}
-
 		var in In
-		plain, err := decode(input, &in)
-		if err != nil {
-			return nil, worker.Unreadable(inputDecodeError[In](redactDecodeError[In](x, err)))
+		var out Out
+		call := func(ctx context.Context) (err error) {
+			out, err = f(ctx, in)
+			return err
 		}
-		if !plain && warner.shouldCheck() {
-			warner.warn(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
-		}
-
-		if err := x.OpenCheckpoint(ctx); err != nil {
-			return nil, fmt.Errorf("decode checkpoint: %w", err)
-		}
-
-		ctx, goroutines := watcher.Watch(ctx, x.Run())
-		if goroutines != nil {
-			defer goroutines.Close()
-			if steps, ok := x.Flow(nil).(*workflowAttempt); ok { // middleware has declared steps
-				steps.WatchGoroutines(ctx)
-			}
-		}
-
-		// Commit the steps that the handler declared before reporting its result.
-		if steps := x.Run().Steps(); steps != nil && steps.Added > 0 {
-			_, _ = currentWorkflow(ctx) // cancel steps that an earlier release declared and this one does not
-		}
-		out, err := callHandler(ctx, x, watcher, f, in)
-		if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
-			var continued bool
-			if continued, err = steps.finish(ctx, err); continued {
+		return runAttempt(ctx, x, h, &in, call, func(ctx context.Context) ([]byte, error) {
+			switch out := any(out).(type) {
+			case None:
 				return nil, nil
+			case json.RawMessage:
+				return sealRawResult(ctx, x, out)
 			}
-		}
-		if overloaded, is := errors.AsType[*OverloadedError](err); is && overloaded.RetryAfter > 0 && !workflow.IsNonRetryable(err) && !x.Run().Spec.AtMostOnce {
-			return nil, worker.Snooze(overloaded.RetryAfter)
-		}
-		if err != nil {
-			return nil, handlerError(x, err)
-		}
-
-		switch out := any(out).(type) {
-		case None:
-			return nil, nil
-		case json.RawMessage:
-			if len(out) > 0 && !json.Valid(out) { // invalid JSON would break listings, and nodes reject it from remote workers
-				return nil, worker.Permanent(errors.New("encode result: RawMessage is not JSON"))
-			}
-			return x.Seal(ctx, out)
-		}
-		result, err := fastjson.Marshal(out)
-		if err != nil {
-			return nil, worker.Permanent(fmt.Errorf("encode result: %w", err))
-		}
-		return x.Seal(ctx, result)
+			result, err := fastjson.Marshal(out)
+			return sealResult(ctx, x, result, err)
+		})
 	}
+}
+
+// A handlerState is shared by the attempts of one handler.
+type handlerState struct {
+	inputType reflect.Type
+	decode    func(data []byte, v any) (plain bool, err error)
+	warner    unknownFieldWarner
+	watcher   workflow.Watcher
+}
+
+func newHandlerState(inputType reflect.Type) *handlerState {
+	return &handlerState{inputType: inputType, decode: fastjson.Decoder(inputType)}
+}
+
+// runAttempt decodes the input of x into the value that in points to, and invokes call.
+// If that succeeds, result returns its stored result.
+func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in any, call func(context.Context) error, result func(context.Context) ([]byte, error)) ([]byte, error) {
+	input, err := resolveInput(ctx, x)
+	if err != nil {
+		return nil, err
+	}
+
+	plain, err := h.decode(input, in)
+	if err != nil {
+		return nil, worker.Unreadable(inputDecodeError(h.inputType, redactDecodeError(x, h.inputType, err)))
+	}
+	if !plain && h.warner.shouldCheck() {
+		h.warner.warn(x, h.inputType, fastjson.Unknown(h.inputType, input))
+	}
+
+	if err := x.OpenCheckpoint(ctx); err != nil {
+		return nil, fmt.Errorf("decode checkpoint: %w", err)
+	}
+
+	ctx, goroutines := h.watcher.Watch(ctx, x.Run())
+	if goroutines != nil {
+		defer goroutines.Close()
+		if steps, ok := x.Flow(nil).(*workflowAttempt); ok { // middleware has declared steps
+			steps.WatchGoroutines(ctx)
+		}
+	}
+
+	// Commit the steps that the handler declared before reporting its result.
+	if steps := x.Run().Steps(); steps != nil && steps.Added > 0 {
+		_, _ = currentWorkflow(ctx) // cancel steps that an earlier release declared and this one does not
+	}
+	err = callHandler(ctx, x, &h.watcher, call)
+	if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
+		var continued bool
+		if continued, err = steps.finish(ctx, err); continued {
+			return nil, nil
+		}
+	}
+	if overloaded, is := errors.AsType[*OverloadedError](err); is && overloaded.RetryAfter > 0 && !workflow.IsNonRetryable(err) && !x.Run().Spec.AtMostOnce {
+		return nil, worker.Snooze(overloaded.RetryAfter)
+	}
+	if err != nil {
+		return nil, handlerError(x, err)
+	}
+	return result(ctx)
+}
+
+// sealResult returns the stored form of a handler's result, given the outcome of encoding it.
+func sealResult(ctx context.Context, x *worker.Execution, result []byte, encodeErr error) ([]byte, error) {
+	if encodeErr != nil {
+		return nil, worker.Permanent(fmt.Errorf("encode result: %w", encodeErr))
+	}
+	return x.Seal(ctx, result)
+}
+
+func sealRawResult(ctx context.Context, x *worker.Execution, result json.RawMessage) ([]byte, error) {
+	if len(result) > 0 && !json.Valid(result) { // invalid JSON would break listings, and nodes reject it from remote workers
+		return nil, worker.Permanent(errors.New("encode result: RawMessage is not JSON"))
+	}
+	return x.Seal(ctx, result)
 }
 
 // handlerError prepares the error that a handler returned for storage. It ensures
@@ -114,7 +154,7 @@ func handlerError(x *worker.Execution, err error) error {
 
 // callHandler calls handler f. Even if f panics, the [Undo] and [Finally] steps
 // that it declared are stored, so that they can run later.
-func callHandler[In, Out any](ctx context.Context, x *worker.Execution, watcher *workflow.Watcher, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
+func callHandler(ctx context.Context, x *worker.Execution, watcher *workflow.Watcher, f func(context.Context) error) (err error) {
 	returned := false
 	defer func() {
 		steps, ok := x.Flow(nil).(*workflowAttempt)
@@ -127,9 +167,9 @@ func callHandler[In, Out any](ctx context.Context, x *worker.Execution, watcher 
 			_ = steps.Fail(ctx) // the panic takes precedence
 		}
 	}()
-	out, err = f(ctx, in)
+	err = f(ctx)
 	returned = true
-	return out, err
+	return err
 }
 
 // unknownFieldWarner warns, once per process, about input fields that the task's type does

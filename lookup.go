@@ -32,12 +32,17 @@ import (
 //
 // Errors: ErrNotFound; [ErrNoLeader]; [ErrInvalid] for an invalid key or option, or if c
 // neither is nor wraps a [Scheduler] or a client of package remote or schedulertest.
-func (t Task[In, Out]) Find(ctx context.Context, c Client, key string, opts ...RunOption) (Future[Out], error) {
-	id, err := findByKey(ctx, c, t.base, key, opts)
+func (t Task[In, Out]) Find(ctx context.Context, c Client, key string, opts ...RunOption) (f Future[Out], err error) {
+	f.futureRef, err = findFuture(ctx, c, t.name, t.base, key, opts)
+	return f, err
+}
+
+func findFuture(ctx context.Context, c Client, name string, task *runSettings, key string, opts []RunOption) (futureRef, error) {
+	id, err := findByKey(ctx, c, task, key, opts)
 	if err != nil {
-		return Future[Out]{}, opError(err, "find run of %q with key %.64q", t.name, key)
+		return futureRef{}, opError(err, "find run of %q with key %.64q", name, key)
 	}
-	return Future[Out]{client: c, id: id}, nil
+	return futureRef{client: c, id: id}, nil
 }
 
 func findByKey(ctx context.Context, c Client, task *runSettings, key string, opts []RunOption) (RunID, error) {
@@ -86,8 +91,7 @@ func Watch[T any](ctx context.Context, c Client, id RunID) iter.Seq2[T, error] {
 		for value, err := range watchPublished(ctx, c, id) {
 			var state T
 			if err == nil {
-				state, err = decodeResult[T](value)
-				err = undecodableState[T](ctx, err)
+				err = decodeState(ctx, value, &state)
 			}
 			if err != nil {
 				var zero T
@@ -101,11 +105,12 @@ func Watch[T any](ctx context.Context, c Client, id RunID) iter.Seq2[T, error] {
 	}
 }
 
-func undecodableState[T any](ctx context.Context, err error) error {
+func decodeState(ctx context.Context, value []byte, state any) error {
+	err := decodeResult(value, state)
 	if err == nil {
 		return nil
 	}
-	err = redactDecodeError[T](worker.Current(ctx), err)
+	err = redactDecodeError(worker.Current(ctx), targetType(state), err)
 	return fmt.Errorf("decode published state: %w", err)
 }
 

@@ -70,8 +70,8 @@ func (s *Scheduler) Resolve(ctx context.Context, id RunID, result any) (continue
 // encodeResolved checks the JSON result for run r, and returns its stored form.
 func (c *schedulerConfig) encodeResolved(ctx context.Context, r *store.Run, result []byte) ([]byte, error) {
 	// A broadcast's result differs from its handler's.
-	if check := c.inputs[r.Spec.Task].checkResult; check != nil && runspec.BroadcastPolicy(r.Spec) == "" {
-		if err := check(result); err != nil {
+	if t := c.inputs[r.Spec.Task].resultType; t != nil && runspec.BroadcastPolicy(r.Spec) == "" {
+		if err := checkResult(t, result); err != nil {
 			return nil, fmt.Errorf("result of task %q: %v: %w", r.Spec.Task, err, ErrInvalid)
 		}
 	}
@@ -85,10 +85,9 @@ func (c *schedulerConfig) encodeResolved(ctx context.Context, r *store.Run, resu
 	return result, err
 }
 
-// checkResult returns an error unless a handler could have returned the JSON as an Out.
+// checkResult returns an error unless a handler could have returned the JSON as type t.
 // It is stricter than decoding, which would turn a typing mistake into a zero value.
-func checkResult[Out any](result []byte) error {
-	t := reflect.TypeFor[Out]()
+func checkResult(t reflect.Type, result []byte) error {
 	if string(result) == "null" && t != reflect.TypeFor[None]() && !hasMarshaler(t) {
 		switch t.Kind() {
 		case reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface:
@@ -96,10 +95,10 @@ func checkResult[Out any](result []byte) error {
 			return fmt.Errorf("a value of type %v is required", t)
 		}
 	}
-	if err := json.Unmarshal(result, new(Out)); err != nil {
+	if err := json.Unmarshal(result, reflect.New(t).Interface()); err != nil {
 		return err
 	}
-	if names := fastjson.Unknown[Out](result); len(names) > 0 {
+	if names := fastjson.Unknown(t, result); len(names) > 0 {
 		return fmt.Errorf("type %v has no field %s", t, strings.Join(names, ", "))
 	}
 	return nil

@@ -262,7 +262,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	if err == nil {
 		input, err = worker.Open(ctx, componentsOf(s).cfg.Codec, r, r.Input)
 	}
-	if err == nil && r.Step != nil && (bytes.HasPrefix(input, []byte(resultRefPrefix)) || len(findFutureIDs(input)) > 0) {
+	if err == nil && r.Step != nil && (bytes.HasPrefix(input, []byte(resultRefPrefix)) || len(workflow.FutureIDs(input)) > 0) {
 		err = fmt.Errorf("step depends on the results of other steps; rerun its workflow %v instead: %w", RunID(r.Step.Parent), ErrInvalid)
 	}
 	if err != nil {

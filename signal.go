@@ -31,17 +31,26 @@ import (
 // two cases, only the value's JSON structure is checked:
 //   - Receive was called inside a [Step] function.
 //   - The handler has already returned; see [ValidateAfterReturn].
-type Signal[T any] struct {
-	name  string
-	shape string
-	exact bool // shape accepts only values that decode as T
-	key   string
+type Signal[T any] struct{ signalSpec }
+
+// A signalSpec is the part of a [Signal] or [Update] that is not generic. Like a
+// [futureRef], it has no methods.
+type signalSpec struct {
+	name      string
+	valueType reflect.Type
+	shape     string
+	exact     bool // shape accepts only values that decode as valueType
+	key       string
+}
+
+func newSignalSpec(name string, valueType reflect.Type) signalSpec {
+	shape, exact := workflow.ShapeOf(valueType)
+	return signalSpec{name: name, valueType: valueType, shape: shape, exact: exact}
 }
 
 // NewSignal declares a named type of message that can be sent to a run.
 func NewSignal[T any](name string) Signal[T] {
-	shape, exact := workflow.ShapeOf(reflect.TypeFor[T]())
-	return Signal[T]{name: name, shape: shape, exact: exact}
+	return Signal[T]{newSignalSpec(name, reflect.TypeFor[T]())}
 }
 
 // An Approval is a person's decision, for use as a Signal[Approval].
@@ -59,19 +68,23 @@ func (sig Signal[T]) Name() string { return sig.name }
 // none arrives in time, and at once if the duration is not positive. It must be
 // called in a handler.
 func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption) Future[T] {
-	f, err := currentWorkflow(ctx)
-	if err != nil {
-		return Future[T]{err: opError(err, "signal %q", sig.name)}
-	}
-	id, err := sig.declare(ctx, f, name, false, opts)
-	if err != nil {
-		return Future[T]{err: f.NoteUndeclared(ctx, opError(err, "signal %q", sig.name))}
-	}
-	return Future[T]{client: f.client, id: id}
+	return Future[T]{futureRef: receiveSignal(ctx, &sig.signalSpec, name, opts)}
 }
 
-// declare adds the step that waits for the signal, or for the update of the same name.
-func (sig Signal[T]) declare(ctx context.Context, f *workflowAttempt, name string, update bool, opts []StepOption) (RunID, error) {
+func receiveSignal(ctx context.Context, sig *signalSpec, name string, opts []StepOption) futureRef {
+	f, err := currentWorkflow(ctx)
+	if err != nil {
+		return futureRef{err: opError(err, "signal %q", sig.name)}
+	}
+	id, err := f.declareWait(ctx, sig, name, false, opts)
+	if err != nil {
+		return futureRef{err: f.NoteUndeclared(ctx, opError(err, "signal %q", sig.name))}
+	}
+	return futureRef{client: f.client, id: id}
+}
+
+// declareWait adds the step that waits for the signal, or for the update of the same name.
+func (f *workflowAttempt) declareWait(ctx context.Context, sig *signalSpec, name string, update bool, opts []StepOption) (RunID, error) {
 	o := newStepSettings(opts)
 	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape, Update: update}
 	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
@@ -79,7 +92,7 @@ func (sig Signal[T]) declare(ctx context.Context, f *workflowAttempt, name strin
 		return RunID{}, err
 	}
 
-	decoder := sig.decoder(f.client.Codec())
+	decoder := signalValidator(sig, f.client.Codec())
 	if o.validateAfterReturn {
 		decoder.Guard = store.GuardReplay
 	}
@@ -99,10 +112,10 @@ func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
-func (sig Signal[T]) decoder(codec Codec) workflow.SignalPayloadValidator {
+func signalValidator(sig *signalSpec, codec Codec) workflow.SignalPayloadValidator {
+	valueType := cmp.Or(sig.valueType, reflect.TypeFor[any]()) // nil in a zero Signal
 	d := workflow.SignalPayloadValidator{Guard: store.GuardShape, Decode: func(value []byte) error {
-		_, err := decodeResult[T](value)
-		return err
+		return decodeResult(value, reflect.New(valueType).Interface())
 	}}
 	if !sig.exact {
 		d.Guard = store.GuardHandler
@@ -117,11 +130,15 @@ func (sig Signal[T]) decoder(codec Codec) workflow.SignalPayloadValidator {
 // unless the calls form a simple loop. If calls are added, removed or reordered, or a
 // retry takes another branch, signals already received are replayed to the wrong calls.
 func (sig Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
+	return Future[T]{futureRef: receiveNextSignal(ctx, &sig.signalSpec, opts)}
+}
+
+func receiveNextSignal(ctx context.Context, sig *signalSpec, opts []StepOption) futureRef {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
-		return Future[T]{err: opError(err, "signal %q", sig.name)}
+		return futureRef{err: opError(err, "signal %q", sig.name)}
 	}
-	return sig.Receive(ctx, f.NextWaitName(ctx, sig.name), opts...)
+	return receiveSignal(ctx, sig, f.NextWaitName(ctx, sig.name), opts)
 }
 
 // WithKey returns a copy of the signal that is sent with an idempotency key of
@@ -143,12 +160,16 @@ func (sig Signal[T]) WithKey(key string) Signal[T] {
 // cluster does not support [Signal.WithKey] yet; the common write errors listed in
 // the package documentation.
 func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
-	value, err := marshalSignal(ctx, c, v)
+	return sendSignal(ctx, c, &sig.signalSpec, run, v)
+}
+
+func sendSignal(ctx context.Context, c Client, sig *signalSpec, run RunID, v any) error {
+	value, err := marshalSignal(ctx, c, sig, v)
 	if err != nil {
 		return opError(err, "signal %q", sig.name)
 	}
 	if sig.key != "" {
-		_, err := sig.send(ctx, c, SignalRequest{Run: run, Value: value})
+		_, err := sendSignalRequest(ctx, c, sig, SignalRequest{Run: run, Value: value})
 		return err
 	}
 	if value, err = encodeSignal(ctx, c, run, value); err != nil {
@@ -169,20 +190,25 @@ func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 // finished run still holds the key or ID; [ErrFormatLevel]; any error from
 // [Signal.Send] and [Scheduler.Enqueue].
 func (sig Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
-	value, err := marshalSignal(ctx, c, v)
+	return sendSignalOrStart(ctx, c, &sig.signalSpec, call, v)
+}
+
+func sendSignalOrStart(ctx context.Context, c Client, sig *signalSpec, call Call, v any) (RunID, error) {
+	value, err := marshalSignal(ctx, c, sig, v)
 	if err != nil {
 		return RunID{}, opError(err, "signal %q", sig.name)
 	}
-	return sig.send(ctx, c, SignalRequest{Start: &call, Value: value})
+	return sendSignalRequest(ctx, c, sig, SignalRequest{Start: &call, Value: value})
 }
 
-func marshalSignal[T any](ctx context.Context, c Client, v T) ([]byte, error) {
+func marshalSignal(ctx context.Context, c Client, sig *signalSpec, v any) ([]byte, error) {
 	if c == nil {
 		return nil, errNoClient
 	}
-	if a, ok := any(&v).(*Approval); ok && a.By == "" {
+	if a, ok := v.(Approval); ok && sig.valueType == reflect.TypeFor[Approval]() && a.By == "" {
 		if by := cluster.AuthorOf(callerContext(ctx, c)); by != nil {
 			a.By, a.Note = by.Name, cmp.Or(a.Note, by.Note)
+			v = a
 		}
 	}
 	value, err := json.Marshal(v)
@@ -192,7 +218,7 @@ func marshalSignal[T any](ctx context.Context, c Client, v T) ([]byte, error) {
 	return value, nil
 }
 
-func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (RunID, error) {
+func sendSignalRequest(ctx context.Context, c Client, sig *signalSpec, req SignalRequest) (RunID, error) {
 	ctx = callerContext(ctx, c)
 	sender, ok := bridge.As[SignalSender](c)
 	if !ok {

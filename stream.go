@@ -72,11 +72,16 @@ func (s Stream[T]) Name() string { return s.name }
 // [ErrPayloadTooLarge], [ErrLeaseLost], [ErrCanceled], [ErrFormatLevel].
 func (s Stream[T]) Append(ctx context.Context, v T) error {
 	value, err := fastjson.Marshal(v)
-	if err != nil {
-		return opError(fmt.Errorf("encode value: %w: %w", ErrInvalid, err), "append to stream %q", s.name)
+	return appendEncoded(ctx, s.name, value, err)
+}
+
+// appendEncoded appends an item, given the outcome of encoding it.
+func appendEncoded(ctx context.Context, stream string, value []byte, encodeErr error) error {
+	if encodeErr != nil {
+		return opError(fmt.Errorf("encode value: %w: %w", ErrInvalid, encodeErr), "append to stream %q", stream)
 	}
-	if err := appendItem(ctx, s.name, value); err != nil {
-		return opError(err, "append to stream %q", s.name)
+	if err := appendItem(ctx, stream, value); err != nil {
+		return opError(err, "append to stream %q", stream)
 	}
 	return nil
 }
@@ -146,65 +151,18 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 // Errors: [ErrNotFound]; [ErrInvalid] if run is a step, or an item does not decode as T.
 func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
 	return func(yield func(StreamItem[T], error) bool) {
-		s.readRetained(ctx, c, run, offset, false, func(item FollowedItem[T], err error) bool { return yield(item.StreamItem, err) })
+		var value T
+		r := newStreamReader(c, s.name, &value, func(at itemPosition, err error) bool { return yield(streamItem(at, &value, err), err) })
+		r.readRetained(ctx, run, offset, false)
 	}
 }
 
-// readRetained yields the items of run or, if it was deleted, those of the run that its ID
-// now addresses. That run's offsets start over, so a reader that is past offset 0 moves on
-// only if follow is set. It returns the run whose stream it read to the end, or zero.
-func (s Stream[T]) readRetained(ctx context.Context, c Client, run RunID, offset int64, follow bool, yield func(FollowedItem[T], error) bool) RunID {
-	for item, err := range s.read(ctx, c, run, offset) {
-		if errors.Is(err, ErrNotFound) && (follow || offset == 0) {
-			last, getErr := c.Get(Linearizable(ctx), run)
-			if getErr == nil && last.ID != run {
-				return s.readRetained(ctx, c, last.ID, 0, follow, yield)
-			}
-		}
-		if !yield(item, err) || err != nil {
-			return RunID{}
-		}
-		offset = item.Offset + 1
+// streamItem returns the item that a [streamReader] has decoded into value, unless err is set.
+func streamItem[T any](at itemPosition, value *T, err error) StreamItem[T] {
+	if err != nil {
+		return StreamItem[T]{}
 	}
-	return run
-}
-
-func (s Stream[T]) read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[FollowedItem[T], error] {
-	return func(yield func(FollowedItem[T], error) bool) {
-		fail := func(err error) { yield(FollowedItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
-		source := extensionsOf(c).ReadStream
-		if source == nil {
-			fail(unsupportedError(c, "streams"))
-			return
-		}
-
-		var owner Run // for the codec
-		decode, item := fastjson.Decoder[T](), new(StreamItem[T])
-		for raw, err := range withoutHeartbeatTimeout(ctx, source(ctx, store.RunID(run), s.name, offset)) {
-			if err == nil && owner.ID != run && c.Codec() != nil {
-				owner, err = c.Get(ctx, run)
-			}
-			if err != nil {
-				yield(FollowedItem[T]{}, err)
-				return
-			}
-
-			*item = StreamItem[T]{Offset: raw.Offset, Run: RunID(raw.Run), Step: raw.Step, Attempt: int(raw.Attempt)}
-			plain, err := worker.Open(ctx, c.Codec(), owner, raw.Value)
-			if err != nil {
-				fail(fmt.Errorf("item %d: %w", raw.Offset, err))
-				return
-			}
-			if _, err := decode(plain, &item.Value); err != nil {
-				err = redactDecodeError[T](worker.Current(ctx), err)
-				fail(fmt.Errorf("decode item %d: %w: %w", raw.Offset, ErrInvalid, err))
-				return
-			}
-			if !yield(FollowedItem[T]{*item, run, int64(raw.Checkpoint)}, nil) {
-				return
-			}
-		}
-	}
+	return StreamItem[T]{Offset: at.offset, Run: at.run, Step: at.step, Attempt: at.attempt, Value: *value}
 }
 
 // Follow is like [Stream.Read], but if the run continues as new ([Task.ContinueAsNew]),
@@ -213,45 +171,11 @@ func (s Stream[T]) read(ctx context.Context, c Client, run RunID, offset int64) 
 // from a checkpoint or starts over. At a deleted run, it skips to the chain's last run.
 func (s Stream[T]) Follow(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[FollowedItem[T], error] {
 	return func(yield func(FollowedItem[T], error) bool) {
-		for run, offset := run, offset; ; offset = 0 {
-			run = s.readRetained(ctx, c, run, offset, true, yield)
-			if run.IsZero() {
-				return
-			}
-			ended, err := c.Get(Linearizable(ctx), run) // another node may have served the stream
-			if err != nil {
-				yield(FollowedItem[T]{}, err)
-				return
-			}
-			switch {
-			case ended.ID != run: // deleted since
-				run = ended.ID
-			case ended.ContinuedAs.IsZero():
-				return
-			default:
-				run = ended.ContinuedAs
-			}
-		}
-	}
-}
-
-// withoutHeartbeatTimeout stops a calling handler's heartbeat clock while it waits for an item.
-func withoutHeartbeatTimeout[T any](ctx context.Context, items iter.Seq2[T, error]) iter.Seq2[T, error] {
-	x := worker.Current(ctx)
-	if x == nil {
-		return items
-	}
-	return func(yield func(T, error) bool) {
-		resume := workerbridge.PauseHeartbeat(x)
-		defer func() { resume() }()
-		for item, err := range items {
-			resume()
-			resume = func() {} // in case yield panics
-			if !yield(item, err) {
-				return
-			}
-			resume = workerbridge.PauseHeartbeat(x)
-		}
+		var value T
+		r := newStreamReader(c, s.name, &value, func(at itemPosition, err error) bool {
+			return yield(FollowedItem[T]{streamItem(at, &value, err), at.owner, at.checkpoint}, err)
+		})
+		r.follow(ctx, run, offset)
 	}
 }
 

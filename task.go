@@ -36,15 +36,19 @@ type None = struct{}
 // declared without options is such a name: its runs get the registered defaults, unless
 // a call overrides them.
 func NewTask[In, Out any](name string, defaults ...RunOption) Task[In, Out] {
+	return Task[In, Out]{name: name, base: newTaskSettings(name, reflect.TypeFor[In](), reflect.TypeFor[Out](), defaults)}
+}
+
+func newTaskSettings(name string, in, out reflect.Type, defaults []RunOption) *runSettings {
 	base := newSettings(name)
-	base.check(checkJSON("input", reflect.TypeFor[In]()))
-	base.check(checkJSON("result", reflect.TypeFor[Out]()))
+	base.check(checkJSON("input", in))
+	base.check(checkJSON("result", out))
 	if base.apply(defaults); len(defaults) == 0 {
 		base.own = store.Inherits
 	}
 	base.encode()
 	base.tenants = newTenantCache()
-	return Task[In, Out]{name: name, base: base}
+	return base
 }
 
 // NewJob declares a task without a result; see [WithFunc].
@@ -59,15 +63,18 @@ func (t Task[In, Out]) Name() string { return t.name }
 // the input cannot be encoded as JSON, or is nested more than 1,000 levels deep, using
 // the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
-	if t.base == nil {
+	input, err := fastjson.Marshal(in)
+	return newCall(t.base, opts, input, err)
+}
+
+// newCall returns a call of a task, given the outcome of encoding its input.
+func newCall(task *runSettings, opts []RunOption, input []byte, encodeErr error) Call {
+	if task == nil {
 		return Call{err: fmt.Errorf("uninitialized Task; use NewTask: %w", ErrInvalid)}
 	}
-	c := Call{settings: t.base, err: t.base.err}.with(opts)
-
-	// The input is encoded even if an option is invalid, because a replayed step ignores its options.
-	input, err := fastjson.Marshal(in)
-	if err != nil {
-		c.err = cmp.Or(c.err, fmt.Errorf("encode input: %w: %w", ErrInvalid, err))
+	c := Call{settings: task, err: task.err}.with(opts)
+	if encodeErr != nil {
+		c.err = cmp.Or(c.err, fmt.Errorf("encode input: %w: %w", ErrInvalid, encodeErr))
 		return c
 	}
 	c.input, c.err = input, cmp.Or(c.err, runspec.CheckInputDepth(input))
@@ -79,48 +86,57 @@ func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 //
 // If ctx is done mid-call, the error may be [ErrOutcomeUnknown]. The Future is then
 // still valid, and [Future.Wait] or [Scheduler.Get] can resolve the outcome.
-func (t Task[In, Out]) Enqueue(ctx context.Context, c Client, in In, opts ...RunOption) (Future[Out], error) {
+func (t Task[In, Out]) Enqueue(ctx context.Context, c Client, in In, opts ...RunOption) (f Future[Out], err error) {
+	f.futureRef, err = enqueueCall(ctx, c, t.name, t.With(in, opts...))
+	return f, err
+}
+
+func enqueueCall(ctx context.Context, c Client, task string, call Call) (futureRef, error) {
 	if c == nil {
-		return Future[Out]{}, fmt.Errorf("scheduler: enqueue %q: %w", t.name, errNoClient)
+		return futureRef{}, fmt.Errorf("scheduler: enqueue %q: %w", task, errNoClient)
 	}
-	id, err := c.Enqueue(ctx, t.With(in, opts...))
+	id, err := c.Enqueue(ctx, call)
 	if err != nil && !errors.Is(err, ErrOutcomeUnknown) {
-		return Future[Out]{}, err
+		return futureRef{}, err
 	}
-	return Future[Out]{client: c, id: id}, err
+	return futureRef{client: c, id: id}, err
 }
 
 // EnqueueMany atomically enqueues one run per input, applying opts to each. See
 // [Scheduler.EnqueueMany] for limits and errors.
 func (t Task[In, Out]) EnqueueMany(ctx context.Context, c Client, ins []In, opts ...RunOption) ([]Future[Out], error) {
-	if c == nil {
-		return nil, fmt.Errorf("scheduler: enqueue %q: %w", t.name, errNoClient)
-	}
-	bound := t
-	if len(opts) > 0 && t.base != nil {
-		bound.base = t.base.with(opts)
-	}
-
-	calls := make([]Call, len(ins))
-	for i := range ins {
-		calls[i] = bound.With(ins[i])
-	}
-
-	ids, err := c.EnqueueMany(ctx, calls)
-	if err != nil && !errors.Is(err, ErrOutcomeUnknown) {
+	ids, ok, err := enqueueInputs(ctx, c, t.name, t.base, opts, len(ins), func(i int) ([]byte, error) { return fastjson.Marshal(ins[i]) })
+	if !ok {
 		return nil, err
 	}
-
 	futures := make([]Future[Out], len(ids))
-	for i, id := range ids {
-		futures[i] = Future[Out]{client: c, id: id}
+	for i := range ids {
+		futures[i].client, futures[i].id = c, ids[i]
 	}
 	return futures, err
 }
 
+// enqueueInputs enqueues n runs of a task. ok is false if none was stored.
+func enqueueInputs(ctx context.Context, c Client, name string, task *runSettings, opts []RunOption, n int, encode func(i int) ([]byte, error)) (ids []RunID, ok bool, err error) {
+	if c == nil {
+		return nil, false, fmt.Errorf("scheduler: enqueue %q: %w", name, errNoClient)
+	}
+	if len(opts) > 0 && task != nil {
+		task = task.with(opts)
+	}
+
+	calls := make([]Call, n)
+	for i := range calls {
+		input, err := encode(i)
+		calls[i] = newCall(task, nil, input, err)
+	}
+	ids, err = c.EnqueueMany(ctx, calls)
+	return ids, err == nil || errors.Is(err, ErrOutcomeUnknown), err
+}
+
 // Future returns a handle to an existing run of the task.
 func (t Task[In, Out]) Future(c Client, id RunID) Future[Out] {
-	return Future[Out]{client: c, id: id}
+	return Future[Out]{futureRef: futureRef{client: c, id: id}}
 }
 
 // A Call is a task bound to an input and options; see [Task.With].
@@ -241,10 +257,17 @@ type Client interface {
 // A Future is a handle to a run with result type Out. It can be copied. The zero
 // Future refers to no run.
 type Future[Out any] struct {
+	futureRef
+
+	value *Out // set by [Value]
+}
+
+// A futureRef is the part of a [Future] that does not depend on its type. It has no
+// methods, because each would be compiled again for every type of Future.
+type futureRef struct {
 	client Client
 	id     RunID
 	copied RunID // the workflow step that holds a copy of the result, if any
-	value  *Out  // set by [Value]
 	err    error // why the run could not be created; see [workflow.ReadError]
 }
 
@@ -253,7 +276,10 @@ func (f Future[Out]) ID() RunID { return f.id }
 
 // resolved reports whether f already holds its result, as a future created by
 // [Value] does. If f's run could not be created, it also returns that error.
-func (f Future[Out]) resolved() (bool, error) { return f.value != nil, workflow.ReadError(f.err) }
+func (f Future[Out]) resolved() (bool, error) { return f.value != nil, futureError(&f.futureRef) }
+
+// futureError returns why the run of f could not be created, or nil.
+func futureError(f *futureRef) error { return workflow.ReadError(f.err) }
 
 // awaitExisting waits for a run that is known to exist. If this node has not
 // replicated the run yet, it retries with a linearizable read.
@@ -285,7 +311,9 @@ func findFinishedRun(client Client, id RunID) (run Run, known bool) {
 }
 
 // Cancel cancels the run; see [Scheduler.Cancel].
-func (f Future[Out]) Cancel(ctx context.Context) error {
+func (f Future[Out]) Cancel(ctx context.Context) error { return cancelFuture(ctx, &f.futureRef) }
+
+func cancelFuture(ctx context.Context, f *futureRef) error {
 	if f.client == nil {
 		return fmt.Errorf("scheduler: cancel run %v: %w", f.id, errNoClient)
 	}
@@ -298,48 +326,47 @@ type futureJSON struct {
 	Value json.RawMessage `json:"$value,omitempty"`
 }
 
-// futurePrefix is how every JSON-encoded Future begins. It never matches inside a
-// JSON string, because quotes are escaped there.
-var futurePrefix = []byte(`{"$run":"`)
-
-// findFutureIDs returns the run IDs of the futures in an encoded input.
-func findFutureIDs(input []byte) (ids []store.RunID) {
-	for {
-		at := bytes.Index(input, futurePrefix)
-		if at < 0 || len(input) < at+len(futurePrefix)+36 {
-			return ids
-		}
-		input = input[at+len(futurePrefix):]
-		if id, err := store.ParseRunID(string(input[:36])); err == nil {
-			ids = append(ids, id)
-		}
-	}
-}
-
 // MarshalJSON implements [json.Marshaler], so a step's input can hold futures.
 func (f Future[Out]) MarshalJSON() ([]byte, error) {
+	return marshalFuture(f.futureRef, f.value, f.value != nil)
+}
+
+// marshalFuture encodes a future, or the value that result points to if it is resolved.
+func marshalFuture(f futureRef, result any, resolved bool) ([]byte, error) {
 	if f.err != nil {
 		return nil, workflow.ReadError(f.err)
 	}
-	if f.value != nil {
-		value, err := json.Marshal(f.value)
+	if resolved {
+		value, err := json.Marshal(result)
 		if err != nil {
 			return nil, err
 		}
 		return json.Marshal(futureJSON{Value: value})
 	}
 	if !f.copied.IsZero() {
-		return json.Marshal(futureJSON{Run: &f.id, Copy: f.copied})
+		return json.Marshal(futureJSON{Run: new(f.id), Copy: f.copied})
 	}
-	data := append(make([]byte, 0, len(futurePrefix)+38), futurePrefix...) // fast path for large joins
+	data := append(make([]byte, 0, len(workflow.FuturePrefix)+38), workflow.FuturePrefix...) // fast path for large joins
 	return append(append(data, f.id.String()...), `"}`...), nil
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (f *Future[Out]) UnmarshalJSON(data []byte) error {
-	if text, ours := bytes.CutPrefix(data, futurePrefix); ours && len(text) == 38 { // fast path for large joins
+	return unmarshalFuture(data, func(ref futureRef, resolved bool) any {
+		*f = Future[Out]{futureRef: ref}
+		if resolved {
+			f.value = new(Out)
+		}
+		return f.value
+	})
+}
+
+// unmarshalFuture passes a decoded future to set. If it is resolved, set returns a pointer
+// to the result.
+func unmarshalFuture(data []byte, set func(ref futureRef, resolved bool) any) error {
+	if text, ours := bytes.CutPrefix(data, []byte(workflow.FuturePrefix)); ours && len(text) == 38 { // fast path for large joins
 		if id, err := store.ParseRunID(string(text[:36])); err == nil {
-			*f = Future[Out]{id: RunID(id)}
+			set(futureRef{id: RunID(id)}, false)
 			return nil
 		}
 	}
@@ -348,16 +375,14 @@ func (f *Future[Out]) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, &form); err != nil {
 		return err
 	}
-
-	*f = Future[Out]{}
 	if form.Run != nil {
-		f.id, f.copied = *form.Run, form.Copy
+		set(futureRef{id: *form.Run, copied: form.Copy}, false)
 		return nil
 	}
 
-	f.value = new(Out)
+	result := set(futureRef{}, true)
 	if len(form.Value) == 0 {
 		return nil
 	}
-	return json.Unmarshal(form.Value, f.value)
+	return json.Unmarshal(form.Value, result)
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
-	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -32,17 +31,11 @@ var (
 // Requests are delivered like a [Signal]: in order, each to exactly one call
 // of [Update.Receive], and buffered until then. An update and a signal of the same name
 // are unrelated. Updates require data format level 3; see [ErrFormatLevel].
-type Update[In, Out any] struct {
-	name  string
-	shape string
-	exact bool // shape accepts only values that decode as In
-	key   string
-}
+type Update[In, Out any] struct{ signalSpec }
 
 // NewUpdate declares a named type of request that can be sent to a run.
 func NewUpdate[In, Out any](name string) Update[In, Out] {
-	shape, exact := workflow.ShapeOf(reflect.TypeFor[In]())
-	return Update[In, Out]{name: name, shape: shape, exact: exact}
+	return Update[In, Out]{newSignalSpec(name, reflect.TypeFor[In]())}
 }
 
 // Name returns the update's name.
@@ -53,9 +46,13 @@ func (u Update[In, Out]) Name() string { return u.name }
 // [WaitAny]. It must be called in a handler, which should [Request.Reply] to every
 // request that it reads.
 func (u Update[In, Out]) Receive(ctx context.Context, name string, opts ...StepOption) Future[Request[In, Out]] {
+	return Future[Request[In, Out]]{futureRef: receiveUpdate(ctx, &u.signalSpec, name, opts)}
+}
+
+func receiveUpdate(ctx context.Context, u *signalSpec, name string, opts []StepOption) futureRef {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
-		return Future[Request[In, Out]]{err: opError(err, "update %q", u.name)}
+		return futureRef{err: opError(err, "update %q", u.name)}
 	}
 
 	var id RunID
@@ -63,12 +60,12 @@ func (u Update[In, Out]) Receive(ctx context.Context, name string, opts ...StepO
 		err = f.RequireLevel(ctx, format.Updates.Level(), "receiving a workflow update")
 	}
 	if err == nil {
-		id, err = Signal[In]{name: u.name, shape: u.shape, exact: u.exact}.declare(ctx, f, name, true, opts)
+		id, err = f.declareWait(ctx, u, name, true, opts)
 	}
 	if err != nil {
-		return Future[Request[In, Out]]{err: f.NoteUndeclared(ctx, opError(err, "update %q", u.name))}
+		return futureRef{err: f.NoteUndeclared(ctx, opError(err, "update %q", u.name))}
 	}
-	return Future[Request[In, Out]]{client: f.client, id: id}
+	return futureRef{client: f.client, id: id}
 }
 
 // WithKey returns a copy of the update that is called with an idempotency key of up to
@@ -96,7 +93,8 @@ func (u Update[In, Out]) WithKey(key string) Update[In, Out] {
 // client of package remote or schedulertest; [ErrConflict] if 1,000 requests are waiting for
 // a reply; [ErrFormatLevel]; the common write errors listed in the package documentation.
 func (u Update[In, Out]) Call(ctx context.Context, c Client, run RunID, in In) (Out, error) {
-	out, _, err := u.call(ctx, c, SignalRequest{Run: run}, in)
+	var out Out
+	_, err := callUpdate(ctx, c, &u.signalSpec, SignalRequest{Run: run}, in, &out)
 	return out, err
 }
 
@@ -108,13 +106,16 @@ func (u Update[In, Out]) Call(ctx context.Context, c Client, run RunID, in In) (
 // If an existing run succeeds without reading the request, the call starts over, and
 // so reaches a new run. This requires data format level 4.
 func (u Update[In, Out]) CallOrStart(ctx context.Context, c Client, call Call, in In) (Out, RunID, error) {
-	return u.call(ctx, c, SignalRequest{Start: &call}, in)
+	var out Out
+	id, err := callUpdate(ctx, c, &u.signalSpec, SignalRequest{Start: &call}, in, &out)
+	return out, id, err
 }
 
-func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, in In) (out Out, id RunID, err error) {
+// callUpdate sends a request, and decodes its reply into the value that out points to.
+func callUpdate(ctx context.Context, c Client, u *signalSpec, req SignalRequest, in, out any) (id RunID, err error) {
 	ctx = callerContext(ctx, c)
 	req.Name, req.Key = u.name, u.key
-	req.Value, err = marshalSignal(ctx, c, in)
+	req.Value, err = marshalSignal(ctx, c, u, in)
 	sender := extensionsOf(c).SendRequest
 	switch x := worker.Current(ctx); {
 	case err != nil:
@@ -124,17 +125,17 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 		err = fmt.Errorf("a handler cannot wait for its own reply: %w", ErrInvalid)
 	}
 	if err != nil {
-		return out, id, opError(err, "update %q", u.name)
+		return id, opError(err, "update %q", u.name)
 	}
 
 	id, reply, err := sendUpdateYielding(ctx, c, req, sealingSender(c, "update", sender))
 	if err != nil {
-		return out, id, err
+		return id, err
 	}
-	if out, err = decodeReply[Out](ctx, c, reply); err != nil {
-		return out, id, opError(err, "update %q of run %v", u.name, id)
+	if err := decodeReply(ctx, c, reply, out); err != nil {
+		return id, opError(err, "update %q of run %v", u.name, id)
 	}
-	return out, id, nil
+	return id, nil
 }
 
 // sendUpdateYielding releases a calling handler's worker slot during the call, since the
@@ -225,18 +226,22 @@ type Request[In, Out any] struct {
 // no JSON form; [ErrPayloadTooLarge]; [ErrDuplicate] for a second reply. After the first
 // two, the request can still be rejected.
 func (r Request[In, Out]) Reply(ctx context.Context, out Out, err error) (failed error) {
+	return replyToUpdate(ctx, r.run, r.reply, out, err)
+}
+
+// replyToUpdate replies to a request that the handler of run received.
+func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, result any, err error) (failed error) {
 	defer noteMisuse(ctx, &failed)
-	defer annotate(&failed, "reply to update %q", r.reply.Update)
+	defer annotate(&failed, "reply to update %q", reply.Update)
 	f, failed := currentWorkflow(ctx)
 	if failed != nil {
 		return failed
 	}
-	if r.run != f.attempt.ID() || r.reply.Request == 0 {
+	if run != f.attempt.ID() || reply.Request == 0 {
 		return fmt.Errorf("only the handler that received a request can reply to it: %w", ErrInvalid)
 	}
 
-	var result any = out
-	if r.reply.Rejected = err != nil; err != nil {
+	if reply.Rejected = err != nil; err != nil {
 		result = newRejection(err)
 	}
 	plain, failed := json.Marshal(result)
@@ -250,7 +255,7 @@ func (r Request[In, Out]) Reply(ctx context.Context, out Out, err error) (failed
 	if len(value) > f.maxPayload {
 		return runspec.PayloadTooLarge("reply", len(value), f.maxPayload)
 	}
-	return f.Reply(ctx, r.reply, plain, value)
+	return f.Reply(ctx, reply, plain, value)
 }
 
 // MarshalJSON implements [json.Marshaler].
@@ -258,22 +263,14 @@ func (r Request[In, Out]) MarshalJSON() ([]byte, error) { return json.Marshal(r.
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (r *Request[In, Out]) UnmarshalJSON(data []byte) (err error) {
-	r.Value, err = decodeResult[In](data)
-	return err
+	r.Value = *new(In)
+	return decodeResult(data, &r.Value)
 }
 
+// bind sets the request's identity for [Request.Reply] from the step that received it.
 func (r *Request[In, Out]) bind(wait *store.Run) {
 	r.reply.Update = wait.Spec.Task
 	r.reply.Request, r.run = wait.Answer().Request, wait.Step.Parent
-}
-
-// bindRequest returns out, the decoded result of a step that received a request, with
-// the request's identity set for [Request.Reply].
-func bindRequest[T any](out T, wait *store.Run) T {
-	if request, ok := any(&out).(interface{ bind(*store.Run) }); ok {
-		request.bind(wait)
-	}
-	return out
 }
 
 // A rejection is the stored form of an error that was passed to [Request.Reply].
@@ -290,22 +287,22 @@ func (r rejection) asError() error {
 	return typederr.Attach(fmt.Errorf("%w: %s", ErrRejected, r.Message), r.Typed)
 }
 
-// decodeReply returns the value or the rejection that a reply step holds.
-func decodeReply[Out any](ctx context.Context, c Client, step Run) (out Out, err error) {
+// decodeReply decodes the value of a reply step into out, or returns its rejection.
+func decodeReply(ctx context.Context, c Client, step Run, out any) error {
 	value, err := worker.Open(ctx, c.Codec(), step, step.Result)
 	var rejected rejection
 	switch {
 	case err != nil:
 	case !step.Rejected:
-		out, err = decodeResult[Out](value)
+		err = decodeResult(value, out)
 	default:
-		if rejected, err = decodeResult[rejection](value); err == nil {
-			return out, rejected.asError()
+		if err = decodeResult(value, &rejected); err == nil {
+			return rejected.asError()
 		}
 	}
 	if err == nil {
-		return out, nil
+		return nil
 	}
-	err = redactDecodeError[Out](worker.Current(ctx), err)
-	return out, fmt.Errorf("decode reply: %w", err)
+	err = redactDecodeError(worker.Current(ctx), targetType(out), err)
+	return fmt.Errorf("decode reply: %w", err)
 }

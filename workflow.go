@@ -126,20 +126,31 @@ func Finally() StepOption {
 // step, which does not run twice. The scheduler records some outcomes in steps of
 // its own, whose names start with "$".
 func (t Task[In, Out]) Step(ctx context.Context, name string, in In, opts ...StepOption) Future[Out] {
-	o := newStepSettings(opts)
-	return declareStep[Out](ctx, "step", name, t.With(in, o.run...), o)
+	input, err := fastjson.Marshal(in)
+	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, input, err, nil, opts)}
 }
 
 // From is [Task.Step] with the result of another workflow step as the input.
 func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opts ...StepOption) Future[Out] {
+	var value In
+	source := &in.futureRef
 	if in.value != nil {
-		return t.Step(ctx, name, *in.value, opts...)
+		value, source = *in.value, nil
 	}
+	input, err := fastjson.Marshal(value)
+	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, input, err, source, opts)}
+}
+
+// declareTaskStep declares a step that runs a task, given the outcome of encoding its input.
+// If source is not nil, its result replaces that input.
+func declareTaskStep(ctx context.Context, task *runSettings, name string, input []byte, encodeErr error, source *futureRef, opts []StepOption) futureRef {
 	o := newStepSettings(opts)
-	var zero In
-	call := t.With(zero, o.run...)
-	call.err = cmp.Or(in.err, call.err)
-	return declareStep[Out](ctx, "step", name, call.from(in.source(ctx), o), o)
+	call := newCall(task, o.run, input, encodeErr)
+	if source != nil {
+		call.err = cmp.Or(source.err, call.err)
+		call = call.from(futureSource(ctx, source), o)
+	}
+	return declareStep(ctx, "step", name, call, o)
 }
 
 // resultRefPrefix prefixes an input that refers to the result of another run, whose
@@ -185,37 +196,49 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // handler instead of returning. The attempt ends with f's error, so the run is
 // retried unless the error is [Permanent].
 func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (T, error)) (T, error) {
+	var out T
+	call := func(ctx context.Context) (err error) {
+		out, err = f(ctx)
+		return err
+	}
+	err := runInlineStep(ctx, name, &out, call, func() ([]byte, error) { return fastjson.Marshal(out) })
+	return out, err
+}
+
+// runInlineStep implements [Step]. call sets the value that out points to, and encode encodes it.
+func runInlineStep(ctx context.Context, name string, out any, call func(context.Context) error, encode func() ([]byte, error)) error {
 	fl, err := currentWorkflow(ctx)
 	if errors.Is(err, errNoHandler) {
-		return f(ctx)
+		return call(ctx)
 	}
-	var out T
 	if err != nil {
-		return out, opError(err, "step %q", name)
+		return opError(err, "step %q", name)
 	}
 	if err := runspec.CheckName("step name", name); err != nil {
-		return out, fl.NoteMisuse(opError(err, "step %q", name))
+		return fl.NoteMisuse(opError(err, "step %q", name))
 	}
 
+	result := reflect.ValueOf(out).Elem()
 	outcome, err := fl.Inline(ctx, name, func(ctx context.Context) (_ []byte, failed error) {
-		if out, failed = f(ctx); failed != nil && reflect.ValueOf(&out).Elem().IsZero() {
+		if failed = call(ctx); failed != nil && result.IsZero() {
 			return nil, failed
 		}
-		value, err := fastjson.Marshal(out)
+		value, err := encode()
 		if err != nil {
 			return nil, cmp.Or(failed, opError(err, "step %q: encode result", name))
 		}
 		return value, failed
 	})
 	if err != nil {
-		return out, fl.NoteMisuse(opError(err, "step %q", name))
+		return fl.NoteMisuse(opError(err, "step %q", name))
 	}
 	if outcome.Replayed {
-		if out, err = decodeResult[T](outcome.Value); err != nil && outcome.Err == nil {
-			return out, abortUndecodable[T](fl, name, err)
+		result.SetZero()
+		if err := decodeResult(outcome.Value, out); err != nil && outcome.Err == nil {
+			return abortUndecodable(fl, name, result.Type(), err)
 		}
 	}
-	return out, outcome.Err
+	return outcome.Err
 }
 
 // Value returns a future that already has its result, for tests and for
@@ -243,26 +266,31 @@ func WithGraph[In, Out any](task Task[In, Out], f func(ctx context.Context, in I
 func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], error)) func(ctx context.Context, in In) (json.RawMessage, error) {
 	return func(ctx context.Context, in In) (json.RawMessage, error) {
 		last, err := f(ctx, in)
-		if err := cmp.Or(err, workflow.ReadError(last.err)); err != nil {
+		if err := cmp.Or(err, futureError(&last.futureRef)); err != nil {
 			return nil, err
 		}
 		if last.value != nil {
 			return fastjson.Marshal(*last.value)
 		}
-
-		fl, err := currentWorkflow(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if !fl.Has(store.RunID(last.id)) {
-			return nil, fl.NoteMisuse(fmt.Errorf("scheduler: a workflow must return the future of one of its own steps, got run %v: %w", last.id, ErrInvalid))
-		}
-		r, err := fl.Follow(ctx, store.RunID(last.id))
-		if r == nil || err != nil {
-			return nil, err
-		}
-		return fl.Result(ctx, r)
+		return followLastStep(ctx, last.id)
 	}
+}
+
+// followLastStep makes a step provide the result of the calling graph, and returns that
+// result if the step has finished.
+func followLastStep(ctx context.Context, id RunID) (json.RawMessage, error) {
+	fl, err := currentWorkflow(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !fl.Has(store.RunID(id)) {
+		return nil, fl.NoteMisuse(fmt.Errorf("scheduler: a workflow must return the future of one of its own steps, got run %v: %w", id, ErrInvalid))
+	}
+	r, err := fl.Follow(ctx, store.RunID(id))
+	if r == nil || err != nil {
+		return nil, err
+	}
+	return fl.Result(ctx, r)
 }
 
 // StepsTask is the task name given to a schedule, and to its runs, when its entry
@@ -288,7 +316,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 		if s.From != "" {
 			call = call.from(declared[s.From].id, o)
 		}
-		f := declareStep[json.RawMessage](ctx, "step", s.Name, call, o)
+		f := Future[json.RawMessage]{futureRef: declareStep(ctx, "step", s.Name, call, o)}
 		if f.err != nil {
 			return last, workflow.ReadError(f.err)
 		}
@@ -340,12 +368,16 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 // [ErrInvalid] instead. If some node does not support the feature yet, it returns
 // [ErrFormatLevel], which fails only the attempt.
 func (t Task[In, Out]) ContinueAsNew(ctx context.Context, in In) error {
+	return continueAsNew(ctx, t.name, t.With(in))
+}
+
+func continueAsNew(ctx context.Context, task string, call Call) error {
 	f, err := currentWorkflow(ctx)
 	if err == nil {
 		var next *continueAsNewError
-		if next, err = f.newContinuation(ctx, t.With(in)); err == nil {
+		if next, err = f.newContinuation(ctx, call); err == nil {
 			return next
 		}
 	}
-	return opError(err, "continue %q as new", t.name)
+	return opError(err, "continue %q as new", task)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/chainid"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -165,10 +166,10 @@ func noteMisuse(ctx context.Context, err *error) {
 
 // declareStep adds a task or timer step to the calling handler's workflow. noun
 // names the kind of step in errors.
-func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *stepSettings) Future[Out] {
+func declareStep(ctx context.Context, noun, name string, call Call, o *stepSettings) futureRef {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
-		return Future[Out]{err: opError(err, "%s %q", noun, name)}
+		return futureRef{err: opError(err, "%s %q", noun, name)}
 	}
 	var id store.RunID
 	n, spec, err := f.newStep(ctx, name, call, o)
@@ -176,10 +177,10 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 		id, err = f.Declare(ctx, n, spec)
 	}
 	if err != nil {
-		return Future[Out]{err: f.NoteUndeclared(ctx, opError(err, "%s %q", noun, name))}
+		return futureRef{err: f.NoteUndeclared(ctx, opError(err, "%s %q", noun, name))}
 	}
 	f.CheckInput(ctx, id, call.input)
-	return Future[Out]{client: f.client, id: RunID(id)}
+	return futureRef{client: f.client, id: RunID(id)}
 }
 
 func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
@@ -223,7 +224,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 		n.Run.ByName |= store.OwnIdentity
 	}
 	n.Step.Name, n.Step.Delay, n.Step.Rerun = name, int64(set.delay), o.repeat.Flags()
-	n.Step.Needs = append(n.Step.Needs, findFutureIDs(call.input)...)
+	n.Step.Needs = append(n.Step.Needs, workflow.FutureIDs(call.input)...)
 	plainSize := len(call.input)
 	if call.input, err = f.BindInput(ctx, call.input, n.Step.Needs); err != nil {
 		return n, nil, err
@@ -288,8 +289,8 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 // workflow step's recorded result. Another version may succeed, so the run is
 // retried without using up an attempt. On the handler's goroutine, the call exits the
 // handler immediately. On other goroutines, it returns the error.
-func abortUndecodable[T any](f *workflowAttempt, step string, err error) error {
-	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, redactDecodeError[T](f.attempt, err)))
+func abortUndecodable(f *workflowAttempt, step string, t reflect.Type, err error) error {
+	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, redactDecodeError(f.attempt, t, err)))
 }
 
 // A continueAsNewError carries a [Task.ContinueAsNew] request out of a handler.

@@ -14,9 +14,9 @@ import (
 // futureCopyInfix follows the ID in an encoded [Future] whose result a workflow has copied.
 const futureCopyInfix = `","$copy":"`
 
-// source returns the run that supplies f's result to the calling handler. A copy is
+// futureSource returns the run that supplies f's result to the calling handler. A copy is
 // retained only with its workflow, so other runs do not use it.
-func (f Future[Out]) source(ctx context.Context) RunID {
+func futureSource(ctx context.Context, f *futureRef) RunID {
 	if x := worker.Current(ctx); x != nil && !f.copied.IsZero() && workflow.SameTree(x.ID(), store.RunID(f.copied)) {
 		return f.copied
 	}
@@ -38,8 +38,8 @@ func (f *workflowAttempt) copyDependencies(ctx context.Context, step *store.Step
 			}
 		}
 
-		ref, future := []byte(resultRefPrefix+text+`"}`), []byte(string(futurePrefix)+text+`"}`)
-		d := workflow.Dependency{Run: id, WithResult: bytes.Equal(input, ref) || bytes.Contains(input, []byte(string(futurePrefix)+text))}
+		ref, future := []byte(resultRefPrefix+text+`"}`), []byte(workflow.FuturePrefix+text+`"}`)
+		d := workflow.Dependency{Run: id, WithResult: bytes.Equal(input, ref) || bytes.Contains(input, []byte(workflow.FuturePrefix+text))}
 		marker, err := f.CopyDependency(ctx, d, step, func() ([]byte, bool, error) { return f.readDependency(d) }) //nolint:contextcheck // must not carry ctx's values
 		switch {
 		case err != nil:
@@ -48,7 +48,7 @@ func (f *workflowAttempt) copyDependencies(ctx context.Context, step *store.Step
 		case bytes.Equal(input, ref):
 			input = fmt.Appendf(nil, `%s%v"}`, resultRefPrefix, marker)
 		default:
-			input = bytes.ReplaceAll(input, future, fmt.Appendf(nil, `%s%s%s%v"}`, futurePrefix, text, futureCopyInfix, marker))
+			input = bytes.ReplaceAll(input, future, fmt.Appendf(nil, `%s%s%s%v"}`, workflow.FuturePrefix, text, futureCopyInfix, marker))
 		}
 	}
 	return input, nil

@@ -38,6 +38,10 @@ func Now(ctx context.Context, name string) (time.Time, error) {
 // recorded like that of any inline step. A temporary failure, such as a lost leader or a
 // full inbox, ends the attempt instead, and the next one sends again.
 func (sig Signal[T]) Step(ctx context.Context, name string, run RunID, v T) error {
+	return sendSignalInStep(ctx, sig.signalSpec, name, run, v)
+}
+
+func sendSignalInStep(ctx context.Context, sig signalSpec, name string, run RunID, v any) error {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
 		return opError(err, "signal %q", sig.name)
@@ -52,7 +56,7 @@ func (sig Signal[T]) Step(ctx context.Context, name string, run RunID, v T) erro
 		defer resume()
 		sending, cancel := f.attempt.Lasting(ctx) // the caller's deadline must not change the outcome
 		defer cancel()
-		return None{}, f.Check(ctx, sig.Send(sending, f.client, run, v))
+		return None{}, f.Check(ctx, sendSignal(sending, f.client, &sig, run, v))
 	})
 	if err == nil {
 		f.CheckMessage(ctx, name, func() string {

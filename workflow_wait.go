@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -28,53 +29,60 @@ import (
 // wait for runs in its own full queue. Wait returns only after regaining both slots,
 // ahead of runs that have not started. That can take a while even after ctx is done,
 // as the awaited run may hold the slot. A [Timeout] on that run limits the delay.
-func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
-	switch {
-	case f.value != nil:
+func (f Future[Out]) Wait(ctx context.Context) (Out, error) {
+	if f.value != nil {
 		return *f.value, nil
-	case f.err != nil:
-		return out, workflow.ReadError(f.err)
+	}
+	var out Out
+	err := waitForFuture(ctx, &f.futureRef, &out)
+	return out, err
+}
+
+// waitForFuture waits for the run of f, and stores its result in the value that out points to.
+func waitForFuture(ctx context.Context, f *futureRef, out any) error {
+	if f.err != nil {
+		return workflow.ReadError(f.err)
 	}
 
 	x, client := worker.Current(ctx), f.client
 	if x != nil {
 		if fl, ok := x.Flow(nil).(*workflowAttempt); ok && fl.Has(store.RunID(f.id)) {
-			return waitForStep[Out](ctx, fl, f.id)
+			return waitForStep(ctx, fl, f.id, out)
 		}
 		if client == nil { // the future was decoded from JSON
 			client, _ = x.Host().(Client)
 		}
 	}
 	if client == nil {
-		return out, opError(errNoClient, "wait for run %v", f.id)
+		return opError(errNoClient, "wait for run %v", f.id)
 	}
 
-	value, err := waitForRun(ctx, client, f.source(ctx), f.client == nil)
+	value, err := waitForRun(ctx, client, futureSource(ctx, f), f.client == nil)
 	if err != nil {
-		return out, err
+		return err
 	}
-	return decodeRunResult[Out](ctx, f.id, value)
+	return decodeRunResult(ctx, f.id, value, out)
 }
 
-func waitForStep[Out any](ctx context.Context, f *workflowAttempt, id RunID) (out Out, err error) {
+func waitForStep(ctx context.Context, f *workflowAttempt, id RunID, out any) error {
 	r, err := f.Wait(ctx, store.RunID(id))
 	if r == nil {
-		return out, opError(err, "wait for run %v", id)
+		return opError(err, "wait for run %v", id)
 	}
 	if err != nil {
-		return out, err
+		return err
 	}
 	value, err := f.Result(ctx, r)
 	if err != nil {
-		return out, f.Check(ctx, err)
+		return f.Check(ctx, err)
 	}
-	if out, err = decodeResult[Out](value); err != nil {
-		return out, abortUndecodable[Out](f, r.Step.Name, err)
+	if err := decodeResult(value, out); err != nil {
+		return abortUndecodable(f, r.Step.Name, targetType(out), err)
 	}
-	if r.Step.IsUpdateWait() {
-		out = bindRequest(out, r)
+	if request, ok := out.(interface{ bind(*store.Run) }); ok && r.Step.IsUpdateWait() {
+		request.bind(r)
 	}
-	return out, nil
+	return nil
 }
 
 // waitForRun returns the result of a run that is not a step of the caller's workflow.
@@ -129,57 +137,87 @@ func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
 	return r.Result, err
 }
 
-func decodeResult[Out any](value []byte) (out Out, err error) {
-	if len(value) > 0 {
-		err = fastjson.Unmarshal(value, &out)
+// decodeResult decodes value into the zero value that out points to. An empty value leaves it.
+func decodeResult(value []byte, out any) error {
+	if len(value) == 0 {
+		return nil
 	}
-	return out, err
+	return fastjson.Unmarshal(value, out)
 }
 
-func decodeRunResult[Out any](ctx context.Context, id RunID, value []byte) (Out, error) {
-	out, err := decodeResult[Out](value)
+// targetType returns the type that the argument out of [decodeResult] points to.
+func targetType(out any) reflect.Type { return reflect.TypeOf(out).Elem() }
+
+func decodeRunResult(ctx context.Context, id RunID, value []byte, out any) error {
+	err := decodeResult(value, out)
 	if err == nil {
-		return out, nil
+		return nil
 	}
-	err = redactDecodeError[Out](worker.Current(ctx), err)
-	return out, opError(err, "wait for run %v: decode result", id)
+	err = redactDecodeError(worker.Current(ctx), targetType(out), err)
+	return opError(err, "wait for run %v: decode result", id)
 }
 
 // WaitAll waits for the futures in order and returns their results, or the error
 // of the first one in that order that failed.
 func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 	out := make([]T, len(futures))
-	s, siblings := succeededSiblings(ctx, futures)
-	for i, f := range futures {
-		var value []byte
-		var err error
-		if siblings == nil || siblings[i] == nil {
-			out[i], err = f.Wait(ctx)
-		} else if value, err = publicFinishedRun(siblings[i]).outcome(ctx, s); err == nil {
-			out[i], err = decodeRunResult[T](ctx, f.id, value)
+	err := waitForFutures(ctx, len(futures), func(i int) (futureRef, any) {
+		if futures[i].value != nil {
+			out[i] = *futures[i].value
+			return futureRef{}, nil
 		}
-		if err != nil {
-			return nil, err
-		}
+		return futures[i].futureRef, &out[i]
+	})
+	if err != nil {
+		return nil, err
 	}
 	return out, nil
+}
+
+// A futureList returns the future with index i and a pointer to its result. The pointer
+// is nil if the future already has one.
+type futureList func(i int) (f futureRef, out any)
+
+func waitForFutures(ctx context.Context, n int, futures futureList) error {
+	s, siblings := succeededSiblings(ctx, n, futures)
+	for i := range n {
+		var err error
+		switch f, out := futures(i); {
+		case out == nil:
+		case siblings == nil || siblings[i] == nil:
+			err = waitForFuture(ctx, &f, out)
+		default:
+			var value []byte
+			if value, err = publicFinishedRun(siblings[i]).outcome(ctx, s); err == nil {
+				err = decodeRunResult(ctx, f.id, value, out)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // succeededSiblings is a fast path for a workflow step that calls [WaitAll]: it reads
 // all awaited runs under one lock. It returns this node's scheduler and one entry per
 // future. An entry is nil unless its run is a succeeded step of the same workflow.
 // Both results are nil if the fast path does not apply, as on a remote worker.
-func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Scheduler, []*store.Run) {
+func succeededSiblings(ctx context.Context, n int, futures futureList) (*Scheduler, []*store.Run) {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Step == nil {
 		return nil, nil
 	}
 	s, local := x.Host().(*Scheduler)
-	if !local || slices.ContainsFunc(futures, func(f Future[T]) bool { return f.client != nil || f.value != nil || f.err != nil }) {
+	if !local {
 		return nil, nil
 	}
-	ids := make([]store.RunID, len(futures))
-	for i, f := range futures {
+	ids := make([]store.RunID, n)
+	for i := range ids {
+		f, out := futures(i)
+		if out == nil || f.client != nil || f.err != nil {
+			return nil, nil
+		}
 		ids[i] = store.RunID(f.id)
 	}
 	runs := componentsOf(s).node.Runs.Finished(ids)
@@ -254,7 +292,7 @@ func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int
 // when the handler returns.
 func Timer(ctx context.Context, name string, d time.Duration) Future[None] {
 	call := Call{settings: newSettings("sleep").with([]RunOption{ExpireAfter(max(d, 1))})}
-	return declareStep[None](ctx, "sleep", name, call, &stepSettings{step: store.Step{Kind: store.StepSleep}})
+	return Future[None]{futureRef: declareStep(ctx, "sleep", name, call, &stepSettings{step: store.Step{Kind: store.StepSleep}})}
 }
 
 // Sleep declares a [Timer] and waits for it.

@@ -39,10 +39,10 @@ func marshal(v any) ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// Unmarshal is equivalent to [json.Unmarshal] into a zero T. For repeated use, see
+// Unmarshal is equivalent to [json.Unmarshal] into the zero value that v points to. For repeated use, see
 // [Decoder].
-func Unmarshal[T any](data []byte, v *T) error {
-	switch v := any(v).(type) {
+func Unmarshal(data []byte, v any) error {
+	switch v := v.(type) {
 	case *string:
 		if text, rest, ok := cutString(data); ok && len(rest) == 0 {
 			*v = string(text)
@@ -91,17 +91,18 @@ func marshalList(v reflect.Value) (data []byte, ok bool) {
 
 var marshalerType = reflect.TypeFor[json.Marshaler]()
 
-// Decoder returns a function equivalent to [json.Unmarshal] into a zero T, which is
-// safe for concurrent use. The function's boolean result is true if it took the
+// Decoder returns a function equivalent to [json.Unmarshal] into the zero value of type t
+// that v points to. It is safe for concurrent use. Its boolean result is true if it took the
 // fast path, in which case the data has no unknown fields.
-func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
-	read := newDecoder(reflect.TypeFor[T](), nil)
-	return func(data []byte, v *T) (plain bool, err error) {
+func Decoder(t reflect.Type) func(data []byte, v any) (plain bool, err error) {
+	read := newDecoder(t, nil)
+	return func(data []byte, v any) (plain bool, err error) {
 		if read != nil {
-			if rest, ok := read(data, reflect.ValueOf(v).Elem()); ok && len(rest) == 0 {
+			target := reflect.ValueOf(v).Elem()
+			if rest, ok := read(data, target); ok && len(rest) == 0 {
 				return true, nil
 			}
-			*v = *new(T) // discard the partial result
+			target.SetZero() // discard the partial result
 		}
 		return false, json.Unmarshal(data, v)
 	}

@@ -84,7 +84,7 @@ func (m *mark) UnmarshalJSON(data []byte) error {
 func agree[T any](t *testing.T, data []byte) {
 	t.Helper()
 	var got, want T
-	plain, err := fastjson.Decoder[T]()(data, &got)
+	plain, err := fastjson.Decoder(reflect.TypeFor[T]())(data, &got)
 	wantErr := json.Unmarshal(data, &want)
 	if !reflect.DeepEqual(got, want) || (err == nil) != (wantErr == nil) {
 		t.Errorf("%T of %q:\ngot  %+v, %v\nwant %+v, %v", got, data, got, err, want, wantErr)
@@ -93,7 +93,7 @@ func agree[T any](t *testing.T, data []byte) {
 	if err := fastjson.Unmarshal(data, &once); !reflect.DeepEqual(once, want) || (err == nil) != (wantErr == nil) {
 		t.Errorf("%T of %q, once: got %+v, %v; want %+v, %v", once, data, once, err, want, wantErr)
 	}
-	if plain && fastjson.Unknown[T](data) != nil {
+	if plain && fastjson.Unknown(reflect.TypeFor[T](), data) != nil {
 		t.Errorf("%T of %q took the fast path despite unknown fields", got, data)
 	}
 }
@@ -234,17 +234,17 @@ func TestUnknown_ListsFields(t *testing.T) {
 		{`{"NUMBER":1}`, nil}, // matching is case-insensitive
 		{`{"number":1,"to":"x","cc":{"a":1}}`, []string{"cc", "to"}},
 	} {
-		if got := fastjson.Unknown[invoice]([]byte(c.data)); !slices.Equal(got, c.want) {
+		if got := fastjson.Unknown(reflect.TypeFor[invoice](), []byte(c.data)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.data, got, c.want)
 		}
 	}
-	if got := fastjson.Unknown[order]([]byte(`{"customer":{"Key":"a","Name":"b"},"lines":[{"sum":1}]}`)); !slices.Equal(got, []string{"Name", "sum"}) {
+	if got := fastjson.Unknown(reflect.TypeFor[order](), []byte(`{"customer":{"Key":"a","Name":"b"},"lines":[{"sum":1}]}`)); !slices.Equal(got, []string{"Name", "sum"}) {
 		t.Errorf("nested fields: got %q", got)
 	}
-	if got := fastjson.Unknown[[]tag]([]byte(`[{"Key":"a"},{"Name":"b"}]`)); !slices.Equal(got, []string{"Name"}) {
+	if got := fastjson.Unknown(reflect.TypeFor[[]tag](), []byte(`[{"Key":"a"},{"Name":"b"}]`)); !slices.Equal(got, []string{"Name"}) {
 		t.Errorf("within a list: got %q", got)
 	}
-	if got := fastjson.Unknown[map[string]int]([]byte(`{"a":1}`)); got != nil {
+	if got := fastjson.Unknown(reflect.TypeFor[map[string]int](), []byte(`{"a":1}`)); got != nil {
 		t.Errorf("map: got %q, want none", got)
 	}
 }
@@ -252,7 +252,7 @@ func TestUnknown_ListsFields(t *testing.T) {
 func TestDecoder_DoesNotAliasInput(t *testing.T) {
 	data := marshal(t, map[string]string{"a plain text": "another"})
 	var got map[string]string
-	if _, err := fastjson.Decoder[map[string]string]()(data, &got); err != nil {
+	if _, err := fastjson.Decoder(reflect.TypeFor[map[string]string]())(data, &got); err != nil {
 		t.Fatal(err)
 	}
 	clear(data)
@@ -266,7 +266,7 @@ func BenchmarkDecoder(b *testing.B) {
 	data := marshal(b, invoice{
 		Number: 20260417, Customer: "Example Corp.", Email: "accounts.payable@example.com", Amount: 1249.95, Currency: "EUR", Note: &note,
 	})
-	decode := fastjson.Decoder[invoice]()
+	decode := fastjson.Decoder(reflect.TypeFor[invoice]())
 	for name, f := range map[string]func([]byte, *invoice) error{
 		"fastjson": func(data []byte, v *invoice) error { _, err := decode(data, v); return err }, "encoding_json": func(data []byte, v *invoice) error { return json.Unmarshal(data, v) },
 	} {

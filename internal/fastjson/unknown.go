@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// Unknown returns the fields in data that decoding into T ignores. It is several
+// Unknown returns the fields in data that decoding into type t ignores. It is several
 // times slower than decoding.
-func Unknown[T any](data []byte) []string {
-	first := firstUnknown[T](data)
+func Unknown(t reflect.Type, data []byte) []string {
+	first := firstUnknown(t, data)
 	if first == "" {
 		return nil
 	}
@@ -28,17 +29,17 @@ func Unknown[T any](data []byte) []string {
 		if err != nil {
 			continue
 		}
-		if name := firstUnknown[T](singleField); name != "" {
+		if name := firstUnknown(t, singleField); name != "" {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-func firstUnknown[T any](data []byte) string {
+func firstUnknown(t reflect.Type, data []byte) string {
 	strict := json.NewDecoder(bytes.NewReader(data))
 	strict.DisallowUnknownFields()
-	err := strict.Decode(new(T))
+	err := strict.Decode(reflect.New(t).Interface())
 	if err == nil {
 		return ""
 	}

@@ -1,10 +1,12 @@
-package scheduler
+package scheduler_test
 
 import (
 	"encoding/json"
 	"slices"
 	"testing"
 
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -17,20 +19,21 @@ func FuzzFuture(f *testing.F) {
 	f.Add(`\u007b"$run":"`, `{ "$run" : "00DC6ACF-AC00-7001-A3A5-180BE734D864" }`)
 	f.Add("{", "null")
 	f.Fuzz(func(t *testing.T, text, written string) {
-		id := RunID{6: 0x70, 8: 0x80, 15: 1}
+		id := scheduler.RunID{6: 0x70, 8: 0x80, 15: 1}
+		future := scheduler.NewTask[int, int]("t").Future(nil, id)
 		input, err := json.Marshal(struct {
 			Text  string
-			Needs []Future[int]
-			By    map[string]Future[int]
-		}{text, []Future[int]{{id: id}, Value(3)}, map[string]Future[int]{text: {id: id}}})
+			Needs []scheduler.Future[int]
+			By    map[string]scheduler.Future[int]
+		}{text, []scheduler.Future[int]{future, scheduler.Value(3)}, map[string]scheduler.Future[int]{text: future}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := findFutureIDs(input); !slices.Equal(got, []store.RunID{store.RunID(id), store.RunID(id)}) {
+		if got := workflow.FutureIDs(input); !slices.Equal(got, []store.RunID{store.RunID(id), store.RunID(id)}) {
 			t.Errorf("%s needs %v, want run %v twice", input, got, id)
 		}
 
-		var first, second Future[int]
+		var first, second scheduler.Future[int]
 		if json.Unmarshal([]byte(written), &first) != nil {
 			return
 		}
@@ -38,7 +41,9 @@ func FuzzFuture(f *testing.F) {
 		if err == nil {
 			err = json.Unmarshal(again, &second)
 		}
-		same := first.id == second.id && (first.value == nil) == (second.value == nil) && (first.value == nil || *first.value == *second.value)
+		firstValue, firstErr := first.Wait(t.Context()) // fails at once unless it holds its result
+		secondValue, secondErr := second.Wait(t.Context())
+		same := first.ID() == second.ID() && firstValue == secondValue && (firstErr == nil) == (secondErr == nil)
 		if err != nil || !same {
 			t.Errorf("%s became %s: %v", written, again, err)
 		}
