@@ -227,8 +227,8 @@ func (f *fairShareScheduler) summarize() map[string]string {
 func (a *timerQueue) timers(st *store.State) map[timerEntry]bool {
 	all := make(map[timerEntry]bool)
 	for i, wheel := range a.wheels {
-		for h, t := range wheel.All() { //nolint:staticcheck // keeping a handle per run would cost memory
-			_, due, _ := wheel.Lookup(h) //nolint:staticcheck // likewise
+		for h, t := range typedWheel(wheel).All() { //nolint:staticcheck // keeping a handle per run would cost memory
+			_, due, _ := typedWheel(wheel).Lookup(h) //nolint:staticcheck // likewise
 			switch t.kind {
 			case runDue:
 				r := st.LiveRun(t.id)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/escapement-go/scheduler/engine"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -17,7 +16,7 @@ type rateAndConcurrencyLimiter struct {
 	queues          map[string]*queueState
 	keys            store.KeyMap[concurrencyKeyUsage, *concurrencyKeyUsage] // only for queues with per-key limits
 	keysLeft        int                                                     // size after the last forgetKeys
-	reopenTimers    *engine.Wheel[runStartBlocker]                          // blockers that open at a known time
+	reopenTimers    blockerWheel                                            // blockers that open at a known time
 	changedBreakers []*queueState                                           // breaker changes not yet proposed
 	changedKeys     []*store.Queue                                          // likewise for keys; see [store.QueueKeyShut]
 	reservations    int                                                     // calls of reserveRate
@@ -34,7 +33,7 @@ func (lim *rateAndConcurrencyLimiter) reset() {
 }
 
 func (lim *rateAndConcurrencyLimiter) lead(now clockReading) {
-	lim.reopenTimers = engine.New[runStartBlocker](now.elapsed)
+	lim.reopenTimers = newBlockerWheel(now.elapsed)
 	lim.advance(now.elapsed)
 }
 

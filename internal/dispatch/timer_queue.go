@@ -24,7 +24,7 @@ type timerQueue struct {
 	cfg   *Config
 	ready *readyQueue // receives runs that become due
 
-	wheels   [4]*engine.Wheel[timerEntry]  // by store.Clock, plus bulkWheel
+	wheels   [4]timerWheel                 // by store.Clock, plus bulkWheel
 	stale    int                           // approximate number of stale timers
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
@@ -100,7 +100,7 @@ func (a *timerQueue) lead(st *store.State, now clockReading) {
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
 	for i := range a.wheels {
-		a.wheels[i] = engine.New[timerEntry](now.on(clockOfWheel(i)))
+		a.wheels[i] = newTimerWheel(now.on(clockOfWheel(i)))
 	}
 }
 
@@ -125,7 +125,7 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 }
 
 // servedWheels returns the wheels whose timers may fire now.
-func (a *timerQueue) servedWheels(now clockReading) []*engine.Wheel[timerEntry] {
+func (a *timerQueue) servedWheels(now clockReading) []timerWheel {
 	if now.elapsed < a.burst.resumeAt {
 		return a.wheels[:bulkWheel]
 	}
