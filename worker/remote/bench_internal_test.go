@@ -75,7 +75,7 @@ func BenchmarkAssign(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	w := &Worker{client: &Client{nodes: nodes}, streamLoop: nodes.stalls.Loop("receiving runs")}
+	w := &workerProcess{client: &Client{nodes: nodes}, streamLoop: nodes.stalls.Loop("receiving runs")}
 	client := session.NewClient(session.ClientConfig{Dial: w.dial, Session: func() uint64 { return 1 }, Pool: pool, Slots: 64})
 
 	var wg sync.WaitGroup

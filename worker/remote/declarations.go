@@ -67,7 +67,7 @@ func encodeDeclarations(d *reconcile.WorkerDeclarations) (*pb.DeclareRequest, er
 }
 
 // declare sends the worker's declarations, if any, until a node applies or rejects them.
-func (w *Worker) declare(ctx context.Context) error {
+func (w *workerProcess) declare(ctx context.Context) error {
 	if w.declarations == nil {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (w *Worker) declare(ctx context.Context) error {
 }
 
 // repeatDeclarations sends the declarations again until none is pending or ctx is done.
-func (w *Worker) repeatDeclarations(ctx context.Context) {
+func (w *workerProcess) repeatDeclarations(ctx context.Context) {
 	for w.pending != "" && clock.Sleep(ctx, declareInterval) {
 		res, err := w.sendDeclarations(ctx)
 		switch {
@@ -112,7 +112,7 @@ func (w *Worker) repeatDeclarations(ctx context.Context) {
 }
 
 // logNewWarnings logs the warnings of res that the previous response lacked.
-func (w *Worker) logNewWarnings(res *pb.DeclareResponse) {
+func (w *workerProcess) logNewWarnings(res *pb.DeclareResponse) {
 	for _, warning := range res.Warnings {
 		if !slices.Contains(w.warnings, warning) {
 			w.log.Warn("node warned about a declaration", keyWorker, w.name, keyReason, warning)
@@ -121,7 +121,7 @@ func (w *Worker) logNewWarnings(res *pb.DeclareResponse) {
 	w.warnings = res.Warnings
 }
 
-func (w *Worker) sendDeclarations(ctx context.Context) (*pb.DeclareResponse, error) {
+func (w *workerProcess) sendDeclarations(ctx context.Context) (*pb.DeclareResponse, error) {
 	req, res := proto.CloneOf(w.declarations), new(pb.DeclareResponse)
 	req.Session, req.Cluster = w.session.Load(), w.cluster
 	_, err := w.client.nodes.invokeWithRetry(ctx, longPollTimeout, pb.Declarations_Declare_FullMethodName, req, res)

@@ -16,7 +16,7 @@ import (
 )
 
 // followFeed applies the changes of the worker's feed, if it has one, until ctx is done.
-func (w *Worker) followFeed(ctx context.Context) {
+func (w *workerProcess) followFeed(ctx context.Context) {
 	if w.opts.Feed == nil {
 		return
 	}
@@ -27,7 +27,7 @@ func (w *Worker) followFeed(ctx context.Context) {
 	})
 }
 
-func (w *Worker) updateSession(ctx context.Context, change *store.SetDefaults) error {
+func (w *workerProcess) updateSession(ctx context.Context, change *store.SetDefaults) error {
 	// Until the leader accepts the session, its ID may belong to a previous cluster.
 	for !w.sessionClient.Load().DisconnectedSince().IsZero() {
 		if !clock.Sleep(ctx, maxBackoff) {

@@ -22,12 +22,12 @@ import (
 
 // A hubTransport implements [site.Transport] with the calls of a [Worker] that has no pool.
 type hubTransport struct {
-	worker    *Worker
+	worker    *workerProcess
 	roundTrip *atomic.Int64 // ns; estimated by the last Open
 }
 
 func newHubTransport(nodes *failoverConn, calls *forward.Server) hubTransport {
-	return hubTransport{roundTrip: new(atomic.Int64), worker: &Worker{
+	return hubTransport{roundTrip: new(atomic.Int64), worker: &workerProcess{
 		isSite: true, siteCalls: calls, client: newClient(Config{}, nodes),
 		log:        slog.New(slog.DiscardHandler), // a discarded report is only a duplicate
 		streamLoop: nodes.stalls.Loop("receiving runs"), logLoop: nodes.stalls.Loop("uploading logs"),

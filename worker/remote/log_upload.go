@@ -23,7 +23,7 @@ const maxLogBatch = 128 << 10
 
 // sendLogs uploads run logs. After an error, the caller must pass the same chunks
 // again, and sendLogs skips those that it already sent.
-func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
+func (w *workerProcess) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	for limit := maxUpload; w.chunksSent < len(chunks); {
 		req := &pb.SayRequest{Session: w.session.Load(), Speeches: logBatch(chunks[w.chunksSent:], limit)}
 		_, err := w.client.nodes.invoke(ctx, uploadTimeout(req), pb.Workers_Say_FullMethodName, req, new(pb.SayResponse))
@@ -66,7 +66,7 @@ func logBatch(chunks []runlog.Chunk, limit int) (batch []*pb.Speech) {
 
 // flushLogs uploads buffered logs for up to a second. It is called before reporting
 // results, so that a finished run's log is complete.
-func (w *Worker) flushLogs(ctx context.Context) {
+func (w *workerProcess) flushLogs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_ = w.logs.Flush(ctx) // the remainder is sent later
@@ -74,7 +74,7 @@ func (w *Worker) flushLogs(ctx context.Context) {
 
 // drainLogs uploads the remaining logs at shutdown, retrying briefly. The session
 // must still be open, or nodes ignore them.
-func (w *Worker) drainLogs(ctx context.Context) {
+func (w *workerProcess) drainLogs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, retireTimeout)
 	defer cancel()
 	for more := true; more; {

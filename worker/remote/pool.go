@@ -20,7 +20,7 @@ import (
 
 // poolConfig returns the configuration of the pool that runs this worker's handlers.
 // The pool sends its writes, such as results and checkpoints, to the cluster over RPC.
-func (w *Worker) poolConfig(maxPayload int) worker.Config {
+func (w *workerProcess) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
 	set.Host, set.MaxPayload = handlerSchedulerClient{w.client, w, maxPayload}, maxPayload
 
@@ -38,7 +38,7 @@ func (w *Worker) poolConfig(maxPayload int) worker.Config {
 }
 
 // dial opens a stream to the leader through the current node.
-func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
+func (w *workerProcess) dial(ctx context.Context) (session.Conn, error) {
 	conn, err := w.client.nodes.currentWork()
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 }
 
 // pack converts a frame for the leader, and names the session's cluster in a handshake.
-func (w *Worker) pack(f session.Frame) *pb.FromWorker {
+func (w *workerProcess) pack(f session.Frame) *pb.FromWorker {
 	m := toLeader(f)
 	if attach := m.GetAttach(); attach != nil {
 		attach.Cluster = w.cluster
@@ -102,7 +102,7 @@ func (c *leaderConn) Receive() (session.Frame, error) {
 // Results are also saved to disk, so that they survive a worker crash. If any
 // attempt ran for a second or more, they are saved before sending. Otherwise they
 // are saved only if sending fails or takes a second.
-func (w *Worker) report(ctx context.Context, reports []store.Report) error {
+func (w *workerProcess) report(ctx context.Context, reports []store.Report) error {
 	session := w.session.Load()
 	if slices.ContainsFunc(reports, func(r store.Report) bool { return r.Started != 0 && r.Finished-r.Started >= int64(time.Second) }) {
 		w.spool.save(session, reports)
@@ -121,7 +121,7 @@ func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 }
 
 // spoolPeriodically saves unreported results to disk every second until stop is called.
-func (w *Worker) spoolPeriodically(ctx context.Context) (stop func()) {
+func (w *workerProcess) spoolPeriodically(ctx context.Context) (stop func()) {
 	if w.spool.dir == "" {
 		return func() {}
 	}
@@ -136,7 +136,7 @@ func (w *Worker) spoolPeriodically(ctx context.Context) (stop func()) {
 }
 
 // deliver sends the attempt results that earlier worker processes saved to disk.
-func (w *Worker) deliver(ctx context.Context) error {
+func (w *workerProcess) deliver(ctx context.Context) error {
 	for left := range w.spool.recovered() {
 		for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 			err := w.send(ctx, left.Session, left.Reports)
@@ -153,7 +153,7 @@ func (w *Worker) deliver(ctx context.Context) error {
 }
 
 // send submits attempt results to a node without retrying.
-func (w *Worker) send(ctx context.Context, session uint64, reports []store.Report) error {
+func (w *workerProcess) send(ctx context.Context, session uint64, reports []store.Report) error {
 	records, err := encodeReports(session, reports)
 	if err != nil {
 		return err
@@ -184,7 +184,7 @@ func (w *Worker) send(ctx context.Context, session uint64, reports []store.Repor
 
 // sendSplit sends an oversized batch of attempt results in halves. A single
 // oversized result fails its run permanently, since a retry would produce the same.
-func (w *Worker) sendSplit(ctx context.Context, session uint64, reports []store.Report, sizeErr error) error {
+func (w *workerProcess) sendSplit(ctx context.Context, session uint64, reports []store.Report, sizeErr error) error {
 	if half := len(reports) / 2; half > 0 {
 		if err := w.send(ctx, session, reports[:half]); err != nil {
 			return err
@@ -200,7 +200,7 @@ func (w *Worker) sendSplit(ctx context.Context, session uint64, reports []store.
 	return w.send(ctx, session, []store.Report{failed})
 }
 
-func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
+func (w *workerProcess) checkpoint(ctx context.Context, c store.Checkpoint) error {
 	req := &pb.CheckpointRequest{Session: w.session.Load(), Run: c.Run[:], Fence: c.Fence, Data: c.Data}
 	_, err := w.client.nodes.invokeWithRetry(ctx, callTimeout, pb.Workers_Checkpoint_FullMethodName, req, new(pb.CheckpointResponse))
 	return err
@@ -209,7 +209,7 @@ func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 // yield implements [worker.Config].Yield over RPC. It stops counting r against its
 // concurrency limits while r's handler waits. Closing the channel "back" ends that wait;
 // yield then blocks until the limits allow r to continue.
-func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
+func (w *workerProcess) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
 	waiting.Go(func() { _ = w.wait(yieldCtx, r, false) }) // awaited below
@@ -222,7 +222,7 @@ func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) 
 	return w.wait(ctx, r, true)
 }
 
-func (w *Worker) wait(ctx context.Context, r *store.Run, back bool) error {
+func (w *workerProcess) wait(ctx context.Context, r *store.Run, back bool) error {
 	for {
 		req := &pb.WaitRequest{Session: w.session.Load(), Run: r.ID[:], Fence: r.Fence, Queue: r.Spec.Queue, Back: back}
 		res := new(pb.WaitResponse)

@@ -22,7 +22,7 @@ import (
 // A handlerSchedulerClient gives handlers access to the scheduler and their workflow steps.
 type handlerSchedulerClient struct {
 	*Client
-	w          *Worker
+	w          *workerProcess
 	maxPayload int
 }
 
@@ -44,7 +44,7 @@ func (h handlerSchedulerClient) BatchMember() *worker.Execution { return h.membe
 
 // A workflowStepClient implements [workflow.StepLog] over RPC.
 type workflowStepClient struct {
-	w     *Worker
+	w     *workerProcess
 	run   store.RunID
 	fence uint64
 }

@@ -45,7 +45,7 @@ func (c *Client) readStream(ctx context.Context, run store.RunID, name string, o
 }
 
 // appendItems implements [worker.Config].Append over RPC.
-func (w *Worker) appendItems(ctx context.Context, appends []store.Append) ([]store.Code, error) {
+func (w *workerProcess) appendItems(ctx context.Context, appends []store.Append) ([]store.Code, error) {
 	data, err := store.EncodeCommand(store.Command{Kind: store.KindAppendItems, Append: &store.AppendItems{Appends: appends}})
 	if err != nil {
 		return nil, err

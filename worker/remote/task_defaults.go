@@ -42,7 +42,7 @@ func decodeDefaults(records []byte) (*store.SetDefaults, error) {
 
 // registerDefaults stores the task defaults of each session that was opened before the
 // cluster could store them, until ctx is done.
-func (w *Worker) registerDefaults(ctx context.Context) {
+func (w *workerProcess) registerDefaults(ctx context.Context) {
 	for id := w.lacksDefaults.Load(); id != 0 && clock.Sleep(ctx, declareInterval); id = w.lacksDefaults.Load() {
 		records, _ := encodeDefaults(w.opts.WithInstalled()) // open has reported any error
 		req := &pb.SetDefaultsRequest{Session: id, DefaultRecords: records}
@@ -53,7 +53,7 @@ func (w *Worker) registerDefaults(ctx context.Context) {
 }
 
 // warnOfMissingDefaults logs the tasks whose defaults the cluster cannot store yet.
-func (w *Worker) warnOfMissingDefaults() {
+func (w *workerProcess) warnOfMissingDefaults() {
 	var tasks []string
 	for _, d := range w.opts.SetDefaults().Tasks {
 		if !d.Empty() {

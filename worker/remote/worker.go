@@ -34,8 +34,8 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A Worker executes runs outside the cluster. Handlers behave as they do on a node.
-type Worker struct {
+// A workerProcess implements a [Worker], and the worker of a site.
+type workerProcess struct {
 	name      string
 	patience  time.Duration // 0 leaves the lease timeouts to the cluster
 	pool      *worker.Pool  // set by Run
@@ -67,17 +67,7 @@ type Worker struct {
 	expired       chan struct{}                  // capacity 1; signals that reopening was set
 }
 
-// NewWorker returns a worker that is idle until [Worker.Run]. It accepts the
-// execution options of [scheduler.New]: handlers, [scheduler.WithConcurrency],
-// [scheduler.WithMiddleware], [scheduler.WithDrainTimeout], [scheduler.WithApp],
-// the logger and the OpenTelemetry providers. All invalid settings, including
-// node-only options, are reported together.
-//
-// With WithApp, it also accepts [scheduler.WithSchedule], [scheduler.WithCron],
-// [scheduler.WithScheduleFile], [scheduler.WithZone], [scheduler.WithQueue] and
-// [scheduler.WithPrune]. [Worker.Run] declares them as a node does when it starts; see
-// also [AuthorizeDeclarations]. Schedule files are read once, by NewWorker.
-func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
+func newWorkerProcess(cfg Config, opts []scheduler.Option) (*workerProcess, error) {
 	set, declared, err := root.Worker(opts)
 	var declarations *pb.DeclareRequest
 	if err == nil {
@@ -106,7 +96,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	if set.CrashReports {
 		set.Recorder = postmortem.New(cfg.Dir, tel.Logger())
 	}
-	w := &Worker{
+	w := &workerProcess{
 		name: cfg.Name, patience: cfg.Patience, opts: set, declarations: declarations, client: client,
 		spool: &runResultSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan struct{}, 1),
@@ -147,26 +137,8 @@ func randomName() string {
 	return host + "-" + hex.EncodeToString(end)
 }
 
-// Name returns the worker's name.
-func (w *Worker) Name() string { return w.name }
-
-// Client returns a client that shares the worker's connection, for handlers that
-// enqueue runs. It is closed when Run returns.
-func (w *Worker) Client() *Client { return w.client }
-
-// Run processes work until ctx is done. It then returns unstarted runs to the scheduler
-// and waits up to [scheduler.WithDrainTimeout] for handlers. It can be called only once.
-//
-// Run waits for a reachable node and fails over as needed. Meanwhile, handlers continue
-// and results are buffered. If the worker stays disconnected for the [Config].Patience
-// timeout, its runs may be reassigned. When it reconnects, it cancels their handlers with
-// [scheduler.ErrLeaseLost]. A buffered result still counts unless its run has moved on;
-// see [scheduler.LateResult].
-//
-// Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
-// reports a node's rejection of the worker or its declarations, or lists stuck handlers
-// and unreported results.
-func (w *Worker) Run(ctx context.Context) (err error) {
+// Run implements [Worker.Run].
+func (w *workerProcess) Run(ctx context.Context) (err error) {
 	if w.started.Swap(true) {
 		return fmt.Errorf("remote: worker %q has already run; create another with NewWorker: %w", w.name, scheduler.ErrClosed)
 	}
@@ -219,7 +191,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	return errors.Join(cause, err)
 }
 
-func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
+func (w *workerProcess) start(ctx context.Context) (*worker.Pool, error) {
 	// Deliver spooled results first: opening a session ends the previous one's leases.
 	if err := w.deliver(ctx); err != nil {
 		return nil, err
@@ -255,7 +227,7 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 }
 
 // open opens a worker session with the cluster. last is the previous session, or 0.
-func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error) {
+func (w *workerProcess) open(ctx context.Context, last uint64) (*pb.OpenResponse, error) {
 	current := w.opts.WithInstalled()
 	defaults, err := encodeDefaults(current)
 	if err != nil {
@@ -311,7 +283,7 @@ func setCapabilities(req *pb.OpenRequest, labels []store.Pair, resources []store
 
 // attachableSession returns the session in which to connect to the leader, or 0 while
 // it is being replaced.
-func (w *Worker) attachableSession() uint64 {
+func (w *workerProcess) attachableSession() uint64 {
 	if w.reopening.Load() {
 		return 0
 	}
@@ -320,7 +292,7 @@ func (w *Worker) attachableSession() uint64 {
 
 // maintainSession completes pending declarations, and opens a new worker session
 // whenever the current one is lost, until ctx is done or the cluster rejects the worker.
-func (w *Worker) maintainSession(ctx context.Context) error {
+func (w *workerProcess) maintainSession(ctx context.Context) error {
 	for {
 		current, end := context.WithCancel(ctx)
 		var wg sync.WaitGroup
@@ -343,7 +315,7 @@ func (w *Worker) maintainSession(ctx context.Context) error {
 
 // reopen replaces a lost session. If the cluster's data was wiped or restored, it also
 // repeats the declarations.
-func (w *Worker) reopen(ctx context.Context) error {
+func (w *workerProcess) reopen(ctx context.Context) error {
 	previous := w.cluster
 	if _, err := w.open(ctx, w.session.Load()); err != nil {
 		return err
@@ -369,7 +341,7 @@ const retireTimeout = 2 * time.Second
 
 // drain stops the pool, then closes the session if it is open. Heartbeats continue
 // until the last result is recorded, so that runs are not reassigned.
-func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error {
+func (w *workerProcess) drain(ctx context.Context, pool *worker.Pool, open bool) error {
 	w.log.Info("worker stopping", keyWorker, w.name, keyHandlers, pool.Running())
 	retired := errClosed
 	if open {
@@ -393,18 +365,15 @@ func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error 
 }
 
 // closeSession ends a session that holds no leases.
-func (w *Worker) closeSession(ctx context.Context) {
+func (w *workerProcess) closeSession(ctx context.Context) {
 	last, cancel := context.WithTimeout(ctx, retireTimeout)
 	defer cancel()
 	req := &pb.CloseRequest{Session: w.session.Load()}
 	_, _ = w.client.nodes.invokeWithRetry(last, callTimeout, pb.Workers_Close_FullMethodName, req, new(pb.CloseResponse)) // best effort
 }
 
-// Health returns nil while the worker can receive runs and deliver their results. It
-// returns [scheduler.ErrNoLeader] while disconnected. If an operation has kept failing
-// for ten seconds, it returns that operation's latest error. Use it for readiness, not
-// liveness: the worker reconnects and retries automatically.
-func (w *Worker) Health() error {
+// Health implements [Worker.Health].
+func (w *workerProcess) Health() error {
 	client := w.sessionClient.Load()
 	if client == nil {
 		return fmt.Errorf("remote: worker %q has not reached a node yet: %w", w.name, scheduler.ErrNoLeader)
