@@ -54,10 +54,10 @@ fmt-check: ## fail on unformatted Go code
 vet: ## run go vet
 	@set -e; for m in $(MODULES); do $(GO) -C $$m vet ./...; done
 
-# Several modules compile the product again, with other versions of its dependencies.
-# So only the root and the modules whose Go files changed since the release are linted.
+# Linting a module analyzes all its dependencies again. So only the root and the modules
+# whose Go files changed since the release are linted.
 CHANGED_MODULES = $(foreach m,$(MODULES),$(if $(filter .,$(m))$(shell \
-	git diff --name-only $(RELEASE) -- '$(m)/*.go' $(m)/go.mod; git ls-files --others --exclude-standard -- '$(m)/*.go'),$(m)))
+	git diff --name-only $(RELEASE) -- '$(m)/*.go'; git ls-files --others --exclude-standard -- '$(m)/*.go'),$(m)))
 
 lint_modules = status=0; for m in $(1); do \
 	echo "lint $$m"; (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...) || status=1; \
@@ -126,6 +126,12 @@ RACE_LATER := cmd/% docs docs/% encryption examples/% offsite service internal/b
 	internal/health internal/message internal/runspec internal/chainid internal/textparse internal/httpbind \
 	internal/schedule/schedfile internal/schedule/trigger internal/backup/parts internal/node/nodeerr store/frames
 
+# These packages mostly drive a scheduler from one goroutine, as the API tests do. CI leaves
+# their short tests to race-extra, and their long ones run with the others.
+RACE_SHORT_LATER := . outbox records recovery schedulertest internal/backup/objstore internal/node/storageops internal/otlp \
+	internal/schedule/reconcile internal/test/apitest/combinations internal/test/crashtest internal/test/harness internal/test/sim
+race_short_later = $(abspath $(RACE_SHORT_LATER))
+
 TEST_PACKAGES = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...)
 concurrent = $(filter-out $(addprefix $(CURDIR)/,$(RACELESS) $(RACE_LATER)),$(1))
 
@@ -136,7 +142,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -cpu 1 -timeout 30m
 
 .PHONY: race
 race: ## run the short tests of the concurrent packages under the race detector
-	@$(RACE) $(call concurrent,$(TEST_PACKAGES))
+	@$(RACE) $(filter-out $(race_short_later),$(call concurrent,$(TEST_PACKAGES)))
 
 .PHONY: race-long
 race-long: ## run their long tests under the race detector, except the API tests
@@ -150,6 +156,7 @@ race-api: ## run the long API tests and two simulations under the race detector
 .PHONY: race-extra
 race-extra: ## run the other packages and the advisor's short tests under the race detector
 	@$(RACE) -run . $(filter $(addprefix $(CURDIR)/,$(RACE_LATER)),$(TEST_PACKAGES))
+	@$(RACE) $(race_short_later)
 	cd ai && $(RACE) .
 
 .PHONY: stress

@@ -9,13 +9,13 @@ import (
 	"archive/zip"
 	"bytes"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 )
 
@@ -41,7 +41,7 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, repo, baseline string) (err error) {
+func run(ctx context.Context, repo, baseline string) error {
 	released, err := commitFS(ctx, repo, baseline, ".")
 	if err != nil {
 		return err
@@ -49,12 +49,8 @@ func run(ctx context.Context, repo, baseline string) (err error) {
 	current := os.DirFS(repo)
 
 	// The go command needs the released sources on disk.
-	checkout, err := os.MkdirTemp("", "escapement-compat-")
+	checkout, err := releaseSources(ctx, repo, baseline)
 	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(checkout)) }()
-	if err := os.CopyFS(checkout, released); err != nil {
 		return err
 	}
 
@@ -95,6 +91,17 @@ func report(w io.Writer, checks []compatCheck) error {
 		return fmt.Errorf("%d of %d checks failed; see docs/compatibility.md", failed, len(checks))
 	}
 	return nil
+}
+
+// releaseSources returns a directory with the sources of a commit, which other checks share.
+func releaseSources(ctx context.Context, repo, commit string) (string, error) {
+	script := exec.CommandContext(ctx, filepath.Join(repo, "scripts", "release-sources.sh"), commit)
+	script.Stderr = os.Stderr
+	dir, err := script.Output()
+	if err != nil {
+		return "", fmt.Errorf("extract commit %s: %w", commit, err)
+	}
+	return string(bytes.TrimSpace(dir)), nil
 }
 
 // commitFS returns the tree of a commit, limited to one file or directory.

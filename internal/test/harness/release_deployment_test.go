@@ -9,7 +9,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -37,22 +36,25 @@ var (
 // working tree, and returns the two binaries.
 func buildVersions(t *testing.T, commit string) (released, current string) {
 	t.Helper()
-	run := func(dir string, args ...string) {
+	run := func(dir string, args ...string) string {
 		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", cmd, err, out)
+		var stderr strings.Builder
+		cmd.Dir, cmd.Stderr = dir, &stderr
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", cmd, err, &stderr)
 		}
+		return strings.TrimSpace(string(out))
 	}
-	bin, source := t.TempDir(), t.TempDir()
+	bin := t.TempDir()
 	released, current = filepath.Join(bin, "released"), filepath.Join(bin, "current")
 
-	run("../../..", "git", "archive", "-o", filepath.Join(source, "source.tar"), commit)
-	run(source, "tar", "-xf", "source.tar")
-	if err := os.CopyFS(filepath.Join(source, "upgrade"), os.DirFS("testdata/upgrade")); err != nil {
+	// Files that are named on the command line use the module of the working directory.
+	program, err := filepath.Abs("testdata/upgrade/main.go")
+	if err != nil {
 		t.Fatal(err)
 	}
-	run(source, "go", "build", "-o", released, "./upgrade")
+	run(run(".", "../../../scripts/release-sources.sh", commit), "go", "build", "-o", released, program)
 	run(".", "go", "build", "-o", current, "./testdata/upgrade")
 	return released, current
 }
