@@ -9,7 +9,7 @@ import "google.golang.org/protobuf/reflect/protoreflect"
 // File_workers_proto is the descriptor of workers.proto.
 //
 // Deprecated: Use [File_escapement_v1_workers_proto].
-var File_workers_proto = func() protoreflect.FileDescriptor { //nolint:revive,staticcheck // a released, generated name
+var File_workers_proto = func() protoreflect.FileDescriptor {
 	file_escapement_v1_workers_proto_init() // variables are initialized before init functions run
 	return File_escapement_v1_workers_proto
 }()
