@@ -38,6 +38,7 @@ type schedulerConfig struct {
 	sources        []reconcile.ScheduleFileSource
 	prune          bool
 	strictFiles    bool
+	strictInputs   bool
 	zone           string // default cron time zone; empty means UTC
 	zoneUnverified bool   // see localZoneName
 

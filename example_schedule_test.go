@@ -334,7 +334,7 @@ func ExampleScheduler_DefineSchedule() {
 	// Output:
 	// <nil>
 	// true
-	// {"id":"digest","cron":"0 10 * * MON-FRI","zone":"UTC","task":"email.send","input":{"To":"team@example.com"},"queue":"default","priority":"normal","timeout":"30s","attempts":5,"backoff":"1s","max_backoff":"1m0s"} <nil>
+	// {"id":"digest","cron":"0 10 * * MON-FRI","zone":"UTC","task":"email.send","input":{"To":"team@example.com"}} <nil>
 }
 
 // Preview a change before applying it.

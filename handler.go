@@ -90,7 +90,13 @@ func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in an
 	if err != nil {
 		return nil, worker.Unreadable(inputDecodeError(h.inputType, redactDecodeError(x, h.inputType, err)))
 	}
-	if !plain && h.warner.shouldCheck() {
+	switch {
+	case plain:
+	case hasStrictInputs(ctx):
+		if names := fastjson.Unknown(h.inputType, input); len(names) > 0 {
+			return nil, unknownFieldsError(x, h.inputType, names)
+		}
+	case h.warner.shouldCheck():
 		h.warner.warn(x, h.inputType, fastjson.Unknown(h.inputType, input))
 	}
 

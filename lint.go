@@ -152,11 +152,12 @@ func lintPlan(ctx context.Context, s *Scheduler, p *reconcile.Plan, started bool
 		}
 	}
 
-	findings, err := forecast.Lint(ctx, p.Schedules(ctx, ids...), time.Unix(0, p.Wall), p.History)
+	schedules, drift := p.WatchDrift(p.Schedules(ctx, ids...))
+	findings, err := forecast.Lint(ctx, schedules, time.Unix(0, p.Wall), p.History)
 	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(p.Rejected, findings)
+	all := slices.Concat(p.Rejected, findings, drift())
 	forecast.Sort(all)
 	for _, f := range all {
 		found = append(found, Finding(f))

@@ -37,6 +37,7 @@ func Uses(resource string, n int) RunOption {
 		s.check(runspec.SetUses(&s.spec, resource, n))
 		if n == 0 {
 			s.own |= store.OwnUses
+			s.removed = append(slices.Clip(s.removed), runspec.Entry("uses", resource))
 		}
 	})
 }

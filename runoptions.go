@@ -43,6 +43,9 @@ type runSettings struct {
 
 	own store.ByName // which options were set; see [runSettings.byName]
 
+	overrides []RunOption // applied after the task's; see [Call.origin]
+	removed   []string    // resources, as entries of a [runspec.Origin]
+
 	inputSchedule string // see [store.NewRun]
 
 	tenants *tenantRunOptionsCache // per-tenant cache; set only on a task's defaults
@@ -202,7 +205,7 @@ func (t *tenantRunOptionsCache) get(s *runSettings, name tenantOption) *runSetti
 func (s *runSettings) with(opts []RunOption) *runSettings {
 	n := *s
 	n.tenants = nil
-	n.meta = slices.Clone(s.meta)
+	n.meta, n.overrides = slices.Clone(s.meta), slices.Concat(s.overrides, opts)
 	n.apply(opts)
 	if n.unique == "" && n.spec.UniqueFor != s.spec.UniqueFor { // a task default applies only to calls with a key
 		n.check(fmt.Errorf("UniqueFor requires Unique: %w", ErrInvalid))

@@ -217,6 +217,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	sc, spec := &d.def.Schedule, set.spec
 	sc.Trigger, sc.Spec, sc.Input, sc.Meta = when.data, &spec, call.input, set.meta
 	d.def.ZoneResolved, d.def.ICSFiles, d.def.ByName = when.id != "", when.icsFiles, set.byName()
+	d.def.Origin = call.origin()
 	return &d.def, d.def.Check()
 }
 
@@ -226,13 +227,14 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
 		Queues: c.Queues, Tenants: c.Tenants, Authoritative: c.hasAuthoritativeFiles(),
 		Task: func(name string) *reconcile.TaskDefaults {
+			strict := c.strictInputs
 			c := c.handlerSource(name)
 			base := c.taskDefaults[name]
 			if base == nil {
 				return nil
 			}
 			in := c.inputs[name]
-			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, UnknownFields: in.unknownFields, InputType: in.inputType, Command: in.command}
+			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, UnknownFields: in.unknownFields, InputType: in.inputType, Command: in.command, Strict: strict}
 		},
 		HasTask: func(task string) bool {
 			return c.handlerSource(task).Handlers[task] != nil || slices.Contains(c.Tasks, task)
@@ -268,8 +270,14 @@ func (c *schedulerConfig) finalizeSchedules(defs []*reconcile.ScheduleDefinition
 // version; an identical one has no effect.
 //
 // A new trigger fires only from now on. Ticks that were already due under the old
-// trigger, but have no run yet, are recorded as missed. Existing runs are unaffected.
-// However, manual runs and backfills that are still queued use the new input and options.
+// trigger, but have no run yet, are recorded as missed. Manual runs and backfills that
+// are still queued use the new input and options. Other existing runs are unaffected, unless
+// they cannot execute: one that lacks a handler gets a new task, and one whose input cannot be
+// decoded gets a new input or task.
+//
+// The schedule stores the options passed to the call or to this method, and takes the rest
+// from its task at each tick. It also keeps those of [NewTask] that differ from the task's
+// registered defaults.
 //
 // Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask], [ErrTriggerUnavailable]
 // and the common write errors listed in the package documentation.
@@ -295,7 +303,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 	if ctx, err = s.catchUp(ctx); err != nil { // the first tick depends on stored calendars
 		return err
 	}
-	return componentsOf(s).reconciler.Put(ctx, d)
+	return componentsOf(s).reconciler.Set(ctx, d)
 }
 
 // DefineSchedule patches or creates a schedule from a JSON object in the format of
@@ -303,7 +311,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 //
 // Omitted fields are unchanged, and null resets a field to its default, which for a run
 // option is the task's. A new task brings its own defaults: the schedule keeps only the
-// options that differ from those of the old task. A new trigger keeps the old trigger's
+// options that it sets. A new trigger keeps the old trigger's
 // compatible options, such as the zone. An interval loses the calendars, which is logged.
 //
 // A new schedule requires a task and a trigger. iCalendar data must be inline. A note
@@ -347,6 +355,11 @@ type Schedule struct {
 	// declaration overwrites runtime edits.
 	Declared bool `json:"declared,omitzero"`
 
+	// Inherited holds the options that the schedule now takes from its task, in the form of
+	// [Run].Options. Those of its steps are under "steps", by name. It omits built-in
+	// defaults, and is nil for a schedule that keeps a copy, such as a declared one.
+	Inherited map[string]any `json:"inherited,omitempty"`
+
 	record     *store.Schedule       // read-only
 	defaults   []*store.TaskDefaults // of its tasks; read-only
 	definition json.RawMessage       // if a node has already rendered it
@@ -356,8 +369,8 @@ type Schedule struct {
 // or nil if s was not read from a [Scheduler] or [ScheduleClient].
 //
 // [Scheduler.DefineSchedule] can recreate the schedule from it in any cluster.
-// Default values are omitted unless they override the task's, so applying it to an
-// existing schedule does not reset those fields.
+// It omits the options in Inherited, and default values that do not override the task's, so
+// writing it back changes nothing.
 func (s Schedule) Definition() json.RawMessage {
 	if s.record == nil || s.definition != nil {
 		return slices.Clone(s.definition)
@@ -405,8 +418,9 @@ func loadZoneOrUTC(name string) *time.Location {
 
 // publicSchedule must not be called while the state is locked.
 func publicSchedule(s *Scheduler, sc *store.Schedule, wall, elapsed int64) Schedule {
-	v := scheduleOfView(reconcile.View{Record: sc, Next: reconcile.NextTick(sc, wall, elapsed)})
-	v.defaults = componentsOf(s).reconciler.DefaultsOf(sc)
+	o := componentsOf(s).reconciler.OptionsOf(sc)
+	v := scheduleOfView(reconcile.View{Record: o.Resolved, Next: reconcile.NextTick(sc, wall, elapsed), Inherited: o.Inherited})
+	v.record, v.defaults = o.Own, o.Defaults
 	return v
 }
 
@@ -415,7 +429,7 @@ func scheduleOfView(view reconcile.View) Schedule {
 	v := Schedule{
 		ID: sc.ID, Version: int(sc.Version), Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant, Trigger: publicTrigger(sc),
 		Paused: sc.Paused, Live: runIDs(sc.Live), Waiting: len(sc.Waiting), Created: timeFromNanos(sc.CreatedAt), Changed: timeFromNanos(sc.ChangedAt),
-		Declared: sc.Declared != 0, record: sc, definition: view.Definition,
+		Declared: sc.Declared != 0, Inherited: view.Inherited, record: sc, definition: view.Definition,
 	}
 
 	if sc.Canary != nil {

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // byName returns the flags with which the node completes s from the task's registered
@@ -19,6 +21,25 @@ func (s *runSettings) byName() store.ByName {
 		return 0
 	}
 	return s.own
+}
+
+// origin tells the options that were passed to c from those of its task.
+func (c Call) origin() *runspec.Origin {
+	passed := newSettings(c.Task())
+	passed.apply(c.settings.overrides)
+	passed.spec.Key = cmp.Or(c.key, passed.spec.Key)
+
+	explicit := runspec.RunTemplate{Spec: &passed.spec, Meta: passed.meta}.SetOptions(passed.own)
+	return &runspec.Origin{Flags: c.settings.own, Explicit: append(explicit, passed.removed...)}
+}
+
+// hostDefaults returns the defaults of a task on the node that executes the handler of ctx.
+func hostDefaults(ctx context.Context, task string) *store.TaskDefaults {
+	s, onNode := worker.Current(ctx).Host().(*Scheduler)
+	if !onNode { // an offline replay, which ignores options
+		return nil
+	}
+	return componentsOf(s).node.Replica.TaskDefaults(task)
 }
 
 // asDefaults converts the settings of a task to the form in which they are registered.

@@ -99,19 +99,30 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 			return
 		}
 		for i, row := range rows {
+			sc := componentsOf(s).reconciler.Resolved(row.Schedule)
 			v := ScheduleVersion{
 				Version: int(row.Version), At: timeFromNanos(row.At), Author: row.Author, Note: row.Note, Trial: row.Trial,
 				Trigger: publicTrigger(row.Schedule), Input: row.Schedule.Input,
-				Task: row.Schedule.Spec.Task, Queue: row.Schedule.Spec.Queue, Tenant: row.Schedule.Spec.Tenant,
+				Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant,
 			}
 			if i > 0 {
-				v.Changes = diffSchedules(rows[i-1].Schedule, row.Schedule)
+				v.Changes = diffVersions(componentsOf(s).reconciler, rows[i-1].Schedule, row.Schedule)
 			}
 			if !yield(v, nil) {
 				return
 			}
 		}
 	}
+}
+
+// diffVersions compares two versions as they would run now. If that shows no difference, one
+// may set an option to the value that the other inherits.
+func diffVersions(r *reconcile.Reconciler, a, b *store.Schedule) []Change {
+	list := diffSchedules(r.Resolved(a), r.Resolved(b))
+	if from, to := reconcile.OwnOptionNames(a), reconcile.OwnOptionNames(b); len(list) == 0 && from != to {
+		list = append(list, Change{"own options", from, to})
+	}
+	return list
 }
 
 func diffSchedules(a, b *store.Schedule) (list []Change) {

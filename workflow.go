@@ -312,7 +312,8 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 		for _, need := range s.Needs {
 			o.step.Needs = append(o.step.Needs, store.RunID(declared[need].id))
 		}
-		call := Call{settings: &runSettings{spec: *s.Spec, meta: s.Meta, own: s.ByName()}, input: s.Input}
+		spec, meta, byName := s.RunOptions(hostDefaults(ctx, s.Spec.Task))
+		call := Call{settings: &runSettings{spec: *spec, meta: meta, own: byName}, input: s.Input}
 		if s.From != "" {
 			call = call.from(declared[s.From].id, o)
 		}

@@ -20,7 +20,7 @@ type placement struct {
 // would accept its runs. The warnings name no worker, because tenants may not see them.
 func placementWarnings(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule) (warnings []string) {
 	var definition placement
-	if err := json.Unmarshal(sc.Definition(), &definition); err != nil {
+	if err := json.Unmarshal(effectiveDefinition(sc), &definition); err != nil {
 		return nil
 	}
 	all, _ := sched.Workers(ctx) // the warnings are optional

@@ -101,13 +101,14 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 		if _, findings, err = pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, json.RawMessage("{}")); err != nil {
 			return err
 		}
-		if err := json.Unmarshal(prev.Definition(), &before); err != nil {
+		var own map[string]json.RawMessage
+		if err := cmp.Or(json.Unmarshal(effectiveDefinition(&prev), &before), json.Unmarshal(prev.Definition(), &own)); err != nil {
 			return fmt.Errorf("decode schedule definition: %w", err)
 		}
 		if err := checkTunable(before, set); err != nil {
 			return err
 		}
-		p.Back = previousValues(before, set)
+		p.Back = previousValues(own, set)
 		if prev.Declared {
 			p.Evidence = slices.Concat(p.Evidence, declarationHints(set))
 		}
@@ -125,13 +126,13 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 		return err
 	}
 	p.Effect.New, p.Effect.Gone = subtractFindings(after, findings), subtractFindings(findings, after)
-	if p.Changes, err = diffDefinitions(before, preview.Definition()); err != nil {
+	if p.Changes, err = diffDefinitions(before, effectiveDefinition(&preview)); err != nil {
 		return err
 	}
 	if len(p.Changes) == 0 {
 		return fmt.Errorf("the change has no effect: %w", scheduler.ErrInvalid)
 	}
-	if err := pl.checkMagnitude(ctx, p, before, preview.Definition()); err != nil {
+	if err := pl.checkMagnitude(ctx, p, before, effectiveDefinition(&preview)); err != nil {
 		return err
 	}
 	for _, f := range after {
@@ -152,7 +153,7 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	if !exists || set["timeout"] == nil && set["overlap"] == nil {
 		return nil
 	}
-	return pl.replay(ctx, p, &prev, preview.Definition())
+	return pl.replay(ctx, p, &prev, effectiveDefinition(&preview))
 }
 
 // stepsTask is the built-in task of every schedule that has steps.
@@ -212,7 +213,7 @@ func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, befo
 
 	unset, _, err := pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, far.json())
 	if err == nil {
-		err = json.Unmarshal(unset.Definition(), &baseline)
+		err = json.Unmarshal(effectiveDefinition(&unset), &baseline)
 	}
 	if err != nil {
 		return fmt.Errorf("read schedule defaults: %w", err)
@@ -298,7 +299,7 @@ func (pl *proposalPlanner) replay(ctx context.Context, p *Proposal, prev *schedu
 	if err != nil || len(week.ticks) == 0 {
 		return err
 	}
-	before, after := stat.Replay(week.ticks, policyOf(prev.Definition())), stat.Replay(week.ticks, policyOf(is))
+	before, after := stat.Replay(week.ticks, policyOf(effectiveDefinition(prev))), stat.Replay(week.ticks, policyOf(is))
 	if after.Ended > before.Ended {
 		return fmt.Errorf("the proposed timeout is too short: it would have terminated %s that succeeded last week: %w", formatRuns(after.Ended-before.Ended), scheduler.ErrInvalid)
 	}

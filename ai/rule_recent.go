@@ -89,7 +89,7 @@ func checkBackoff(by retryGroupKey, sc *scheduler.Schedule, retries []stat.Retry
 		Backoff string
 		Max     string `json:"max_backoff"`
 	}
-	_ = json.Unmarshal(sc.Definition(), &is) // always valid
+	_ = json.Unmarshal(effectiveDefinition(sc), &is) // always valid
 	if now, _ := time.ParseDuration(is.Backoff); now >= backoff {
 		return nil // already fixed
 	}

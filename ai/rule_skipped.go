@@ -181,7 +181,7 @@ func policyOf(definition json.RawMessage) (p stat.Policy) {
 // simulates a shorter timeout, and then an overlap policy that queues one tick. It
 // returns nil if neither helps enough.
 func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week lastWeekScheduleHistory) *Draft {
-	before := policyOf(sc.Definition())
+	before := policyOf(effectiveDefinition(sc))
 	if before.Overlap != "" && before.Overlap != "skip" {
 		return nil
 	}

@@ -57,7 +57,7 @@ func (a *attemptStats) add(r *scheduler.Run) {
 // far longer than they need. It returns nil if no attempt timed out.
 func (s *scheduleAnalysisInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Finding {
 	const few, often, tooLong = 5, 1000, 20
-	is := policyOf(sc.Definition()).Timeout
+	is := policyOf(effectiveDefinition(sc)).Timeout
 	f := &Finding{Rule: "timeout", Severity: "note", Schedule: sc.ID, Task: sc.Task}
 	f.Text = fmt.Sprintf("its timeout of %s terminated %s of %s attempts", formatDuration(week.limit), formatCount(week.timedOut), formatCount(week.n))
 

@@ -214,7 +214,7 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 	if err != nil {
 		return nil, err
 	}
-	s := scheduleDetail{Version: sc.Version, When: sc.Trigger.Describe(), Definition: ts.withoutInput(sc.Definition())}
+	s := scheduleDetail{Version: sc.Version, When: sc.Trigger.Describe(), Definition: ts.withoutInput(effectiveDefinition(&sc))}
 	if !sc.Paused {
 		s.Next, _ = sc.Trigger.Next(time.Now(), 5) // fails for custom triggers and named calendars
 	}
@@ -540,7 +540,7 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 	before := make(map[string]json.RawMessage)
 	prev, err := ts.visibleSchedule(ctx, c, in.ID)
 	if err == nil {
-		err = json.Unmarshal(ts.withoutInput(prev.Definition()), &before)
+		err = json.Unmarshal(ts.withoutInput(effectiveDefinition(&prev)), &before)
 	}
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 		return nil, err
@@ -560,7 +560,7 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 		out.Findings = append(out.Findings, ts.planner.taskChoices(ctx, c.Tenant))
 	}
 	out.Findings = append(out.Findings, placementWarnings(ctx, ts.sched, &preview)...)
-	if out.Changes, err = diffDefinitions(before, ts.withoutInput(preview.Definition())); err != nil {
+	if out.Changes, err = diffDefinitions(before, ts.withoutInput(effectiveDefinition(&preview))); err != nil {
 		return nil, err
 	}
 	out.Next, _ = preview.Trigger.Next(time.Now(), 12) // fails for custom triggers and named calendars

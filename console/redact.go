@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 
 	"github.com/escapement-go/scheduler"
@@ -157,15 +158,15 @@ func (rd *redactor) redactInput(authorize func(Action, Target) error, target Tar
 	if target.Task != scheduler.StepsTask || json.Unmarshal(input, &fields) != nil || fields["steps"] == nil {
 		return input
 	}
-	fields["steps"] = rd.redactSteps(authorize, target, fields["steps"])
+	fields["steps"] = rd.redactSteps(authorize, target, fields["steps"], nil)
 	return encodeOrMask(fields)
 }
 
 // redactSteps masks secrets in workflow steps, and inputs that the user may not read.
-func (rd *redactor) redactSteps(authorize func(Action, Target) error, target Target, list json.RawMessage) json.RawMessage {
+func (rd *redactor) redactSteps(authorize func(Action, Target) error, target Target, list json.RawMessage, inherited stepScopes) json.RawMessage {
 	steps := parseSteps(list)
-	for _, s := range steps {
-		stepTarget := s.stepTarget(target)
+	for i, complete := range inherited.complete(steps) {
+		s, stepTarget := steps[i], complete.stepTarget(target)
 		for name, value := range s {
 			s[name] = rd.maskJSON(stepTarget.Task, value)
 		}
@@ -183,12 +184,27 @@ func (rd *redactor) redactDefinition(q *apiRequest, s *scheduler.Schedule) (fiel
 	fields.revealKeys(comparableDefinition(s), rd.config.Mask)
 	target := scheduleTarget(s)
 	if fields["steps"] != nil {
-		fields["steps"] = rd.redactSteps(q.authorize, target, fields["steps"])
+		fields["steps"] = rd.redactSteps(q.authorize, target, fields["steps"], inheritedScopes(s))
 	}
 	if fields["input"] != nil && q.authorize(ReadInput, target) != nil {
 		fields["input"] = json.RawMessage(maskedJSON)
 	}
 	return fields, nil
+}
+
+// redactInherited masks the secrets in the metadata that a schedule of task, or one of its
+// steps, inherits.
+func (rd *redactor) redactInherited(task string, options map[string]any) map[string]any {
+	if options["meta"] == nil && options["steps"] == nil {
+		return options
+	}
+	masked := maps.Clone(options)
+	for _, name := range []string{"meta", "steps"} {
+		if value := options[name]; value != nil {
+			_ = json.Unmarshal(rd.maskJSON(task, encodeOrMask(map[string]any{name: value})), &masked) // it stays an object
+		}
+	}
+	return masked
 }
 
 func encodeOrMask(v any) json.RawMessage {

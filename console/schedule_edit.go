@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -87,7 +88,8 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 	if target.Task == scheduler.StepsTask && fields["input"] != nil {
 		return Schedule{}, invalid("a schedule with steps cannot have an input; set it on each step")
 	}
-	if err := q.authorizeWithSteps(ChangeSchedule, target, steps); err != nil {
+	inherited := inheritedScopes(prev)
+	if err := q.authorizeWithSteps(ChangeSchedule, target, inherited.complete(steps)); err != nil {
 		return Schedule{}, err
 	}
 	before := scheduleTarget(prev)
@@ -98,11 +100,14 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 		return Schedule{}, err
 	}
 	if !q.scope.unrestricted() { // the task's default queue or tenant may be out of scope
-		fields.pinScope(target)
+		fields.pinScope(target, fields.unchangedScope(prev))
 		for _, s := range steps {
-			if s != nil { // the scheduler rejects null steps
-				s.pinScope(s.stepTarget(target))
+			if s == nil { // the scheduler rejects null steps
+				continue
 			}
+			unchanged := maps.Clone(inherited[s.stepKey()])
+			maps.DeleteFunc(unchanged, func(name string, _ json.RawMessage) bool { return s[name] != nil })
+			s.pinScope(s.stepTarget(target), unchanged)
 		}
 		if len(steps) > 0 {
 			fields["steps"], _ = encodeJSON(steps)

@@ -133,3 +133,26 @@ func TestGetSchedule_MasksConcurrencyKeyOnlyOnRequest(t *testing.T) {
 		}, daily)
 	}
 }
+
+func TestUpdateSchedule_WritingBackPinsNothingInAScope(t *testing.T) {
+	payout := scheduler.NewJob[any]("payout", scheduler.InQueue("mail"), scheduler.Meta("token", "private"))
+	scoped := console.Config{Scope: func(r *http.Request) (scope console.Scope) {
+		if r.Method != http.MethodPost {
+			scope.Queues = []string{"default", "mail"}
+		}
+		return scope
+	}}
+	withConsole(t, scoped, func(w *fixture) {
+		for id, work := range map[string]string{"plain": `"task": "payout"`, "steps": `"steps": [{"name": "pay", "task": "payout"}]`} {
+			var read, written console.Schedule
+			w.mustDo(&read, "POST schedules", `{"id": "`+id+`", "cron": "@daily", `+work+`}`)
+			body, _ := json.Marshal(read.Definition)
+			w.mustDo(&written, "PUT schedules/"+id, string(body))
+
+			inherited, _ := json.Marshal(written.Inherited)
+			if written.Version != 1 || !strings.Contains(string(inherited), `"queue":"mail"`) || strings.Contains(string(inherited), "private") {
+				t.Errorf("%s: got version %d that inherits %s, want version 1 with the task's queue and masked metadata", id, written.Version, inherited)
+			}
+		}
+	}, scheduler.WithFunc(payout, func(context.Context, any) error { return nil }))
+}

@@ -52,9 +52,23 @@ func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 
 // pinScope writes target's queue and tenant into the schedule definition f. Otherwise
 // the task's default queue and tenant would apply, which may be outside the user's scope.
-func (f Fields) pinScope(target Target) {
-	f["queue"], _ = json.Marshal(target.Queue)
-	f["tenant"], _ = json.Marshal(target.Tenant)
+// It skips the fields in unchanged, whose current values were authorized.
+func (f Fields) pinScope(target Target, unchanged Fields) {
+	for name, value := range map[string]string{"queue": target.Queue, "tenant": target.Tenant} {
+		if unchanged[name] == nil {
+			f[name], _ = json.Marshal(value)
+		}
+	}
+}
+
+// unchangedScope returns those of the fields queue and tenant of prev that the patch f keeps.
+func (f Fields) unchangedScope(prev *scheduler.Schedule) Fields {
+	if prev.Version == 0 || f.targetAfter(prev).Task != prev.Task {
+		return nil
+	}
+	scope := make(Fields)
+	scope.pinScope(scheduleTarget(prev), f)
+	return scope
 }
 
 // revealKeys restores the concurrency key of the masked definition f and of its steps from

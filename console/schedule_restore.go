@@ -63,7 +63,7 @@ func (h *scheduleWriteHTTPHandler) restore(q *apiRequest, in restoreScheduleInpu
 		}
 		fields.resetOmitted(&prev)
 	}
-	if err := q.authorizeWithSteps(ChangeSchedule, scheduleTarget(&in.historical), parseSteps(fields["steps"])); err != nil {
+	if err := q.authorizeWithSteps(ChangeSchedule, scheduleTarget(&in.historical), inheritedScopes(&in.historical).complete(parseSteps(fields["steps"]))); err != nil {
 		return Schedule{}, err
 	}
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -20,6 +21,43 @@ func parseSteps(list json.RawMessage) (steps []Fields) {
 
 func (f Fields) stepTarget(schedule Target) Target {
 	return f.targetAfter(&scheduler.Schedule{ID: schedule.Schedule})
+}
+
+// stepScopes holds, by name and task, those of the fields queue and tenant that each step of
+// a schedule takes from its task.
+type stepScopes map[[2]string]Fields
+
+func inheritedScopes(s *scheduler.Schedule) stepScopes {
+	if s.Task != scheduler.StepsTask {
+		return nil
+	}
+
+	scopes := make(stepScopes)
+	byStep, _ := s.Inherited["steps"].(map[string]any)
+	for _, step := range parseSteps(comparableDefinition(s)["steps"]) {
+		options, _ := byStep[step.text("name")].(map[string]any)
+		var inherited Target
+		inherited.Queue, _ = options["queue"].(string)
+		inherited.Tenant, _ = options["tenant"].(string)
+
+		scope := make(Fields)
+		scope.pinScope(inherited, step)
+		scopes[step.stepKey()] = scope
+	}
+	return scopes
+}
+
+func (f Fields) stepKey() [2]string { return [2]string{f.text("name"), f.text("task")} }
+
+// complete returns copies of steps with the queues and tenants that they go on inheriting.
+func (scopes stepScopes) complete(steps []Fields) (complete []Fields) {
+	for _, step := range steps {
+		f := make(Fields)
+		maps.Copy(f, scopes[step.stepKey()])
+		maps.Copy(f, step)
+		complete = append(complete, f)
+	}
+	return complete
 }
 
 // authorizeWithSteps checks scope and permission for a resource and each of its

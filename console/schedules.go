@@ -99,6 +99,7 @@ func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Sch
 // summarize returns the API form of s, with its recent and upcoming ticks.
 func (h *scheduleReadHTTPHandler) summarize(q *apiRequest, s scheduler.Schedule, recent, upcoming int) (Schedule, error) {
 	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, upcoming)}
+	row.Inherited = q.redact.redactInherited(s.Task, s.Inherited)
 	if len(row.Soon) > 0 {
 		row.Zone = row.Soon[0].Location().String()
 	}

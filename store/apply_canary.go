@@ -95,6 +95,7 @@ func (h *scheduleCommandHandler) endCanary(c *EndCanary) Result {
 	}
 
 	h.resolveCanary(&n, c.Promote, reason)
+	h.correctStrandedRuns(old, &n)
 	h.schedules.publish(&n)
 	return Result{N: n.Version}
 }

@@ -18,7 +18,7 @@ func (s *State) deleteQueue(q *Queue) Result {
 
 func (s *State) scheduleUsesQueue(name string) bool {
 	for ref := range s.Schedules() {
-		if ref.Schedule().Spec.Queue == name {
+		if ref.current.Queue == name {
 			return true
 		}
 	}

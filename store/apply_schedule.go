@@ -93,7 +93,7 @@ func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	if n.Declared != 0 { // declarations are exempt: a deploy may change thousands
 		return Result{}
 	}
-	if reason := h.queues.oversizedReason(n.Spec); reason != "" {
+	if reason := h.queues.oversizedReason(h.schedules.defaults.RunOptions(n.Spec, 0)); reason != "" {
 		return Result{Code: CodeInvalid, Text: reason}
 	}
 	return h.queues.checkRequestRate(q, h.meta.Elapsed)
@@ -109,7 +109,7 @@ func (h *scheduleCommandHandler) validate(n *Schedule) Result {
 	if n.ID == "" {
 		return Result{Code: CodeInvalid, Text: "schedule ID is empty"}
 	}
-	if res := h.sessions.checkSiteOptions(n.Spec, nil); res.Code != OK {
+	if res := h.sessions.checkSiteOptions(h.schedules.defaults.RunOptions(n.Spec, 0), nil); res.Code != OK {
 		return res
 	}
 	if !h.sessions.KnownTask(n.Spec.Task) {
@@ -174,6 +174,7 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	if sum != 0 {
 		h.refreshUnstarted(n)
 	}
+	h.correctStrandedRuns(old, n)
 
 	// An unchanged trigger keeps its armed tick, subject to MaxRuns.
 	if SameTrigger(&old.Trigger, &n.Trigger) {
@@ -243,16 +244,9 @@ func (h *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 			continue
 		}
 
-		next := *r
-		next.Spec, next.Input, next.Key, next.More = n.Spec, n.Input, n.Spec.Key, r.cloneMore()
-		next.More.Meta, next.More.Version = n.Meta, n.Version
-		next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
-		next.setDeadline(r.Due)
-		from := r.Due
-		if r.More.ExpireAt != 0 { // keep counting from the tick
-			from = r.More.ExpireAt - r.Spec.ExpireAfter
-		}
-		next.More.setStartDeadline(next.Spec, from)
+		next := r.mutableCopy()
+		next.Input, next.More.Version = n.Input, n.Version
+		h.adoptOptions(&next, r, n)
 
 		// Changing Due by 1 ns invalidates the leader's timer but keeps the queue
 		// position. If the requirements changed, delay the run enough to reject an
@@ -263,6 +257,22 @@ func (h *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 		}
 		h.runs.publish(r, &next, EventRescheduled)
 	}
+}
+
+// adoptOptions gives next, a mutable copy of the pending run r, the options of schedule n.
+func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
+	next.Spec, next.More.Meta = h.schedules.defaults.forRun(n.Spec, n.Meta)
+	next.Key = next.Spec.Key
+	next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
+	next.setDeadline(r.Due)
+
+	from := r.Due
+	if r.More.ExpireAt != 0 { // keep counting from the tick
+		from = r.More.ExpireAt - r.Spec.ExpireAfter
+	} else if r.hasStarted() {
+		return
+	}
+	next.More.setStartDeadline(next.Spec, from)
 }
 
 func sameRequirements(a, b *Spec) bool {

@@ -4,7 +4,7 @@ package store
 // a file. That includes a deleted schedule, unless its application pruned it.
 func (s *State) ScheduleDeclared(id string) bool {
 	if entry := s.scheduleTable.byID[id]; entry != nil {
-		return ScheduleRef{id, entry}.Declared()
+		return ScheduleRef{id: id, scheduleEntry: entry}.Declared()
 	}
 	tombstone := s.DeletedSchedule(id)
 	return tombstone != nil && tombstone.Declared != 0 && tombstone.Pruned == nil

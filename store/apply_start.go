@@ -80,7 +80,7 @@ func (s *scheduledRunCreator) startQueued(c *StartCommand) Result {
 
 	n := *old
 	overQuota := func(tick int64) bool { // an expired tick proceeds, so that it is recorded as missed
-		return !c.Wait.Kind.OfRun() && !s.queuedTickExpired(old, &c.Wait, tick) && s.checkQuota(old.Spec, old, decisionStart) != nil
+		return !c.Wait.Kind.OfRun() && !s.queuedTickExpired(old, &c.Wait, tick) && s.checkQuota(s.schedules.defaults.RunOptions(old.Spec, 0), old, decisionStart) != nil
 	}
 	if overQuota(c.Wait.From) {
 		n.Waiting = slices.Clone(n.Waiting)
@@ -179,13 +179,13 @@ func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 }
 
 func (s *scheduledRunCreator) queuedTickExpired(sc *Schedule, w *Wait, tick int64) bool {
-	return sc.queuedTickExpired(w, s.now(sc.TriggerOf(w).TickClock())-tick)
+	return sc.queuedTickExpired(s.schedules.defaults.RunOptions(sc.Spec, 0), w, s.now(sc.TriggerOf(w).TickClock())-tick)
 }
 
 // queuedTickExpired reports whether the schedule's tick w has waited too long to run.
-// late is how overdue the tick is, in ns.
-func (sc *Schedule) queuedTickExpired(w *Wait, late int64) bool {
-	limit := sc.Spec.ExpireAfter
+// late is how overdue the tick is, in ns, and spec holds the options of its run.
+func (sc *Schedule) queuedTickExpired(spec *Spec, w *Wait, late int64) bool {
+	limit := spec.ExpireAfter
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
 
@@ -201,11 +201,12 @@ func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked b
 	if sc.TriggerOf(w).TickClock() == Wall {
 		at = now.Wall
 	}
-	if sc.queuedTickExpired(w, at-w.From) {
+	spec := s.RunOptions(sc.Spec, now.Elapsed)
+	if sc.queuedTickExpired(spec, w, at-w.From) {
 		return "", false
 	}
 
-	for _, name := range [...]string{sc.Spec.Queue, TenantQueue(sc.Spec.Tenant)} {
+	for _, name := range [...]string{spec.Queue, TenantQueue(spec.Tenant)} {
 		if s.queueTable.fullReason(s.queueTable.peek(name), 1) != "" {
 			return name, true
 		}
@@ -320,6 +321,7 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, req RunNow) *Run {
 		r.Spec, r.Input, r.More.Meta, r.More.Version = c.Spec, c.Input, c.Meta, c.Version
 	}
 
+	r.Spec, r.More.Meta = s.schedules.defaults.forRun(r.Spec, r.More.Meta)
 	r.Key = r.Spec.Key
 	if r.Spec.Timeout == 0 {
 		r.More.Limit = max(req.Limit, 0)

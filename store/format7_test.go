@@ -11,6 +11,12 @@ import (
 func format7Records() map[string]record {
 	records := format6Records()
 
+	records["following-schedule"] = &store.Schedule{ID: "digest", Spec: &store.Spec{Task: "t", Timeout: 1, Own: store.FollowsTask | 1<<4, Assumed: 1 << 4, AssumedEntries: []string{"meta=k"}}}
+	records["task-history"] = &store.TaskVersions{
+		All:   []store.TaskVersion{{ID: 1, Unused: true, Last: &store.LastHandler{Node: "w", Remote: true, Pool: 2, Peers: []string{"u"}}}},
+		First: &store.TaskVersion{Defaults: store.TaskDefaults{Task: "t"}, Gen: 3},
+	}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level7, store.Level7
 

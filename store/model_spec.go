@@ -87,6 +87,19 @@ type Spec struct {
 	// of the run option table. Their values above apply only at the hub. Level 6.
 	SiteDefaults uint64 `json:"-"`
 
+	// Own is nonzero only in a schedule that follows its task. It then has [FollowsTask] set,
+	// and a bit for each scalar option that the schedule sets, in the order of the run option
+	// table. Labels, Uses and the schedule's Meta hold only its own entries, and an amount of 0
+	// removes a resource. An inherited Queue or Tenant is the task's as of the last edit. See
+	// [TaskDefaults.Complete]. Level 7.
+	Own uint64 `json:"-"`
+
+	// Assumed marks those own options that came from the caller's definition of the task, before
+	// any worker had registered it. They follow the task if it first registers equal ones.
+	// For Labels, Uses and Meta, that applies to the AssumedEntries, such as "meta=team".
+	Assumed        uint64   `json:"-"`
+	AssumedEntries []string `json:"-"`
+
 	raw []byte
 }
 
@@ -119,6 +132,9 @@ type encodedRunSpec struct {
 	Uses             []Use    `msg:"us,omitempty"`
 	Zone             string   `msg:"z,omitempty"`
 	SiteDefaults     uint64   `msg:"sd,omitempty"`
+	Own              uint64   `msg:"ow,omitempty"`
+	Assumed          uint64   `msg:"as,omitempty"`
+	AssumedEntries   []string `msg:"ae,omitempty"`
 	raw              []byte
 }
 
@@ -140,6 +156,9 @@ var specFeatures = []struct {
 	{"SharedTrace", format.SharedTrace.Level(), "sh", func(s *Spec) bool { return s.SharedTrace }},
 	{"HeartbeatTimeout", format.HeartbeatTimeout.Level(), "hb", func(s *Spec) bool { return s.HeartbeatTimeout != 0 }},
 	{"using a site's defaults", format.SiteDefaults.Level(), "sd", func(s *Spec) bool { return s.SiteDefaults != 0 }},
+	{"following a task's options", format.FollowingSchedules.Level(), "ow", func(s *Spec) bool { return s.Own != 0 }},
+	{"following a task's options", format.FollowingSchedules.Level(), "as", func(s *Spec) bool { return s.Assumed != 0 }},
+	{"following a task's options", format.FollowingSchedules.Level(), "ae", func(s *Spec) bool { return len(s.AssumedEntries) > 0 }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 

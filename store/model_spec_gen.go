@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(27)
-	var zb0001Mask uint32 /* 27 bits */
+	zb0001Len := uint32(30)
+	var zb0001Mask uint32 /* 30 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -353,6 +353,18 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.SiteDefaults == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
+	}
+	if z.Own == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4000000
+	}
+	if z.Assumed == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8000000
+	}
+	if z.AssumedEntries == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -502,6 +514,24 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "sd"
 			o = append(o, 0xa2, 0x73, 0x64)
 			o = msgp.AppendUint64(o, z.SiteDefaults)
+		}
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+			// string "ow"
+			o = append(o, 0xa2, 0x6f, 0x77)
+			o = msgp.AppendUint64(o, z.Own)
+		}
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+			// string "as"
+			o = append(o, 0xa2, 0x61, 0x73)
+			o = msgp.AppendUint64(o, z.Assumed)
+		}
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+			// string "ae"
+			o = append(o, 0xa2, 0x61, 0x65)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.AssumedEntries)))
+			for za0003 := range z.AssumedEntries {
+				o = msgp.AppendString(o, z.AssumedEntries[za0003])
+			}
 		}
 		// string "raw"
 		o = append(o, 0xa3, 0x72, 0x61, 0x77)
@@ -772,6 +802,37 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "SiteDefaults")
 				return
 			}
+		case "ow":
+			z.Own, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Own")
+				return
+			}
+		case "as":
+			z.Assumed, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Assumed")
+				return
+			}
+		case "ae":
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AssumedEntries")
+				return
+			}
+			if cap(z.AssumedEntries) >= int(zb0007) {
+				z.AssumedEntries = (z.AssumedEntries)[:zb0007]
+			} else {
+				z.AssumedEntries = make([]string, zb0007)
+			}
+			for za0003 := range z.AssumedEntries {
+				z.AssumedEntries[za0003], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "AssumedEntries", za0003)
+					return
+				}
+			}
 		case "raw":
 			z.raw, bts, err = msgp.ReadBytesBytes(bts, z.raw)
 			if err != nil {
@@ -800,6 +861,10 @@ func (z *encodedRunSpec) Msgsize() (s int) {
 	for za0002 := range z.Uses {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Uses[za0002].Name) + 2 + msgp.Uint32Size
 	}
-	s += 2 + msgp.StringPrefixSize + len(z.Zone) + 3 + msgp.Uint64Size + 4 + msgp.BytesPrefixSize + len(z.raw)
+	s += 2 + msgp.StringPrefixSize + len(z.Zone) + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.ArrayHeaderSize
+	for za0003 := range z.AssumedEntries {
+		s += msgp.StringPrefixSize + len(z.AssumedEntries[za0003])
+	}
+	s += 4 + msgp.BytesPrefixSize + len(z.raw)
 	return
 }

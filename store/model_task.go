@@ -58,6 +58,10 @@ const TaskDefaultsSpace = "\x01task-defaults"
 // Only the first can be without a session.
 type TaskVersions struct {
 	All []TaskVersion `msg:"v"`
+
+	// First has the options, metadata and generation with which the task was first
+	// registered. It is nil if that was before level 7.
+	First *TaskVersion `msg:"f,omitempty"`
 }
 
 // A TaskVersion is a task's defaults as one release of an application declares them.
@@ -69,4 +73,14 @@ type TaskVersion struct {
 
 	Unused bool  `msg:"x,omitempty"` // no session has this version
 	Since  int64 `msg:"e,omitempty"` // ns elapsed at which Unused last changed
+
+	Last *LastHandler `msg:"l,omitempty"` // set with Unused; level 7
+}
+
+// A LastHandler describes the last process that had a [TaskVersion].
+type LastHandler struct {
+	Node   string   `msg:"n"`
+	Remote bool     `msg:"r,omitempty"`
+	Pool   uint64   `msg:"p"`           // hash of its labels and resources
+	Peers  []string `msg:"t,omitempty"` // some of its other tasks
 }

@@ -112,6 +112,125 @@ func (z *CommandInfo) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *LastHandler) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Remote == false {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Peers == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "n"
+		o = append(o, 0xa1, 0x6e)
+		o = msgp.AppendString(o, z.Node)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendBool(o, z.Remote)
+		}
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		o = msgp.AppendUint64(o, z.Pool)
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Peers)))
+			for za0001 := range z.Peers {
+				o = msgp.AppendString(o, z.Peers[za0001])
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *LastHandler) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "n":
+			z.Node, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Node")
+				return
+			}
+		case "r":
+			z.Remote, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Remote")
+				return
+			}
+		case "p":
+			z.Pool, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Pool")
+				return
+			}
+		case "t":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Peers")
+				return
+			}
+			if cap(z.Peers) >= int(zb0002) {
+				z.Peers = (z.Peers)[:zb0002]
+			} else {
+				z.Peers = make([]string, zb0002)
+			}
+			for za0001 := range z.Peers {
+				z.Peers[za0001], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Peers", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *LastHandler) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Node) + 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Peers {
+		s += msgp.StringPrefixSize + len(z.Peers[za0001])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -808,8 +927,8 @@ func (z *TaskDefaults) Msgsize() (s int) {
 func (z *TaskVersion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.App == "" {
 		zb0001Len--
@@ -826,6 +945,10 @@ func (z *TaskVersion) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Since == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Last == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -861,6 +984,19 @@ func (z *TaskVersion) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendInt64(o, z.Since)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			if z.Last == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Last.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Last")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -920,6 +1056,23 @@ func (z *TaskVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Since")
 				return
 			}
+		case "l":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Last = nil
+			} else {
+				if z.Last == nil {
+					z.Last = new(LastHandler)
+				}
+				bts, err = z.Last.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Last")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -934,22 +1087,53 @@ func (z *TaskVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *TaskVersion) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint64Size + 2 + z.Defaults.Msgsize() + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size
+	s = 1 + 2 + msgp.Uint64Size + 2 + z.Defaults.Msgsize() + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2
+	if z.Last == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Last.Msgsize()
+	}
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 1
-	// string "v"
-	o = append(o, 0x81, 0xa1, 0x76)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.All)))
-	for za0001 := range z.All {
-		o, err = z.All[za0001].MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "All", za0001)
-			return
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.First == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "v"
+		o = append(o, 0xa1, 0x76)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.All)))
+		for za0001 := range z.All {
+			o, err = z.All[za0001].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "All", za0001)
+				return
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			if z.First == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.First.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "First")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -992,6 +1176,23 @@ func (z *TaskVersions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "f":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.First = nil
+			} else {
+				if z.First == nil {
+					z.First = new(TaskVersion)
+				}
+				bts, err = z.First.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "First")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1009,6 +1210,12 @@ func (z *TaskVersions) Msgsize() (s int) {
 	s = 1 + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.All {
 		s += z.All[za0001].Msgsize()
+	}
+	s += 2
+	if z.First == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.First.Msgsize()
 	}
 	return
 }

@@ -51,9 +51,10 @@ func NewState() *State {
 	shared := newStateMachineContext()
 	s := &State{
 		stateMachineContext: shared, historySegmentTable: newHistorySegmentTable(shared), queueTable: newQueueTable(shared),
-		documentTable: newDocumentTable(shared), calendarTable: newCalendarTable(shared), scheduleTable: newScheduleTable(shared),
+		documentTable: newDocumentTable(shared), calendarTable: newCalendarTable(shared),
 	}
 	s.taskDefaultsTable = newTaskDefaultsTable(shared)
+	s.scheduleTable = newScheduleTable(shared, s.taskDefaultsTable)
 	s.sessionTable = newSessionTable(shared, s.queueTable, s.taskDefaultsTable)
 	s.runTable = newRunTable(shared, s.queueTable)
 	s.uniqueKeyTable = newUniqueKeyTable(shared, s.runTable)

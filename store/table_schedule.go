@@ -17,6 +17,8 @@ import (
 // schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
 	*stateMachineContext
+	defaults *taskDefaultsTable
+
 	byID      map[string]*scheduleEntry
 	deleted   map[string]*Schedule // tombstones by ID
 	stalled   sortedset.Set        // IDs, see [State.Silenced]
@@ -29,9 +31,9 @@ type scheduleTable struct {
 	prunedDependents map[string]struct{} // IDs in deleted that were pruned and have a TriggerAfterAll
 }
 
-func newScheduleTable(shared *stateMachineContext) *scheduleTable {
+func newScheduleTable(shared *stateMachineContext, defaults *taskDefaultsTable) *scheduleTable {
 	return &scheduleTable{
-		stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
+		stateMachineContext: shared, defaults: defaults, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
 		active: make(map[string]struct{}), index: newScheduleIndex(),
 		prunedDependents: make(map[string]struct{}), attention: attention.New(),
 	}
@@ -111,6 +113,11 @@ func (t *scheduleTable) Schedule(id string) *Schedule { return t.byID[id].schedu
 type ScheduleRef struct {
 	id string
 	*scheduleEntry
+	current scheduleNames // with those that it inherits
+}
+
+func (t *scheduleTable) ref(id string, entry *scheduleEntry) ScheduleRef {
+	return ScheduleRef{id, entry, t.defaults.currentNames(entry)}
 }
 
 // Schedule returns the schedule, decoding it if needed. It does not need the state's lock.
@@ -132,17 +139,16 @@ func (r ScheduleRef) Paused() bool {
 	return r.row[0]&flagPaused != 0
 }
 
-// Names returns the schedule's ID and the names in its run options. It decodes nothing.
+// Names returns the schedule's ID and the names in the options of its runs. It decodes nothing.
 func (r ScheduleRef) Names() (id, task, queue, tenant string) {
-	n := r.names()
-	return r.id, n.Task, n.Queue, n.Tenant
+	return r.id, r.current.Task, r.current.Queue, r.current.Tenant
 }
 
 // Schedules yields all schedules, in no order.
 func (t *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 	return func(yield func(ScheduleRef) bool) {
 		for id, entry := range t.byID {
-			if !yield(ScheduleRef{id, entry}) {
+			if !yield(t.ref(id, entry)) {
 				return
 			}
 		}

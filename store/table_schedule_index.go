@@ -101,7 +101,7 @@ func (t *scheduleTable) SchedulePage(q *ScheduleQuery) (page []ScheduleRef, next
 			break
 		}
 		if t.matches(q, id) {
-			page = append(page, ScheduleRef{id, t.byID[id]})
+			page = append(page, t.ref(id, t.byID[id]))
 		}
 		examined++
 		if examined == schedulePageSize.Get() {
@@ -124,10 +124,10 @@ func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*sortedset.Set) {
 		}
 	}
 
-	consider(t.index.byTenant.named(q.Tenants)...)
+	consider(t.withHeirs(t.index.byTenant, q.Tenants, func(task *Spec) string { return task.Tenant })...)
 	consider(t.index.byTask.named(q.Tasks)...)
 	if !slices.Contains(q.Queues, unindexedQueue) {
-		consider(t.index.byQueue.named(q.Queues)...)
+		consider(t.withHeirs(t.index.byQueue, q.Queues, func(task *Spec) string { return task.Queue })...)
 	}
 	if q.Paused != nil && *q.Paused {
 		consider(&t.index.paused)
@@ -149,6 +149,21 @@ func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*sortedset.Set) {
 	return best
 }
 
+// withHeirs returns the sets of index with the given names, and those of the tasks whose
+// schedules may inherit one of the names. A deploy thus changes no index.
+func (t *scheduleTable) withHeirs(index scheduleSets, names []string, name func(task *Spec) string) []*sortedset.Set {
+	if len(names) == 0 {
+		return nil
+	}
+	sets := index.named(names)
+	for task, ids := range t.index.byTask {
+		if _, inherited := slices.BinarySearch(names, name(t.defaults.TaskDefaults(task, 0).options())); inherited {
+			sets = append(sets, ids)
+		}
+	}
+	return sets
+}
+
 func (t *scheduleTable) matches(q *ScheduleQuery, id string) bool {
 	if _, active := t.active[id]; q.Active && !active {
 		return false
@@ -164,6 +179,6 @@ func (t *scheduleTable) matches(q *ScheduleQuery, id string) bool {
 	hasText := func(s string) bool {
 		return q.Text == "" || strings.Contains(strings.ToLower(s), strings.ToLower(q.Text))
 	}
-	spec := t.byID[id].names()
+	spec := t.defaults.currentNames(t.byID[id])
 	return among(q.Tenants, spec.Tenant) && among(q.Tasks, spec.Task) && among(q.Queues, spec.Queue) && (hasText(id) || hasText(spec.Task))
 }

@@ -67,6 +67,14 @@ func (e *scheduleEntry) names() scheduleNames {
 	return scheduleNames{e.template.spec.Task, e.template.spec.Queue, tenant}
 }
 
+// options returns the schedule's stored run options, but possibly with another tenant.
+func (e *scheduleEntry) options() *Spec {
+	if e.sc != nil {
+		return e.sc.Spec
+	}
+	return e.template.spec
+}
+
 // appendForTenant appends the encoding of s with another tenant. s must have one.
 func (s *Spec) appendForTenant(b []byte, tenant string) []byte {
 	value := seekField(s.raw, "n")

@@ -25,6 +25,9 @@ type taskDefaultsTable struct {
 	byTask  map[string][]TaskVersion // immutable slices; see [TaskVersions]
 	taskOf  map[uint64]string        // by version ID
 	holders map[uint64]int           // number of sessions, by version ID
+	first   map[string]*TaskVersion  // by task; see [TaskVersions]
+
+	completed map[string]completedSpec // a cache, by [completionKey]
 }
 
 // takeoverDelay, in ns, is longer than it takes to restart a process or to reconnect.
@@ -34,6 +37,7 @@ func newTaskDefaultsTable(shared *stateMachineContext) *taskDefaultsTable {
 	return &taskDefaultsTable{
 		stateMachineContext: shared,
 		byTask:              make(map[string][]TaskVersion), taskOf: make(map[uint64]string), holders: make(map[uint64]int),
+		first: make(map[string]*TaskVersion),
 	}
 }
 
@@ -43,6 +47,9 @@ func (t *taskDefaultsTable) load(r *Record) error {
 		return fmt.Errorf("%w: defaults of task %q: %v", ErrFormat, r.Key, err)
 	}
 	t.index(r.Key, versions.All)
+	if versions.First != nil {
+		t.first[r.Key] = versions.First
+	}
 	return nil
 }
 
@@ -79,6 +86,9 @@ func (t *taskDefaultsTable) mayReplace(ses *Session, task string) bool {
 func (t *taskDefaultsTable) add(v TaskVersion, started bool) {
 	task := v.Defaults.Task
 	all := slices.Clone(afterTakeover(t.byTask[task], t.meta.Elapsed))
+	if len(all) == 0 && format.TaskHistory.Open(t) {
+		t.first[task] = &TaskVersion{Defaults: TaskDefaults{Task: task, Spec: v.Defaults.Spec, Meta: v.Defaults.Meta}, Gen: v.Gen}
+	}
 	if len(all) > 0 && all[0].ID == v.ID {
 		all[0] = v
 		t.store(task, all)
@@ -116,6 +126,9 @@ func (t *taskDefaultsTable) release(ses *Session) {
 		switch i := slices.IndexFunc(all, func(v TaskVersion) bool { return v.ID == id }); {
 		case i == 0:
 			all[0].Unused, all[0].Since = true, t.meta.Elapsed
+			if format.TaskHistory.Open(t) {
+				all[0].Last = newLastHandler(ses, task)
+			}
 			t.store(task, all)
 		case i > 0:
 			t.store(task, slices.Delete(all, i, i+1))
@@ -133,7 +146,7 @@ func afterTakeover(all []TaskVersion, now int64) []TaskVersion {
 
 func (t *taskDefaultsTable) store(task string, all []TaskVersion) {
 	t.index(task, all)
-	row := taskDefaultsRecord(task, all)
+	row := t.taskDefaultsRecord(task, all)
 	t.dirty.Records[row.ID()] = row
 }
 
@@ -147,13 +160,13 @@ func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
 	t.byTask[task] = all
 }
 
-func taskDefaultsRecord(task string, all []TaskVersion) *Record {
-	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode((&TaskVersions{all}).MarshalMsg(nil))}
+func (t *taskDefaultsTable) taskDefaultsRecord(task string, all []TaskVersion) *Record {
+	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode((&TaskVersions{all, t.first[task]}).MarshalMsg(nil))}
 }
 
 func (t *taskDefaultsTable) taskDefaultsRecords() (records []*Record) {
 	for task, all := range t.byTask { // order does not matter
-		records = append(records, taskDefaultsRecord(task, all))
+		records = append(records, t.taskDefaultsRecord(task, all))
 	}
 	return records
 }
@@ -183,11 +196,17 @@ func (t *taskDefaultsTable) specFor(ses *Session, spec *Spec) *Spec {
 
 // TaskDefaults returns a task's registered defaults at the elapsed time now, or nil.
 func (t *taskDefaultsTable) TaskDefaults(task string, now int64) *TaskDefaults {
+	_, d := t.inForce(task, now)
+	return d
+}
+
+// inForce is like TaskDefaults, and also returns the ID of their version, or 0.
+func (t *taskDefaultsTable) inForce(task string, now int64) (version uint64, _ *TaskDefaults) {
 	all := afterTakeover(t.byTask[task], max(now, t.meta.Elapsed))
 	if len(all) == 0 {
-		return nil
+		return 0, nil
 	}
-	return &all[0].Defaults
+	return all[0].ID, &all[0].Defaults
 }
 
 // SessionDefaults returns the defaults that ses has registered for a task, or nil.

@@ -68,7 +68,7 @@ func (q *TriggerEvalRequest) Valid() bool {
 // NewQuery returns a request to evaluate the schedule's custom trigger.
 func NewQuery(st *store.State, sc *store.Schedule, kind TriggerEvalKind, now int64) *TriggerEvalRequest {
 	q := &TriggerEvalRequest{Kind: kind, Now: now, Schedule: &store.Schedule{
-		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
+		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: st.RunOptions(sc.Spec, 0), CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
 		MaxCount: sc.MaxCount, Next: sc.Next, Decided: sc.Decided, Pause: sc.Pause,
 	}}
 	t := &q.Schedule.Trigger

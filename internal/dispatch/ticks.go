@@ -153,7 +153,9 @@ func blameTrigger(t *store.TickCommand) {
 
 // decideBy runs or skips a schedule's due ticks, given its compiled trigger.
 func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) {
-	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.burst.delay(e.elapsed), a.triggers.excluded(e.st, sc))
+	complete := *sc
+	complete.Spec = e.st.RunOptions(sc.Spec, e.elapsed)
+	t, next := decision(rule, &complete, e.on(sc.Trigger.TickClock()), a.burst.delay(e.elapsed), a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, t)
 		return
@@ -184,7 +186,8 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.Ti
 	}
 
 	if t.Nominal != 0 && !sc.Contended() {
-		e.fresh = append(e.fresh, uncommittedRun{t.Run, sc.Spec, sc.Spec.KeyID(sc.Spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
+		spec := e.st.RunOptions(sc.Spec, e.elapsed)
+		e.fresh = append(e.fresh, uncommittedRun{t.Run, spec, spec.KeyID(spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
 	}
 }
 

@@ -298,6 +298,18 @@ const RunGeneration Gate = 6
 // Before, only the recipient did, and many senders could make it forget one.
 const SignalSender Gate = 3
 
+// FollowingSchedules lets a schedule store only its own options, and take the rest from its
+// task whenever it creates a run. Before, it copied the task's defaults when it was set.
+const FollowingSchedules Gate = 7
+
+// StrandedRuns passes a schedule's new task or input on to its runs that lack a handler or
+// cannot be decoded. Before, they kept the old ones and blocked the schedule.
+const StrandedRuns Gate = 7
+
+// TaskHistory records a task's first defaults and its last handler. Before, a task that a
+// release had dropped looked like one whose workers were scaled to zero.
+const TaskHistory Gate = 7
+
 // StepsTask names the built-in task that every node handles, and that only declares steps.
 const StepsTask = "schedule.steps"
 

@@ -67,6 +67,7 @@ var (
 	SkippedForCleanup       = define("schedule_skipping/cleanup", Warning, Schedule, message.SkippedForCleanup)
 	ScheduleMissingUpstream = define("schedule_missing_dependency", Warning, Schedule, message.ScheduleMissingUpstream)
 	ScheduleRecreated       = define("schedule_recreated", Warning, Schedule, message.ScheduleRecreated)
+	ScheduledTaskDropped    = define("schedule_task_unhandled", Warning, Task, message.ScheduledTaskDropped)
 	ScheduleFilesRejected   = define("schedule_files_rejected", Warning, Self, message.ScheduleFilesRejected)
 	SchedulesUnchanged      = define("schedule_source_failed", Warning, Self, message.SchedulesUnchanged)
 	DeclarationPending      = define("schedules_not_applied", Warning, Self, message.DeclarationPending)

@@ -70,6 +70,7 @@ const (
 	WorkerStalled           = "this node's worker is stalled: %s"
 	NoLeaderSession         = "no session with the leader for %v"
 	ScheduleMissingUpstream = "schedule %q cannot fire: it depends on schedule %q, which does not exist"
+	ScheduledTaskDropped    = "task %q has schedules (%d), but the process that handled it now runs without a handler for it. Register the handler again, or give the schedules another task"
 	ScheduleRecreated       = "schedule %q was pruned by generation %d of application %q, but an older generation has recreated it. To keep it, deploy that code with a higher generation. Otherwise stop the older process and delete the schedule"
 	WorkflowsPaused         = "task %q has failed workflows that are paused before their cleanup (%d), and run %v starts its cleanup at %s unless it is retried: %s"
 	WorkflowsHeld           = "task %q has failed workflows that are paused before their cleanup (%d), and run %v waits until it is retried or resumed: %s"

@@ -3,6 +3,7 @@ package runspec_test
 import (
 	"errors"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,7 +18,7 @@ var ignoreEncoding = cmpopts.IgnoreUnexported(store.Spec{})
 // A new field of Spec must be inherited too.
 func TestInherit_TakesEveryUnsetOption(t *testing.T) {
 	for field := range reflect.TypeFor[store.Spec]().Fields() {
-		if !field.IsExported() || field.Name == "Task" || field.Name == "Zone" {
+		if !field.IsExported() || slices.Contains([]string{"Task", "Zone", "Own", "Assumed", "AssumedEntries"}, field.Name) {
 			continue
 		}
 		want := new(runspec.Default("task"))

@@ -40,6 +40,10 @@ func (g *Generator) scheduleID() string {
 func (g *Generator) putSchedule(s *store.State) store.Command {
 	spec := g.spec()
 	spec.UniqueFor = 0
+	if format.FollowingSchedules.Open(s) && g.oneIn(2) {
+		spec.Own = store.FollowsTask | g.rng.Uint64()
+		spec.Assumed = spec.Own & g.rng.Uint64() & g.rng.Uint64()
+	}
 	sc := store.Schedule{
 		ID: g.scheduleID(), Spec: spec, Input: []byte(`{}`), App: "app", Gen: uint64(g.rng.IntN(3)),
 		Trigger: store.Trigger{Kind: store.TriggerCron, Expr: "@", Every: int64(1+g.rng.IntN(4)) * int64(time.Minute)},

@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -55,6 +56,9 @@ func encodeEdit(e *reconcile.Edit) (_ *pb.ScheduleEdit, err error) {
 	out := &pb.ScheduleEdit{Id: e.ID, Run: e.Run[:]}
 	if d := e.Definition; d != nil {
 		out.ZoneResolved = d.ZoneResolved
+		if o := d.Origin; o != nil {
+			out.OptionFlags, out.ExplicitOptions = uint32(o.Flags|store.Inherits), o.Explicit // never zero
+		}
 		out.Record, err = encodeSchedule(d)
 	}
 	return out, err
@@ -120,7 +124,13 @@ func (c schedulesClient) Read(ctx context.Context, s reconcile.Selection) (page 
 		if _, err := sc.UnmarshalMsg(info.Record); err != nil || sc.Spec == nil {
 			return nil, false, fmt.Errorf("decode schedule %q: %w", info.Id, cmp.Or(err, store.ErrFormat))
 		}
-		page = append(page, reconcile.View{Record: sc, Next: info.Next, Definition: info.Definition})
+		v := reconcile.View{Record: sc, Next: info.Next, Definition: info.Definition}
+		if len(info.Inherited) > 0 {
+			if err := json.Unmarshal(info.Inherited, &v.Inherited); err != nil {
+				return nil, false, fmt.Errorf("decode inherited options of schedule %q: %w", info.Id, err)
+			}
+		}
+		page = append(page, v)
 	}
 	return page, res.More, nil
 }

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -100,6 +102,9 @@ func readEdit(e *pb.ScheduleEdit) reconcile.Edit {
 		return edit
 	}
 	edit.Definition, d.ZoneResolved = d, e.ZoneResolved
+	if e.OptionFlags != 0 {
+		d.Origin = &runspec.Origin{Flags: store.ByName(e.OptionFlags), Explicit: e.ExplicitOptions}
+	}
 	return edit
 }
 
@@ -139,6 +144,9 @@ func (s schedulesServer) ReadSchedules(ctx context.Context, q *pb.ReadSchedulesR
 		out := &pb.ScheduleInfo{
 			Id: sc.ID, Version: sc.Version, Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant,
 			Paused: sc.Paused, Declared: sc.Declared != 0, Next: v.Next, Definition: v.Definition,
+		}
+		if v.Inherited != nil {
+			out.Inherited, _ = json.Marshal(v.Inherited) // it holds only decoded JSON
 		}
 		if q.Records {
 			if out.Record, err = sc.MarshalMsg(nil); err != nil {

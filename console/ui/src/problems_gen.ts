@@ -44,6 +44,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'schedule_skipping/cleanup': 'SkippedForCleanup',
   'schedule_missing_dependency': 'ScheduleMissingUpstream',
   'schedule_recreated': 'ScheduleRecreated',
+  'schedule_task_unhandled': 'ScheduledTaskDropped',
   'schedule_files_rejected': 'ScheduleFilesRejected',
   'schedule_source_failed': 'SchedulesUnchanged',
   'schedules_not_applied': 'DeclarationPending',

@@ -856,6 +856,7 @@ export type Schedule = {
   definition?: Fields;
   findings?: Array<Finding>;
   id: string;
+  inherited?: Record<string, unknown>;
   last?: Array<Mark>;
   live?: Array<string>;
   next?: string;

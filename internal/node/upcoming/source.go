@@ -93,7 +93,8 @@ func needsSlot(st *store.State, r *store.Run) bool {
 }
 
 func scheduleSource(st *store.State, sc *store.Schedule, compile CompileFunc) Source {
-	s := Source{Spec: sc.Spec, key: sc.Spec.Key, clock: sc.Trigger.TickClock(), due: sc.Next, schedule: sc}
+	spec := st.RunOptions(sc.Spec, 0)
+	s := Source{Spec: spec, key: spec.Key, clock: sc.Trigger.TickClock(), due: sc.Next, schedule: sc}
 	if kind := sc.Trigger.Kind; kind != store.TriggerCustom && kind != store.TriggerAfterAll {
 		s.rule, _ = compile(st, sc) // the dispatcher reports the error
 	}

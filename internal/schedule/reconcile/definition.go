@@ -32,6 +32,8 @@ type ScheduleDefinition struct {
 
 	// ByName is nonzero until the task's defaults are applied; see [Config.Complete].
 	ByName store.ByName
+	// Origin is set if the definition comes from Go options, except for an older client's.
+	Origin *runspec.Origin
 	// rebuild returns the definition with the current defaults of its tasks. It may be nil.
 	rebuild func() (*ScheduleDefinition, error)
 	// legacy returns the definition as release 0.6.0 built it from a file. It may be nil.
@@ -149,6 +151,8 @@ type Config struct {
 	NoTasks bool
 
 	registered  func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
+	inCluster   func(task string) *store.TaskDefaults // see [Reconciler.clusterDefaults]; set if follows is
+	follows     bool                                  // schedules may follow their tasks
 	adHoc       bool                                  // see [Config.forAdHoc]
 	legacyMerge bool                                  // see [runspec.OptionValues.LegacyDefaults]
 	ofWorker    bool                                  // a remote worker sent the declarations
@@ -163,6 +167,7 @@ type TaskDefaults struct {
 
 	UnknownFields func(input []byte) []string // those that the handler ignores; may be nil
 	InputType     reflect.Type                // of the handler; may be nil
+	Strict        bool                        // the handler rejects unknown fields instead
 	Command       *store.CommandInfo          // nil for other tasks
 }
 

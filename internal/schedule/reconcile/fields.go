@@ -124,7 +124,7 @@ type calendarExclusionFields struct {
 // Fields renders a schedule as a JSON schedule file entry. It spells out values
 // whose defaults vary between applications, such as the time zone, so that
 // [Config.Change] recreates the same schedule in any of them. defaults are those of
-// its tasks, from [Reconciler.DefaultsOf].
+// its tasks, from [Reconciler.DefaultsOf]. If it follows them, their options are omitted.
 func Fields(sc *store.Schedule, defaults ...*store.TaskDefaults) json.RawMessage {
 	f := scheduleTimingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
@@ -145,7 +145,11 @@ func Fields(sc *store.Schedule, defaults ...*store.TaskDefaults) json.RawMessage
 	var steps workflowInput
 	if run.Task == StepsTask && json.Unmarshal(sc.Input, &steps) == nil {
 		run.Task, run.Input = "", nil
-		steps.addOverrides(sc.Input, defaults)
+		if own, follows := ownSteps(sc.Input); follows {
+			steps = own
+		} else {
+			steps.addOverrides(sc.Input, defaults)
+		}
 	}
 
 	if sc.Overlap != store.OverlapSkip {
@@ -154,12 +158,19 @@ func Fields(sc *store.Schedule, defaults ...*store.TaskDefaults) json.RawMessage
 	if sc.CatchUp != store.CatchUpLatest {
 		policy.CatchUp = sc.CatchUp.String()
 	}
-	options, optionsErr := run.MarshalOver(findDefaults(defaults, sc.Spec.Task))
+	options, optionsErr := marshalOptions(run, findDefaults(defaults, sc.Spec.Task))
 	data, err := marshalMerged(f, options, steps, policy)
 	if err := cmp.Or(optionsErr, err); err != nil { // stored values are always encodable
 		panic(fmt.Sprintf("reconcile: encode schedule %q: %v", sc.ID, err))
 	}
 	return data
+}
+
+func marshalOptions(run, defaults runspec.RunTemplate) (json.RawMessage, error) {
+	if run.Follows() {
+		return run.MarshalOwn()
+	}
+	return run.MarshalOver(defaults)
 }
 
 // DefaultsOf returns the defaults of the tasks that sc runs, omitting empty ones.

@@ -93,7 +93,7 @@ func (c *Config) describeInput(task string, input []byte) (text string, rejected
 	}
 	if defaults.UnknownFields != nil {
 		if names := defaults.UnknownFields(input); len(names) > 0 {
-			return fmt.Sprintf(message.InputFieldsIgnored, task, fmt.Sprintf("%.200s", strings.Join(names, ", "))), false
+			return fmt.Sprintf(message.InputFieldsIgnored, task, fmt.Sprintf("%.200s", strings.Join(names, ", "))), defaults.Strict
 		}
 	}
 	return "", false

@@ -131,15 +131,16 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 	if d, err = m.define(e); err != nil {
 		return nil, nil, err
 	}
+	m.r.keepIfUnchanged(d, old)
 	if d.steps == nil && d.Schedule.Spec.Task == StepsTask {
 		return nil, nil, fmt.Errorf("task %s is reserved; list the steps instead: %w", StepsTask, store.ErrInvalid)
 	}
 	return old, d, m.authorizeSchedule(&d.Schedule, true)
 }
 
-// define returns the complete definition that e sets, with its task's defaults.
+// define returns the definition that e sets, as it is stored.
 func (m Manager) define(e *Edit) (*ScheduleDefinition, error) {
-	cfg := m.r.cfg.forAdHoc()
+	cfg := m.r.adHocConfig(e.ID)
 	if e.Definition == nil {
 		return cfg.Change(e.ID, nil, e.Fields)
 	}
@@ -152,7 +153,7 @@ func (m Manager) define(e *Edit) (*ScheduleDefinition, error) {
 	if err := cfg.Finalize(d); err != nil {
 		return nil, err
 	}
-	return cfg.Complete(d)
+	return cfg.completeAdHoc(d)
 }
 
 // authorizeSchedule authorizes everything that sc can run: its task, canary and steps.
@@ -160,9 +161,9 @@ func (m Manager) authorizeSchedule(sc *store.Schedule, proposed bool) error {
 	if m.authorize == nil {
 		return nil
 	}
-	templates := []runspec.RunTemplate{{Spec: sc.Spec, Input: sc.Input}}
+	templates := []runspec.RunTemplate{templateOf(m.r.Resolved(sc))}
 	if c := sc.Canary; c != nil {
-		templates = append(templates, runspec.RunTemplate{Spec: c.Spec, Input: c.Input})
+		templates = append(templates, templateOf(m.r.Resolved(&store.Schedule{Spec: c.Spec, Input: c.Input})))
 	}
 
 	for _, t := range templates {
@@ -173,7 +174,8 @@ func (m Manager) authorizeSchedule(sc *store.Schedule, proposed bool) error {
 				return err
 			}
 			for _, step := range steps.All {
-				specs = append(specs, step.Spec)
+				spec, _, _ := step.RunOptions(m.r.clusterDefaults(step.Spec.Task))
+				specs = append(specs, spec)
 			}
 		}
 		for _, spec := range specs {
@@ -272,5 +274,6 @@ const maxPageBytes = 256 << 10
 
 func (m Manager) view(sc *store.Schedule) View {
 	wall, elapsed := m.r.node.Replica.Now()
-	return View{Record: sc, Next: NextTick(sc, wall, elapsed), Definition: Fields(sc, m.r.DefaultsOf(sc)...)}
+	o := m.r.OptionsOf(sc)
+	return View{Record: o.Resolved, Next: NextTick(sc, wall, elapsed), Definition: Fields(o.Own, o.Defaults...), Inherited: o.Inherited}
 }

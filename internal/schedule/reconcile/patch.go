@@ -58,6 +58,7 @@ func (c *Config) buildDefinition(p *schedulePatch) (*ScheduleDefinition, error) 
 	if err := cmp.Or(err, p.applyPolicies(sc)); err != nil {
 		return nil, err
 	}
+	run = c.ownOptions(p, base, run)
 	sc.Spec, sc.Input, sc.Meta = run.Spec, run.Input, run.Meta
 
 	d.ICSFiles = p.icsFiles
@@ -82,7 +83,7 @@ func (c *Config) resolveTask(d *ScheduleDefinition, p *schedulePatch) (task stri
 			}
 			return "", err
 		}
-		p.Input, err = d.steps.encode()
+		p.Input, err = c.encodeSteps(d.steps, p.old)
 		p.Positions["input"] = p.At("steps")
 		return StepsTask, p.FieldError("steps", err)
 	}
@@ -101,12 +102,14 @@ func (c *Config) resolveTask(d *ScheduleDefinition, p *schedulePatch) (task stri
 // changes the task, the new task's defaults replace those of the old one.
 func (c *Config) keptOptions(p *schedulePatch, sc *store.Schedule, task *TaskDefaults) (*runspec.RunTemplate, error) {
 	kept := templateOf(sc)
-	if task.Spec.Task == sc.Spec.Task {
-		return &kept, nil
+	newTask := task.Spec.Task != sc.Spec.Task
+	switch {
+	case kept.Follows():
+		kept.Spec, kept.Meta = (&store.TaskDefaults{Spec: &task.Spec, Meta: task.Meta}).Complete(kept.Spec, kept.Meta)
+	case newTask:
+		kept = kept.Rebase(c.taskDefaults(sc.Spec.Task).template(), task.template())
 	}
-
-	kept = kept.Rebase(c.taskDefaults(sc.Spec.Task).template(), task.template())
-	if p.Has("requires") {
+	if !newTask || p.Has("requires") {
 		return &kept, nil
 	}
 	// A label that was chosen for the old task must not send the new one to other machines.

@@ -167,9 +167,10 @@ func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *Schedul
 		return nil, nil, store.ErrNotFound
 	}
 
-	if d, err = r.cfg.forAdHoc().Change(id, old, fields); err != nil {
+	if d, err = r.adHocConfig(id).Change(id, r.settled(old), fields); err != nil {
 		return nil, old, err
 	}
+	r.keepIfUnchanged(d, old)
 	if old != nil {
 		d.Only = cmp.Or(version, old.Version)
 	}

@@ -107,9 +107,10 @@ type Selection struct {
 
 // A View is a schedule with the facts that only a node can derive.
 type View struct {
-	Record     *store.Schedule
+	Record     *store.Schedule // see [Reconciler.Resolved]
 	Next       int64           // see [NextTick]
 	Definition json.RawMessage // see [Fields]
+	Inherited  map[string]any  // see [Options]
 }
 
 // NextTick returns the wall time of a schedule's next tick, given the time on both clocks.

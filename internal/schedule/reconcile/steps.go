@@ -40,11 +40,12 @@ type WorkflowStep struct {
 	task     schedfile.Pos        // position of the task field
 	options  runspec.OptionValues // as written
 	defaults *TaskDefaults
+	own      runspec.RunTemplate // zero unless it follows its task
 }
 
-// ByName returns the flags with which a run of s takes from its task the options that
+// byName returns the flags with which a run of s takes from its task the options that
 // the step does not store.
-func (s *WorkflowStep) ByName() store.ByName {
+func (s *WorkflowStep) byName() store.ByName {
 	_, own := s.options.Placement()
 	return store.Inherits | store.OwnFileFields | own
 }
@@ -55,14 +56,19 @@ func (s *WorkflowStep) template() runspec.RunTemplate {
 
 // ReadSteps decodes the input of [StepsTask].
 func ReadSteps(input []byte) (*WorkflowDefinition, error) {
-	entry, err := schedfile.ParseFields("steps", input)
+	fields, inherited := splitInherited(input)
+	entry, err := schedfile.ParseFields("steps", fields)
 	if err != nil {
 		return nil, err
 	}
 
-	// Task defaults were applied when encoding, except for those that a site supplies.
+	// Task defaults were applied when encoding, or will be when a step starts.
 	builtIn := func(task string) *store.TaskDefaults { return runspec.ForHub(&store.TaskDefaults{Task: task}) }
-	return (&Config{registered: builtIn}).buildWorkflow(entry)
+	def, err := (&Config{registered: builtIn}).buildWorkflow(entry)
+	if err == nil && inherited != nil {
+		def.follow(inherited)
+	}
+	return def, err
 }
 
 // buildWorkflow validates and orders a schedule's steps. Errors include their position.
@@ -191,6 +197,19 @@ func (in *workflowInput) addOverrides(stored []byte, defaults []*store.TaskDefau
 // encode returns the steps as JSON, in the order the schedule file lists them. The
 // result is the input of [StepsTask], the built-in task that runs them.
 func (def *WorkflowDefinition) encode() ([]byte, error) {
+	input, err := def.encodeWith(func(s *WorkflowStep, input []byte) (json.RawMessage, error) {
+		run := s.template()
+		run.Input = input
+		return run.MarshalStep(s.options, s.defaults.template())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(input)
+}
+
+// encodeWith encodes each step, using marshal for its task, options and input, which may be nil.
+func (def *WorkflowDefinition) encodeWith(marshal func(s *WorkflowStep, input []byte) (json.RawMessage, error)) (workflowInput, error) {
 	input := workflowInput{Steps: make([]json.RawMessage, len(def.All))}
 	for _, step := range def.All {
 		f := stepJSONFields{
@@ -198,19 +217,19 @@ func (def *WorkflowDefinition) encode() ([]byte, error) {
 			KeepDependents: step.KeepDependents, RepeatWithNeeds: step.RepeatWithNeeds,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,
 		}
-		run := step.template()
+		var stepInput []byte
 		if string(step.Input) != "null" {
-			run.Input = step.Input
+			stepInput = step.Input
 		}
-		options, err := run.MarshalStep(step.options, step.defaults.template())
+		options, err := marshal(&step, stepInput)
 		if err != nil {
-			return nil, err
+			return input, err
 		}
 		if input.Steps[step.index], err = marshalMerged(f, options); err != nil {
-			return nil, err
+			return input, err
 		}
 	}
-	return json.Marshal(input)
+	return input, nil
 }
 
 // checkTasks returns an error for the first unknown task that d uses.

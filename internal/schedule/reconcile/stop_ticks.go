@@ -41,14 +41,18 @@ func stopCommand(action Action, id string, guard *store.ScheduleGuard) store.Com
 func (r *Reconciler) ChangeSelected(ctx context.Context, action Action, selected Subject) error {
 	for {
 		var sc *store.Schedule
+		var spec *store.Spec
 		var guardable bool
 		r.node.Replica.View(func(st *store.State) {
 			sc, guardable = st.Schedule(selected.Schedule), format.ManagedSchedules.Open(st)
+			if sc != nil {
+				spec = st.RunOptions(sc.Spec, 0)
+			}
 		})
 		if sc == nil {
 			return store.ErrNotFound
 		}
-		current := Subject{Schedule: sc.ID, Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant}
+		current := Subject{Schedule: sc.ID, Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant}
 		if sc.Declared != 0 || current != selected {
 			return store.ErrConflict
 		}

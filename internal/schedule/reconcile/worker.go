@@ -120,9 +120,10 @@ func (r *Reconciler) NewWorkerRequest(ctx context.Context, ses *store.Session, w
 
 // settableCopy returns a definition with only those fields of sent that a client can set.
 func settableCopy(sent *ScheduleDefinition) *ScheduleDefinition {
-	d := &ScheduleDefinition{ByName: sent.ByName, ZoneResolved: sent.ZoneResolved, ICSFiles: sent.ICSFiles}
+	d := &ScheduleDefinition{ByName: sent.ByName, Origin: sent.Origin, ZoneResolved: sent.ZoneResolved, ICSFiles: sent.ICSFiles}
 	d.Schedule, d.Note = definitionOf(&sent.Schedule), sent.Note
 	d.Schedule.Spec = d.Schedule.Spec.Copy()
+	d.Schedule.Spec.Own, d.Schedule.Spec.Assumed, d.Schedule.Spec.AssumedEntries = 0, 0, nil // only the node derives them
 	if canary := sent.Canary; canary != nil {
 		d.Canary = &store.Canary{Share: canary.Share, Allowed: canary.Allowed, MaxTook: canary.MaxTook, Need: canary.Need}
 	}

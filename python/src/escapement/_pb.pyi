@@ -567,7 +567,9 @@ class ScheduleEdit(_Message):
     run: _b.bytes
     record: ScheduleRecord
     zone_resolved: _b.bool
-    def __init__(self, *, id: _b.str = ..., fields: _b.bytes = ..., run: _b.bytes = ..., record: ScheduleRecord = ..., zone_resolved: _b.bool = ...) -> None: ...
+    option_flags: _b.int
+    explicit_options: _abc.MutableSequence[_b.str]
+    def __init__(self, *, id: _b.str = ..., fields: _b.bytes = ..., run: _b.bytes = ..., record: ScheduleRecord = ..., zone_resolved: _b.bool = ..., option_flags: _b.int = ..., explicit_options: _abc.Iterable[_b.str] = ...) -> None: ...
 
 class EditSchedulesResponse(_Message):
     results: _abc.MutableSequence[ScheduleResult]
@@ -612,7 +614,8 @@ class ScheduleInfo(_Message):
     next: _b.int
     definition: _b.bytes
     record: _b.bytes
-    def __init__(self, *, id: _b.str = ..., version: _b.int = ..., task: _b.str = ..., queue: _b.str = ..., tenant: _b.str = ..., paused: _b.bool = ..., declared: _b.bool = ..., next: _b.int = ..., definition: _b.bytes = ..., record: _b.bytes = ...) -> None: ...
+    inherited: _b.bytes
+    def __init__(self, *, id: _b.str = ..., version: _b.int = ..., task: _b.str = ..., queue: _b.str = ..., tenant: _b.str = ..., paused: _b.bool = ..., declared: _b.bool = ..., next: _b.int = ..., definition: _b.bytes = ..., record: _b.bytes = ..., inherited: _b.bytes = ...) -> None: ...
 
 class Status(_Message):
     details: _abc.MutableSequence[StatusDetail]

@@ -74,6 +74,8 @@ class Schedule:
     """The next tick, in UTC. It is None if there is none or the schedule is paused."""
     definition: dict[str, Any]
     """As in a schedule file, with keys such as cron, zone and input."""
+    inherited: dict[str, Any] = dataclasses.field(default_factory=dict)
+    """The options that it now takes from its task, which definition omits."""
 
 
 class ScheduleFilter(TypedDict, total=False):
@@ -340,4 +342,5 @@ def _decode(info: pb.ScheduleInfo) -> Schedule:
         declared=info.declared,
         next=datetime.fromtimestamp(info.next / 1e9, timezone.utc) if info.next else None,
         definition=_payload.loads(info.definition),
+        inherited=_payload.loads(info.inherited) if info.inherited else {},
     )

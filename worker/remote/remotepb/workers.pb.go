@@ -5775,14 +5775,18 @@ func (x *EditSchedulesRequest) GetEdits() []*ScheduleEdit {
 }
 
 type ScheduleEdit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Fields        []byte                 `protobuf:"bytes,2,opt,name=fields,proto3" json:"fields,omitempty"`                                  // Set: the whole definition, as a JSON schedule file entry
-	Run           []byte                 `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`                                        // Run: the version 7 UUID of the new run
-	Record        *ScheduleRecord        `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`                                  // Set, in place of fields; Go clients only
-	ZoneResolved  bool                   `protobuf:"varint,5,opt,name=zone_resolved,json=zoneResolved,proto3" json:"zone_resolved,omitempty"` // the node's default zone does not apply to record
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Id           string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Fields       []byte                 `protobuf:"bytes,2,opt,name=fields,proto3" json:"fields,omitempty"`                                  // Set: the whole definition, as a JSON schedule file entry
+	Run          []byte                 `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`                                        // Run: the version 7 UUID of the new run
+	Record       *ScheduleRecord        `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`                                  // Set, in place of fields; Go clients only
+	ZoneResolved bool                   `protobuf:"varint,5,opt,name=zone_resolved,json=zoneResolved,proto3" json:"zone_resolved,omitempty"` // the node's default zone does not apply to record
+	// With record: the flags that its Go options left, and which options were passed to the call
+	// rather than to its task. Without flags, a complete record does not follow its task.
+	OptionFlags     uint32   `protobuf:"varint,6,opt,name=option_flags,json=optionFlags,proto3" json:"option_flags,omitempty"`
+	ExplicitOptions []string `protobuf:"bytes,7,rep,name=explicit_options,json=explicitOptions,proto3" json:"explicit_options,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ScheduleEdit) Reset() {
@@ -5848,6 +5852,20 @@ func (x *ScheduleEdit) GetZoneResolved() bool {
 		return x.ZoneResolved
 	}
 	return false
+}
+
+func (x *ScheduleEdit) GetOptionFlags() uint32 {
+	if x != nil {
+		return x.OptionFlags
+	}
+	return 0
+}
+
+func (x *ScheduleEdit) GetExplicitOptions() []string {
+	if x != nil {
+		return x.ExplicitOptions
+	}
+	return nil
 }
 
 type EditSchedulesResponse struct {
@@ -6167,6 +6185,7 @@ type ScheduleInfo struct {
 	Next          int64                  `protobuf:"varint,8,opt,name=next,proto3" json:"next,omitempty"`            // Unix ns of the next tick; 0 if there is none or it is paused
 	Definition    []byte                 `protobuf:"bytes,9,opt,name=definition,proto3" json:"definition,omitempty"` // a JSON schedule file entry
 	Record        []byte                 `protobuf:"bytes,10,opt,name=record,proto3" json:"record,omitempty"`        // if records is set
+	Inherited     []byte                 `protobuf:"bytes,11,opt,name=inherited,proto3" json:"inherited,omitempty"`  // a JSON object of the options that it takes from its task; empty if there are none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6267,6 +6286,13 @@ func (x *ScheduleInfo) GetDefinition() []byte {
 func (x *ScheduleInfo) GetRecord() []byte {
 	if x != nil {
 		return x.Record
+	}
+	return nil
+}
+
+func (x *ScheduleInfo) GetInherited() []byte {
+	if x != nil {
+		return x.Inherited
 	}
 	return nil
 }
@@ -6726,13 +6752,15 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x12RescheduleResponse\"a\n" +
 	"\x14EditSchedulesRequest\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x121\n" +
-	"\x05edits\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleEditR\x05edits\"\xa4\x01\n" +
+	"\x05edits\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleEditR\x05edits\"\xf2\x01\n" +
 	"\fScheduleEdit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06fields\x18\x02 \x01(\fR\x06fields\x12\x10\n" +
 	"\x03run\x18\x03 \x01(\fR\x03run\x125\n" +
 	"\x06record\x18\x04 \x01(\v2\x1d.escapement.v1.ScheduleRecordR\x06record\x12#\n" +
-	"\rzone_resolved\x18\x05 \x01(\bR\fzoneResolved\"P\n" +
+	"\rzone_resolved\x18\x05 \x01(\bR\fzoneResolved\x12!\n" +
+	"\foption_flags\x18\x06 \x01(\rR\voptionFlags\x12)\n" +
+	"\x10explicit_options\x18\a \x03(\tR\x0fexplicitOptions\"P\n" +
 	"\x15EditSchedulesResponse\x127\n" +
 	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\x9a\x01\n" +
 	"\x0eScheduleResult\x12\x18\n" +
@@ -6757,7 +6785,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\arecords\x18\f \x01(\bR\arecords\"f\n" +
 	"\x15ReadSchedulesResponse\x129\n" +
 	"\tschedules\x18\x01 \x03(\v2\x1b.escapement.v1.ScheduleInfoR\tschedules\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xfa\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x98\x02\n" +
 	"\fScheduleInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x12\n" +
@@ -6771,7 +6799,8 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"definition\x18\t \x01(\fR\n" +
 	"definition\x12\x16\n" +
 	"\x06record\x18\n" +
-	" \x01(\fR\x06record2\xad\x04\n" +
+	" \x01(\fR\x06record\x12\x1c\n" +
+	"\tinherited\x18\v \x01(\fR\tinherited2\xad\x04\n" +
 	"\aWorkers\x12?\n" +
 	"\x04Open\x12\x1a.escapement.v1.OpenRequest\x1a\x1b.escapement.v1.OpenResponse\x12@\n" +
 	"\x04Work\x12\x19.escapement.v1.FromWorker\x1a\x19.escapement.v1.FromLeader(\x010\x01\x12E\n" +

@@ -112,6 +112,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
     stepsField.current?.setSelectionRange(from, to);
     return { field: 'steps', text: t('Line {n}: {x}', { n: lineOf(f.steps!, from), x: say }) };
   };
+  const inherited = (option: string) => (f.task === read?.task ? (read?.inherited?.[option] as string | undefined) : undefined);
   const unseen = refused.value && !marked.includes(refused.value.field ?? '');
 
   return h(
@@ -155,8 +156,8 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
           ],
       h(
         'div.pair',
-        field('Queue', 'queue', f, set, faults, { class: 'mono', placeholder: 'default', spellcheck: false }),
-        field('Timeout', 'timeout', f, set, faults, { placeholder: t('default: three ticks') }),
+        field('Queue', 'queue', f, set, faults, { class: 'mono', placeholder: inherited('queue') ?? 'default', spellcheck: false }),
+        field('Timeout', 'timeout', f, set, faults, { placeholder: inherited('timeout') ?? t('default: three ticks') }),
       ),
       s && choice('Rollout', 'trial', f, Object.entries(trials).map(([k, x]): [string, string] => [k, x.name]), set),
       h('label.block', t('Reason'), h('span.field', text(f.note!, set('note'), { placeholder: t('saved in the version history') }))),

@@ -47,7 +47,7 @@ var (
 )
 
 // accusations lists the kinds of health problems that blame a task, version or worker.
-var accusations = []string{"task_crashing", "task_held", "canary_stopped", "worker_failing", "slots_held"}
+var accusations = []string{"task_crashing", "task_held", "canary_stopped", "worker_failing", "slots_held", "schedule_task_unhandled"}
 
 // A fleet is a cluster and its remote workers on the simulator's network and disks. The
 // seed fixes the times of its enqueues and faults, whatever the scheduler does.

@@ -106,6 +106,7 @@ var guarantees = map[string]guarantee{
 	"WithCodec":        checkedBy("workflows"),
 	"WithOnFailed":     checkedBy("outcomes"),
 	"WithCluster":      checkedBy("found"), "WithDataDir": checkedBy("found"),
+	"WithStrictInputs": unchecked("no input has unknown fields, so all other checkers apply"),
 	"WithCrashReports": unchecked(noEffect),
 	"WithRouter":       unchecked(onlyPlaces),
 	"WithRunCache":     unchecked(noEffect), "WithMaxPayload": unchecked(noEffect), "WithDiskReserve": unchecked(noEffect),

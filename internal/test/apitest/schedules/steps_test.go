@@ -181,7 +181,7 @@ func TestSteps_Definition(t *testing.T) {
 			{"name": "export", "task": "sales.export", "input": "Berlin", "attempts": 3, "timeout": "none", "backoff_jitter": 0},
 			{"name": "clean", "task": "sales.clean", "from": "export", "total_timeout": "1h", "meta": {"k": "v"}}]}`)
 		first := getSchedule(t, s, "a").Definition()
-		for _, want := range []string{`"steps":[{"name":"export","task":"sales.export","input":"Berlin","queue":"slow"`, `"from":"export"`, `"meta":{"k":"v"}`} {
+		for _, want := range []string{`"steps":[{"name":"export","task":"sales.export","input":"Berlin","timeout":"none"`, `"from":"export"`, `"meta":{"k":"v"}`} {
 			if !strings.Contains(string(first), want) {
 				t.Errorf("%s is missing from %s", want, first)
 			}

@@ -45,7 +45,8 @@ func TestDefineSchedule_NewTaskKeepsOnlyOwnLabels(t *testing.T) {
 			withIdleTask("reindex", scheduler.Requires("pool", "search", "spare")))
 		define(t, s, "a", `{"cron": "@daily", "task": "render", "requires": {"zone": "eu"}}`)
 		define(t, s, "a", `{"task": "reindex"}`)
-		wantInDefinition(t, s, "a", `"requires":{"pool":["search","spare"],"zone":["eu"]}`)
+		wantInDefinition(t, s, "a", `"requires":{"zone":["eu"]}`)
+		apitest.WantEqual[any](t, "inherited", getSchedule(t, s, "a").Inherited["requires"], map[string]any{"pool": []any{"search", "spare"}})
 
 		define(t, s, "a", `{"requires": {"pool": "spare"}}`)
 		wantEditRefused(t, s, "a", `{"task": "render"}`, "requires")

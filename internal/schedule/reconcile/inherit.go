@@ -1,0 +1,196 @@
+package reconcile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A schedule that is set at run time follows its task: it is validated like any other, and then
+// reduced to its own options. These keep complete options instead:
+//   - Declared schedules, which are declared again when their task changes.
+//   - Those that require a site, whose options are completed by the site that executes them.
+//   - Those whose task has defaults that only this node has.
+
+// adHocConfig returns the configuration for setting the schedule id at run time.
+func (r *Reconciler) adHocConfig(id string) *Config {
+	cfg := r.cfg.forAdHoc()
+	cfg.inCluster = r.clusterDefaults
+	r.node.Replica.View(func(st *store.State) {
+		cfg.follows = format.FollowingSchedules.Open(st) && !st.ScheduleDeclared(id)
+	})
+	return cfg
+}
+
+// clusterDefaults returns the defaults with which the state completes the options of a task's
+// schedules, or nil.
+func (r *Reconciler) clusterDefaults(task string) (d *store.TaskDefaults) {
+	_, now := r.node.Replica.Now()
+	r.node.Replica.View(func(st *store.State) { d = st.TaskDefaults(task, now) })
+	return d
+}
+
+// mayFollow reports whether a schedule or step with the complete options spec can follow its
+// task. toSite tells whether it requires a site of its own accord.
+func (c *Config) mayFollow(spec *store.Spec, toSite bool) bool {
+	if !c.follows || toSite || spec.SiteDefaults != 0 {
+		return false
+	}
+	local := c.registered(spec.Task)
+	return local == nil || local.Empty() || c.inCluster(spec.Task) != nil
+}
+
+// Set is like [Reconciler.Put] for a schedule that a Go caller sets at run time.
+func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
+	d, err := r.adHocConfig(d.Schedule.ID).completeAdHoc(d)
+	if err != nil {
+		return err
+	}
+	r.keepIfUnchanged(d, r.stored(d.Schedule.ID))
+	return r.Put(ctx, d)
+}
+
+// completeAdHoc is like [Config.Complete], but makes d follow its task if it can.
+func (c *Config) completeAdHoc(d *ScheduleDefinition) (*ScheduleDefinition, error) {
+	done, err := c.Complete(d)
+	if err != nil {
+		return nil, err
+	}
+	// An older client does not tell which options of a complete definition it has set.
+	known := d.ByName != 0 || d.Origin != nil
+	if !known || !c.mayFollow(done.Schedule.Spec, runspec.RequiresSite(d.Schedule.Spec.Labels)) {
+		return done, nil
+	}
+
+	given, origin := templateOf(&d.Schedule), *cmp.Or(d.Origin, new(runspec.Origin))
+	if d.ByName != 0 {
+		origin.Flags, origin.Explicit = d.ByName, slices.Concat(origin.Explicit, given.SetOptions(d.ByName))
+	}
+	defaults := c.inCluster(given.Task)
+	own := origin.OwnForm(given, defaults).Indexed(defaults)
+	if own.Sets("attempts") {
+		own.Retry.Attempts = done.Schedule.Spec.Retry.Attempts // 1 for an at-most-once task
+	}
+
+	done = new(*done)
+	done.Schedule.Spec, done.Schedule.Meta = own.Spec, own.Meta
+	return done, nil
+}
+
+// ownOptions returns the own form of run, which is the result of p, or run itself if the
+// schedule keeps complete options. kept holds the complete options that p started from.
+func (c *Config) ownOptions(p *schedulePatch, kept *runspec.RunTemplate, run runspec.RunTemplate) runspec.RunTemplate {
+	if !c.follows {
+		return run
+	}
+
+	own, changes := runspec.NoOptions(run.Task), p.Options
+	switch {
+	case p.old == nil:
+	case templateOf(p.old).Follows():
+		own = templateOf(p.old)
+	default:
+		// It is unknown which of its options were chosen, so an unrelated edit must not make
+		// an outdated one its own.
+		task := c.taskDefaults(run.Task).template()
+		var resets bool
+		changes, resets = p.Options.Changes(*kept, run)
+		outdated := slices.ContainsFunc(run.Drift(task), func(option string) bool { return changes[option] == nil })
+		if outdated && !resets && run.Task == p.old.Spec.Task {
+			return run
+		}
+		own = kept.Differences(task)
+	}
+
+	own = changes.ApplyOwn(own)
+	if own.Task != run.Task {
+		own.Task = run.Task
+		own.Assumed, own.AssumedEntries = 0, nil
+	}
+	if !c.mayFollow(run.Spec, runspec.RequiresSite(own.Labels)) {
+		return run
+	}
+	own.Input = run.Input
+	return own.Indexed(c.inCluster(run.Task))
+}
+
+// keepIfUnchanged gives d the stored form of old, which may be nil, if both have the same own
+// options. That form also records facts about the task, which a deploy may have changed.
+func (r *Reconciler) keepIfUnchanged(d *ScheduleDefinition, old *store.Schedule) {
+	sc := &d.Schedule
+	if old == nil || !templateOf(old).Follows() || !templateOf(sc).Follows() || old.Spec.Task != sc.Spec.Task {
+		return
+	}
+
+	render := func(sc *store.Schedule) []byte {
+		text, _ := runspec.RunTemplate{Spec: sc.Spec, Meta: sc.Meta}.MarshalOwn() // options are always encodable
+		return text
+	}
+	same := *sc
+	if old.Spec.Zone == sc.Spec.Zone && bytes.Equal(render(r.settled(old)), render(sc)) {
+		same.Spec, same.Meta = old.Spec, old.Meta
+	}
+	if d.steps != nil && sameOwnSteps(old.Input, sc.Input) {
+		same.Input = old.Input
+	}
+	if store.SameDefinition(old, &same) {
+		*sc = same
+	}
+}
+
+// settled returns sc, which may be nil, as [store.State.OwnOptions] does.
+func (r *Reconciler) settled(sc *store.Schedule) *store.Schedule {
+	if sc != nil && sc.Spec.Assumed != 0 {
+		r.node.Replica.View(func(st *store.State) { sc = st.OwnOptions(sc) })
+	}
+	return sc
+}
+
+// Resolved returns sc with the options and metadata that its next run would get.
+func (r *Reconciler) Resolved(sc *store.Schedule) *store.Schedule {
+	if !templateOf(sc).Follows() {
+		return sc
+	}
+	resolved := *r.settled(sc)
+	resolved.Spec, resolved.Meta = r.clusterDefaults(sc.Spec.Task).Complete(resolved.Spec, resolved.Meta)
+	return &resolved
+}
+
+// OwnOptionNames lists the options that sc sets, for people.
+func OwnOptionNames(sc *store.Schedule) string {
+	if !templateOf(sc).Follows() {
+		return "all"
+	}
+	return cmp.Or(strings.Join(templateOf(sc).OwnNames(), ", "), "none")
+}
+
+// Options describes a schedule's options and where they come from.
+type Options struct {
+	Own      *store.Schedule       // for [Fields]
+	Defaults []*store.TaskDefaults // for [Fields]
+	Resolved *store.Schedule       // see [Reconciler.Resolved]
+
+	// Inherited holds the options that come from the task. Those of steps are under
+	// "steps", by name.
+	Inherited map[string]any
+}
+
+// OptionsOf describes the options of sc. The state must not be locked.
+func (r *Reconciler) OptionsOf(sc *store.Schedule) Options {
+	o := Options{Own: r.settled(sc), Defaults: r.DefaultsOf(sc)}
+	o.Resolved = r.Resolved(o.Own)
+	switch {
+	case len(o.Defaults) == 0:
+	case sc.Spec.Task == StepsTask:
+		o.Inherited = inheritedBySteps(sc.Input, o.Defaults)
+	default:
+		o.Inherited = templateOf(o.Own).DescribeInherited(o.Defaults[0])
+	}
+	return o
+}

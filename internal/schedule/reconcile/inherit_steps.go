@@ -1,0 +1,139 @@
+package reconcile
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// followingSteps is the input of [StepsTask] for steps that follow their tasks, and therefore
+// have only their own options.
+type followingSteps struct {
+	workflowInput
+
+	// Inherited lists, by step, which of the fields queue and tenant are not its own. They show
+	// the task's at the time of the edit, and decide who may read the step's input.
+	Inherited map[string][]string `json:"inherited"`
+}
+
+// splitInherited returns the input of [StepsTask] as fields of a schedule, and its
+// [followingSteps].Inherited, which is nil unless the steps follow their tasks.
+func splitInherited(input []byte) (fields []byte, inherited map[string][]string) {
+	var in followingSteps
+	if !bytes.Contains(input, []byte(`"inherited"`)) || json.Unmarshal(input, &in) != nil || in.Inherited == nil {
+		return input, nil
+	}
+	fields, _ = json.Marshal(in.workflowInput) // it was just decoded
+	return fields, in.Inherited
+}
+
+// follow makes the steps of def follow their tasks, ignoring the options in inherited.
+func (def *WorkflowDefinition) follow(inherited map[string][]string) {
+	for i := range def.All {
+		s := &def.All[i]
+		options := maps.Clone(s.options)
+		for _, name := range inherited[s.Name] {
+			delete(options, name)
+		}
+		s.own = options.ApplyOwn(runspec.NoOptions(s.Spec.Task))
+	}
+}
+
+func (s *WorkflowStep) follows() bool { return s.own.Spec != nil }
+
+// RunOptions returns the options and metadata of a run of s, and the flags with which the node
+// completes them. defaults are the current ones of its task, or nil.
+func (s *WorkflowStep) RunOptions(defaults *store.TaskDefaults) (*store.Spec, []store.Pair, store.ByName) {
+	if !s.follows() {
+		return s.Spec, s.Meta, s.byName()
+	}
+	spec, meta := defaults.Complete(s.own.Spec, s.own.Meta)
+	return spec, meta, 0
+}
+
+// encodeSteps returns the input of [StepsTask] for def, which replaces the steps of old, if any.
+func (c *Config) encodeSteps(def *WorkflowDefinition, old *store.Schedule) ([]byte, error) {
+	complete, err := def.encode()
+	pinned := func(s WorkflowStep) bool { return !c.mayFollow(s.Spec, runspec.RequiresSite(s.Spec.Labels)) }
+	if err != nil || slices.ContainsFunc(def.All, pinned) {
+		return complete, err
+	}
+	if old != nil && bytes.Equal(old.Input, complete) { // writing them back must not make all their options their own
+		return complete, nil
+	}
+
+	def.follow(nil)
+	in := followingSteps{Inherited: make(map[string][]string)}
+	in.workflowInput, err = def.encodeWith(func(s *WorkflowStep, input []byte) (json.RawMessage, error) {
+		own := s.own.Indexed(c.inCluster(s.Spec.Task))
+		if !own.Sets("queue") && own.Queue != runspec.DefaultQueue {
+			in.Inherited[s.Name] = append(in.Inherited[s.Name], "queue")
+		}
+		if !own.Sets("tenant") && own.Tenant != "" {
+			in.Inherited[s.Name] = append(in.Inherited[s.Name], "tenant")
+		}
+		own.Input = input
+		return own.MarshalOwn(in.Inherited[s.Name]...)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(in)
+}
+
+// readFollowing is like [ReadSteps]. It returns nil unless the steps follow their tasks.
+func readFollowing(input []byte) *WorkflowDefinition {
+	if _, inherited := splitInherited(input); inherited == nil {
+		return nil
+	}
+	def, _ := ReadSteps(input) // the runs of invalid steps report the error
+	return def
+}
+
+// ownSteps renders the steps in the input of [StepsTask] with only their own options. ok is
+// false unless they follow their tasks.
+func ownSteps(input []byte) (steps workflowInput, ok bool) {
+	def := readFollowing(input)
+	if def == nil {
+		return steps, false
+	}
+	steps, err := def.encodeWith(func(s *WorkflowStep, input []byte) (json.RawMessage, error) {
+		own := s.own
+		own.Input = input
+		return own.MarshalOwn()
+	})
+	return steps, err == nil
+}
+
+func sameOwnSteps(a, b []byte) bool {
+	x, xFollows := ownSteps(a)
+	y, yFollows := ownSteps(b)
+	return xFollows && yFollows && slices.EqualFunc(x.Steps, y.Steps, func(x, y json.RawMessage) bool { return bytes.Equal(x, y) })
+}
+
+// inheritedBySteps returns [Options].Inherited for the input of [StepsTask].
+func inheritedBySteps(input []byte, defaults []*store.TaskDefaults) map[string]any {
+	def := readFollowing(input)
+	if def == nil {
+		return nil
+	}
+
+	byStep := make(map[string]any)
+	for _, s := range def.All {
+		i := slices.IndexFunc(defaults, func(d *store.TaskDefaults) bool { return d.Task == s.Spec.Task })
+		if i < 0 {
+			continue
+		}
+		if options := s.own.DescribeInherited(defaults[i]); options != nil {
+			byStep[s.Name] = options
+		}
+	}
+	if len(byStep) == 0 {
+		return nil
+	}
+	return map[string]any{"steps": byStep}
+}
