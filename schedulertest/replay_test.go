@@ -135,6 +135,7 @@ var recordings = map[string]string{
 	"ce73d4f1": "testdata/night-ce73d4f1.log",
 	"9bc8fd90": "testdata/night-9bc8fd90.log",
 	"3dd86e94": "testdata/night-3dd86e94.log",
+	"73b42ea4": "testdata/night-73b42ea4.log",
 }
 
 func TestLongReplay_CurrentBuild(t *testing.T) {

@@ -14,6 +14,7 @@ repo=$PWD
 root=github.com/escapement-go/scheduler
 : "${1:?usage: install-check.sh MODULE_DIR...}"
 modules=("$@")
+max_zip_bytes=8000000
 
 work=$(mktemp -d)
 trap 'chmod -R u+w "$work" && rm -rf "$work"' EXIT
@@ -123,6 +124,8 @@ install_tagged_advisor
 # other copy: with GONOPROXY set, a cached root module would hide a nested one.
 mkdir -p "$work/proxy/${root%/*}"
 mv "$GOMODCACHE/cache/download/$root" "$work/proxy/$root"
+size=$(wc -c <"$work/proxy/$root/@v/$(version_query zip "$root").zip")
+[ "$size" -lt "$max_zip_bytes" ] || fail "$root has $size bytes; a go.mod excludes a directory of test data"
 rm -rf "$work/origin.git" "$GOMODCACHE/cache/vcs"
 export GOPROXY=file://$work/proxy,$proxies GONOPROXY=none
 for module in "${modules[@]}"; do

@@ -21,7 +21,8 @@ d5bda56b) shared=(snapshot workflow) ;;
 a098e0ee) shared=(snapshot workflow level2) ;;
 ce73d4f1) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
 9bc8fd90) shared=(snapshot workflow level2 level3 level4) kinds+=(encrypted) ;;
-*) shared=(snapshot workflow level2 level3 level4 level5) kinds+=(encrypted hub) ;;
+3dd86e94) shared=(snapshot workflow level2 level3 level4 level5) kinds+=(encrypted hub) ;;
+*) shared=(snapshot workflow level2 level3 level4 level5 level6) kinds+=(encrypted hub customers) ;;
 esac
 for name in "${shared[@]}"; do
 	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/shared_$name.go"

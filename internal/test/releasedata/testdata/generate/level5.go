@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -78,7 +79,7 @@ func reportCrashes(s *scheduler.Scheduler, phase string) {
 func writeHub() {
 	tasks := scheduler.WithTasks(stocktake.Name(), remit.Name())
 	hub := start("data", tasks, scheduler.WithApp("shops", 1), returningSchedule())
-	await(func() bool { return hub.Health(ctx).Level == 5 })
+	await(func() bool { return hub.Health(ctx).Level == store.FormatLevel })
 	check(hub.PauseSchedule(ctx, "returning"))
 	check(hub.SetTenant(ctx, "acme", scheduler.Tenant{MaxUses: scheduler.NewResources(map[string]int{"gpu": 2})}))
 	check(hub.Shutdown(ctx))
@@ -102,7 +103,7 @@ func writeHub() {
 		return in + " before the upgrade", nil
 	}
 	site := start("site", remote.WithHub(remote.Config{Addresses: []string{address}, Name: "berlin"}), scheduler.WithHandler(stocktake, handle))
-	cfg := remote.Config{Addresses: []string{address}, Name: "bank", Dir: "worker"}
+	cfg := remote.Config{Addresses: []string{address}, Name: "bank", Dir: "worker", Patience: 10 * time.Second}
 	go must(remote.NewWorker(cfg, quiet, scheduler.WithHandler(remit, handle))).Run(ctx)
 
 	must(stocktake.Enqueue(ctx, hub, "running", scheduler.Unique("running")))

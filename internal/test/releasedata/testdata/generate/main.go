@@ -158,7 +158,8 @@ func workload(s *scheduler.Scheduler, phase string) {
 	// One backfilled tick is running. Two more and a manual start wait behind it.
 	id := phase + "-backfill"
 	check(s.Schedule(ctx, id, monthly, hold.With("backfill"), scheduler.Overlap(scheduler.OverlapQueue(5))))
-	must(s.Backfill(ctx, id, time.Now().AddDate(0, -3, 0), time.Now(), 0))
+	year, month, _ := time.Now().Date()
+	must(s.Backfill(ctx, id, time.Date(year, month-2, 0, 0, 0, 0, 0, time.UTC), time.Now(), 0))
 	await(func() bool { return holding.Load() == held+2 })
 	must(runNow(s, ctx, id))
 
