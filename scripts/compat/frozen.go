@@ -38,6 +38,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "3dd86e94", path: "python/tests/testdata/version1.result"},
 	{commit: "3dd86e94", path: "store/boltstore/testdata/format5"},
 	{commit: "3dd86e94", path: "store/testdata/format5"},
+	{commit: "73b42ea4", path: "store/boltstore/testdata/format6"},
+	{commit: "73b42ea4", path: "store/testdata/format6"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
@@ -50,6 +52,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "c8322b05", path: "schedulertest/testdata/night-9bc8fd90.log"},
 	{commit: "bf4af55a", path: "internal/test/releasedata/testdata/3dd86e94"},
 	{commit: "bf4af55a", path: "schedulertest/testdata/night-3dd86e94.log"},
+	{commit: "dccf07b7", path: "internal/test/releasedata/testdata/73b42ea4"},
+	{commit: "dccf07b7", path: "schedulertest/testdata/night-73b42ea4.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
