@@ -43,7 +43,7 @@ func (b *dataDirBuilder) build(ctx context.Context) error {
 	}
 
 	build := b.buildFromBackup
-	if isDataDir(b.source) {
+	if storageops.IsDataDir(b.source) {
 		build = b.buildFromDataDir
 	}
 	if err := build(ctx); err != nil {

@@ -66,7 +66,7 @@ func (s *stateRebuilder) compareWithBackups(ctx context.Context) error {
 	if s.db.Stats().Index == 0 {
 		return nil
 	}
-	if s.from.hasAny(storageops.FencedFile) {
+	if s.from.HasAny(storageops.FencedFile) {
 		err := s.refuse(store.ErrConflict, "an earlier recovery replaced this node's cluster, so its data is outdated", "join the new cluster with an empty data directory instead")
 		if err != nil {
 			return err

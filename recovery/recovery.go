@@ -123,7 +123,7 @@ func Recover(ctx context.Context, dir, source string, opts Options) (*Report, er
 	} else if errors.Is(err, os.ErrPermission) {
 		return nil, opError("recover", source, err)
 	}
-	if !isDataDir(source) {
+	if !storageops.IsDataDir(source) {
 		return nil, opError("recover", source, fmt.Errorf("not a data directory; for a backup, run `escapement restore`: %w", store.ErrInvalid))
 	}
 	return rebuild(ctx, "recover", dir, source, opts)
@@ -134,7 +134,7 @@ func Recover(ctx context.Context, dir, source string, opts Options) (*Report, er
 // directories. Stop all old nodes first: Restore fails with ErrInUse if one is still
 // writing to the location. After a crash, that check takes twelve seconds.
 func Restore(ctx context.Context, dir, location string, opts Options) (*Report, error) {
-	if isDataDir(location) {
+	if storageops.IsDataDir(location) {
 		return nil, opError("restore", location, &explainedError{"this is a data directory; run `escapement recover` instead", store.ErrInvalid})
 	}
 	return rebuild(ctx, "restore", dir, location, opts)
@@ -160,7 +160,7 @@ func Inspect(ctx context.Context, source string, opts Options) (*Report, error) 
 // use. If anything is corrupt, it returns the report together with ErrCorrupt.
 func Verify(ctx context.Context, source string, opts Options) (*Report, error) {
 	report, err := dryRun(ctx, source, opts)
-	if err == nil && !isDataDir(source) {
+	if err == nil && !storageops.IsDataDir(source) {
 		err = verifyBackups(ctx, source, opts, report)
 	}
 	if err != nil {
@@ -183,7 +183,7 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 	b := &dataDirBuilder{dir: dir, source: source, opts: opts, dryRun: true}
 	err = b.build(ctx)
 	report := &b.report
-	if !isDataDir(source) && len(report.Members) > 1 {
+	if !storageops.IsDataDir(source) && len(report.Members) > 1 {
 		report.Node = "" // generated for the working copy
 	}
 
@@ -194,7 +194,7 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 		report.Problems, report.Remedy = append(report.Problems, err.Error()), backupRemedy(source)
 	case err != nil:
 		return nil, err
-	case len(report.Problems) > 0 && !isDataDir(source):
+	case len(report.Problems) > 0 && !storageops.IsDataDir(source):
 		report.Remedy = backupRemedy(source)
 	case len(report.Problems) > 0:
 		report.Remedy = b.recoverRemedy(opts.Backups)
@@ -242,7 +242,7 @@ func (o *Options) openLocation(location string) (_ backup.RestoreSource, err err
 		return nil, fmt.Errorf("%w: %w", store.ErrNotFound, err)
 	case err != nil:
 		return nil, err
-	case info.Name() == storageops.StateFile || isDataDir(location):
+	case info.Name() == storageops.StateFile || storageops.IsDataDir(location):
 		return nil, fmt.Errorf("the restore source is a node's data directory or state file, not a backup; run `escapement recover` on the data directory instead: %w", store.ErrInvalid)
 	case info.IsDir():
 		return backup.DirSource{Dir: location, Keys: keys}, nil

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/cluster/boltlog"
 	"github.com/escapement-go/scheduler/internal/backup"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
@@ -24,7 +25,7 @@ import (
 // database, or a substitute if that is corrupt, and replays the Raft log onto it.
 type stateRebuilder struct {
 	*dataDirBuilder
-	from dataDirReader
+	from storageops.DataDirReader
 	db   *boltstore.Store // of the new directory
 	log  cluster.LogStore // a copy; nil if corrupt
 
@@ -39,8 +40,8 @@ func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 	if b.opts.Copy {
 		return fmt.Errorf("a copy requires a backup location, not a data directory: %w", store.ErrInvalid)
 	}
-	s := &stateRebuilder{dataDirBuilder: b, from: dataDirReader{b.source, b.opts.progress}}
-	unlock, err := s.from.lock()
+	s := &stateRebuilder{dataDirBuilder: b, from: storageops.DataDirReader{Path: b.source, Progress: b.opts.progress}}
+	unlock, err := s.from.Lock()
 	if err != nil {
 		return err
 	}
@@ -50,7 +51,7 @@ func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 		s.addProblem("data directory", errors.Unwrap(err))
 		return err
 	}
-	id := s.from.nodeID()
+	id := s.from.NodeID()
 	if runspec.CheckName("node ID", id) != nil {
 		id = ""
 		s.addProblem(storageops.IDFile, errors.New("file is missing or invalid"))
@@ -71,7 +72,7 @@ func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
 	scratch := filepath.Join(s.dir, storageops.ScratchDir)
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 
-	switch s.log, err = s.from.openLog(ctx, scratch); {
+	switch s.log, err = s.from.OpenLog(ctx, scratch, boltlog.Open); {
 	case nodeerr.IsCorruption(err):
 		s.addProblem("Raft log", err)
 	case err != nil:
@@ -102,10 +103,10 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.from.copyHistory(ctx, s.dir); err != nil {
+	if err := s.from.CopyHistory(ctx, s.dir); err != nil {
 		return err
 	}
-	err := s.from.read(ctx, storageops.StateFile, s.db.Import)
+	err := s.from.Read(ctx, storageops.StateFile, s.db.Import)
 	imported := err == nil
 	if imported {
 		s.opts.progress("verifying "+storageops.StateFile, 0, 0)
@@ -135,7 +136,7 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 }
 
 func (s *stateRebuilder) logIsComplete() bool {
-	if s.log == nil || s.from.mayBeLegacy() {
+	if s.log == nil || s.from.MayBeLegacy() {
 		return false
 	}
 	first, err := s.log.FirstIndex()
@@ -205,10 +206,10 @@ func (s *stateRebuilder) finish(ctx context.Context) error {
 	}
 
 	for _, name := range []string{storageops.RunLogsFile, storageops.RecoveredFromFile, storageops.BackupLocationsFile} {
-		if !s.from.hasAny(name) {
+		if !s.from.HasAny(name) {
 			continue
 		}
-		if err := s.from.copyFile(ctx, name, s.dir); err != nil {
+		if err := s.from.CopyFile(ctx, name, s.dir); err != nil {
 			return err
 		}
 	}
