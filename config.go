@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/inputfields"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
@@ -48,6 +49,8 @@ type schedulerConfig struct {
 	errs []error
 
 	router Router
+
+	checkWorkflows bool // see WithWorkflowCheck
 }
 
 const (
@@ -156,6 +159,9 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 	for task, base := range c.taskDefaults {
 		p.Defaults[task] = base.asDefaults()
 		p.Defaults[task].Command = c.inputs[task].command
+		if t := c.inputs[task].inputType; t != nil {
+			p.Defaults[task].Handler = inputfields.Describe(t)
+		}
 		if name := base.spec.Queue; name != DefaultQueue {
 			p.HandlerQueues = append(p.HandlerQueues, name)
 		}

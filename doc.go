@@ -68,6 +68,7 @@
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
 //     [Scheduler.Lint], [Scheduler.CompareWithLastSuccess], [WithMeterProvider],
 //     [WithTracerProvider], [SharedTrace]
+//   - Releases: [Check] finds the stored work that a build would break; see docs/changing.md
 //   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]

@@ -37,10 +37,6 @@ func (c inputChecker) decodes(input []byte) error {
 	return json.Unmarshal(input, reflect.New(c.inputType).Interface())
 }
 
-func (c inputChecker) unknownFields(input []byte) []string {
-	return fastjson.Unknown(c.inputType, input)
-}
-
 // handler adapts a typed function to the worker. Like all generic code of this package,
 // it is compiled again for each type in each importing package, so it only converts values
 // and leaves the logic to plain functions.

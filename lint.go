@@ -66,8 +66,13 @@ func (f Finding) String() string {
 //   - inputs that this node's handler, or else the leader's, cannot decode, or that have
 //     fields it ignores
 //   - missing, unknown or invalid parameters of commands
+//   - tasks that the application no longer has, and input fields that its previous release
+//     read and this one ignores, as [Check] finds them
 //   - queue and tenant settings that are no longer declared, and limits of a queue that
 //     defeat each other
+//
+// It applies the rules for tasks and inputs to a sample of the pending runs too: the oldest
+// 100,000, and the inputs of 1,000 per task, or 20 if a codec has encoded them.
 //
 // To check schedules without applying them, pass [WithSchedule], [WithCron],
 // [WithScheduleFile] or [WithScheduleSource] options. Lint also reports those that
@@ -158,6 +163,12 @@ func lintPlan(ctx context.Context, s *Scheduler, p *reconcile.Plan, started bool
 		return nil, err
 	}
 	all := slices.Concat(p.Rejected, findings, drift())
+	if len(ids) == 0 {
+		if findings, err = p.LintRuns(ctx); err != nil {
+			return nil, err
+		}
+		all = append(all, findings...)
+	}
 	forecast.Sort(all)
 	for _, f := range all {
 		found = append(found, Finding(f))

@@ -32,7 +32,8 @@ func (c *schedulerConfig) hasAuthoritativeFiles() bool {
 
 // handlerSource returns the configuration that holds the current handler of task.
 func (c *schedulerConfig) handlerSource(task string) *schedulerConfig {
-	if !c.FromFeed(task) {
+	inCode := c.taskDefaults[task] != nil && !c.FeedTasks[task] // a dry run has no Handlers
+	if inCode || !c.FromFeed(task) {
 		return c
 	}
 	return c.Feed.Installed().Source.(*schedulerConfig)

@@ -237,6 +237,9 @@ func runInlineStep(ctx context.Context, name string, out any, call func(context.
 		if err := decodeResult(outcome.Value, out); err != nil && outcome.Err == nil {
 			return abortUndecodable(fl, name, result.Type(), err)
 		}
+		if fl.Probed() {
+			return cmp.Or(fl.ProbeResult(ctx, name, result.Type(), outcome.Value), outcome.Err)
+		}
 	}
 	return outcome.Err
 }

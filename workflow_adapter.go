@@ -60,7 +60,12 @@ func currentWorkflow(ctx context.Context) (*workflowAttempt, error) {
 	default:
 		return nil, errNoHandler
 	}
+	probe := workflow.ProbeOf(x)
+	if probe != nil {
+		f.log = probe
+	}
 	f.StepTracker = workflow.NewStepTracker(x, f.log, f)
+	f.UseProbe(probe)
 	f.UseReplayer(ctx)
 	f.UseInputChecker(ctx)
 	f.WatchGoroutines(ctx)
@@ -290,6 +295,9 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 // retried without using up an attempt. On the handler's goroutine, the call exits the
 // handler immediately. On other goroutines, it returns the error.
 func abortUndecodable(f *workflowAttempt, step string, t reflect.Type, err error) error {
+	if f.Probed() {
+		return f.AbortUndecodable(step, t, err)
+	}
 	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, redactDecodeError(f.attempt, t, err)))
 }
 

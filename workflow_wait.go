@@ -82,6 +82,9 @@ func waitForStep(ctx context.Context, f *workflowAttempt, id RunID, out any) err
 	if request, ok := out.(interface{ bind(*store.Run) }); ok && r.Step.IsUpdateWait() {
 		request.bind(r)
 	}
+	if f.Probed() {
+		return f.ProbeResult(ctx, r.Step.Name, targetType(out), value)
+	}
 	return nil
 }
 

@@ -44,7 +44,8 @@ type App struct {
 
 	// Setup, if set, is called once the node or worker exists, before it starts. It may add
 	// routes and configure the console. An error ends the program. ctx is canceled when
-	// shutdown begins, while handlers and requests may still be running.
+	// shutdown begins, while handlers and requests may still be running. --check does not
+	// call it, and so misses any handlers that it adds.
 	Setup func(ctx context.Context, p *Process) error
 
 	// Build, if set, opens the application's resources and returns the parts that use them. It is
@@ -89,8 +90,11 @@ type Process struct {
 }
 
 // Main runs app until SIGINT, SIGTERM or the end of ctx, and returns after a graceful
-// shutdown, --help, --version or a successful --probe. Otherwise it prints the error and
-// exits with a nonzero status, which is 2 for a malformed flag or variable.
+// shutdown, --help, --version or a successful --probe or --check. Otherwise it prints the
+// error and exits with a nonzero status, which is 2 for a malformed flag or variable.
+//
+// With --check, it only calls Build and [scheduler.Check]. The status is then 1 if stored
+// work would break, and 2 if the data cannot be read.
 //
 // It reads [os.Args] and the environment, replaces [log/slog.Default], and reloads files on
 // SIGHUP. A second SIGINT or SIGTERM kills the process. Call it once.

@@ -20,7 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(map[string]harness.SubprocessMainFunc{"node": runNode, "greeter": runGreeter})
+	harness.Main(map[string]harness.SubprocessMainFunc{"node": runNode, "greeter": runGreeter, "shop": runShop})
 	testmain.Run(m)
 }
 

@@ -131,6 +131,9 @@ var features = append([]versionGatedFeature{
 	{"describing commands", format.CommandInfo.Level(), func(c *Command) bool {
 		return c.Defaults.describesCommands() || c.Open != nil && c.Open.Defaults.describesCommands()
 	}},
+	{"describing handlers", format.HandlerInfo.Level(), func(c *Command) bool {
+		return c.Defaults.describesHandlers() || c.Open != nil && c.Open.Defaults.describesHandlers()
+	}},
 	{"auditing a reload", format.CommandInfo.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},

@@ -23,6 +23,14 @@ func format7Records() map[string]record {
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level7
 
+	handler := &store.HandlerInfo{Input: 1, Fields: []store.InputField{{Object: 1, Name: "next", Value: 1}}}
+	described := store.TaskDefaults{Task: "t", Handler: handler}
+	records["described-handlers"] = &store.SetDefaults{Tasks: []store.TaskDefaults{described}}
+	records["earlier-task-versions"] = &store.TaskVersions{
+		All:     []store.TaskVersion{{ID: 2, Defaults: described, OnNode: true, OnWorker: true}},
+		Earlier: []store.TaskVersion{{ID: 1, Defaults: described}},
+	}
+
 	return records
 }
 

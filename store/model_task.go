@@ -14,6 +14,24 @@ type TaskDefaults struct {
 	Debounce *Debounce `msg:"db,omitempty"`
 
 	Command *CommandInfo `msg:"c,omitempty"` // nil for other tasks; level 6
+	Handler *HandlerInfo `msg:"h,omitempty"` // nil unless the handler is written in Go; level 7
+}
+
+// HandlerInfo describes which JSON fields of its input a handler reads, so that another
+// release can be compared with it.
+//
+// The objects of the input's type are numbered from 1, since a type may contain itself. The
+// number 0 stands for a value that is read as a whole. A list has the number of its elements.
+type HandlerInfo struct {
+	Input  uint32       `msg:"i,omitempty"` // the number of the input itself
+	Fields []InputField `msg:"f,omitempty"` // sorted by Object
+}
+
+// An InputField is a member of an object in a [HandlerInfo].
+type InputField struct {
+	Object uint32 `msg:"o"`
+	Name   string `msg:"n,omitempty"` // matches regardless of case; empty for every member of a map
+	Value  uint32 `msg:"v,omitempty"` // the number of its value
 }
 
 // CommandInfo describes a task that runs a program or sends an HTTP request, so that nodes
@@ -62,6 +80,10 @@ type TaskVersions struct {
 	// First has the options, metadata and generation with which the task was first
 	// registered. It is nil if that was before level 7.
 	First *TaskVersion `msg:"f,omitempty"`
+
+	// Earlier holds the last versions that have left All, the latest first. Their defaults
+	// have only a Task and a Handler. Level 7.
+	Earlier []TaskVersion `msg:"e,omitempty"`
 }
 
 // A TaskVersion is a task's defaults as one release of an application declares them.
@@ -73,6 +95,10 @@ type TaskVersion struct {
 
 	Unused bool  `msg:"x,omitempty"` // no session has this version
 	Since  int64 `msg:"e,omitempty"` // ns elapsed at which Unused last changed
+
+	// The kinds of sessions that have registered the version. A site counts as a worker. Level 7.
+	OnNode   bool `msg:"n,omitempty"`
+	OnWorker bool `msg:"w,omitempty"`
 
 	Last *LastHandler `msg:"l,omitempty"` // set with Unused; level 7
 }

@@ -112,6 +112,263 @@ func (z *CommandInfo) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *HandlerInfo) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Input == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Fields == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendUint32(o, z.Input)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Fields)))
+			for za0001 := range z.Fields {
+				// check for omitted fields
+				zb0002Len := uint32(3)
+				var zb0002Mask uint8 /* 3 bits */
+				_ = zb0002Mask
+				if z.Fields[za0001].Name == "" {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				if z.Fields[za0001].Value == 0 {
+					zb0002Len--
+					zb0002Mask |= 0x4
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					// string "o"
+					o = append(o, 0xa1, 0x6f)
+					o = msgp.AppendUint32(o, z.Fields[za0001].Object)
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "n"
+						o = append(o, 0xa1, 0x6e)
+						o = msgp.AppendString(o, z.Fields[za0001].Name)
+					}
+					if (zb0002Mask & 0x4) == 0 { // if not omitted
+						// string "v"
+						o = append(o, 0xa1, 0x76)
+						o = msgp.AppendUint32(o, z.Fields[za0001].Value)
+					}
+				}
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *HandlerInfo) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			z.Input, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Input")
+				return
+			}
+		case "f":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fields")
+				return
+			}
+			if cap(z.Fields) >= int(zb0002) {
+				z.Fields = (z.Fields)[:zb0002]
+			} else {
+				z.Fields = make([]InputField, zb0002)
+			}
+			for za0001 := range z.Fields {
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Fields", za0001)
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Fields", za0001)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "o":
+						z.Fields[za0001].Object, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Fields", za0001, "Object")
+							return
+						}
+					case "n":
+						z.Fields[za0001].Name, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Fields", za0001, "Name")
+							return
+						}
+					case "v":
+						z.Fields[za0001].Value, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Fields", za0001, "Value")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Fields", za0001)
+							return
+						}
+					}
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *HandlerInfo) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Fields {
+		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Fields[za0001].Name) + 2 + msgp.Uint32Size
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z InputField) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Name == "" {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Value == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o = msgp.AppendUint32(o, z.Object)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendString(o, z.Name)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			o = msgp.AppendUint32(o, z.Value)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *InputField) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "o":
+			z.Object, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Object")
+				return
+			}
+		case "n":
+			z.Name, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Name")
+				return
+			}
+		case "v":
+			z.Value, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Value")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z InputField) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *LastHandler) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -590,8 +847,8 @@ func (z *SetDefaults) Msgsize() (s int) {
 func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(8)
-	var zb0001Mask uint8 /* 8 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.Spec == nil {
 		zb0001Len--
@@ -616,6 +873,10 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Command == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
+	}
+	if z.Handler == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -717,6 +978,75 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 							if err != nil {
 								err = msgp.WrapError(err, "Command", "Params", za0002)
 								return
+							}
+						}
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "h"
+			o = append(o, 0xa1, 0x68)
+			if z.Handler == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0003Len := uint32(2)
+				var zb0003Mask uint8 /* 2 bits */
+				_ = zb0003Mask
+				if z.Handler.Input == 0 {
+					zb0003Len--
+					zb0003Mask |= 0x1
+				}
+				if z.Handler.Fields == nil {
+					zb0003Len--
+					zb0003Mask |= 0x2
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					if (zb0003Mask & 0x1) == 0 { // if not omitted
+						// string "i"
+						o = append(o, 0xa1, 0x69)
+						o = msgp.AppendUint32(o, z.Handler.Input)
+					}
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
+						// string "f"
+						o = append(o, 0xa1, 0x66)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Handler.Fields)))
+						for za0003 := range z.Handler.Fields {
+							// check for omitted fields
+							zb0004Len := uint32(3)
+							var zb0004Mask uint8 /* 3 bits */
+							_ = zb0004Mask
+							if z.Handler.Fields[za0003].Name == "" {
+								zb0004Len--
+								zb0004Mask |= 0x2
+							}
+							if z.Handler.Fields[za0003].Value == 0 {
+								zb0004Len--
+								zb0004Mask |= 0x4
+							}
+							// variable map header, size zb0004Len
+							o = append(o, 0x80|uint8(zb0004Len))
+
+							// skip if no fields are to be emitted
+							if zb0004Len != 0 {
+								// string "o"
+								o = append(o, 0xa1, 0x6f)
+								o = msgp.AppendUint32(o, z.Handler.Fields[za0003].Object)
+								if (zb0004Mask & 0x2) == 0 { // if not omitted
+									// string "n"
+									o = append(o, 0xa1, 0x6e)
+									o = msgp.AppendString(o, z.Handler.Fields[za0003].Name)
+								}
+								if (zb0004Mask & 0x4) == 0 { // if not omitted
+									// string "v"
+									o = append(o, 0xa1, 0x76)
+									o = msgp.AppendUint32(o, z.Handler.Fields[za0003].Value)
+								}
 							}
 						}
 					}
@@ -881,6 +1211,100 @@ func (z *TaskDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "h":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Handler = nil
+			} else {
+				if z.Handler == nil {
+					z.Handler = new(HandlerInfo)
+				}
+				var zb0005 uint32
+				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Handler")
+					return
+				}
+				for zb0005 > 0 {
+					zb0005--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Handler")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "i":
+						z.Handler.Input, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Handler", "Input")
+							return
+						}
+					case "f":
+						var zb0006 uint32
+						zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Handler", "Fields")
+							return
+						}
+						if cap(z.Handler.Fields) >= int(zb0006) {
+							z.Handler.Fields = (z.Handler.Fields)[:zb0006]
+						} else {
+							z.Handler.Fields = make([]InputField, zb0006)
+						}
+						for za0003 := range z.Handler.Fields {
+							var zb0007 uint32
+							zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Handler", "Fields", za0003)
+								return
+							}
+							for zb0007 > 0 {
+								zb0007--
+								field, bts, err = msgp.ReadMapKeyZC(bts)
+								if err != nil {
+									err = msgp.WrapError(err, "Handler", "Fields", za0003)
+									return
+								}
+								switch msgp.UnsafeString(field) {
+								case "o":
+									z.Handler.Fields[za0003].Object, bts, err = msgp.ReadUint32Bytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Handler", "Fields", za0003, "Object")
+										return
+									}
+								case "n":
+									z.Handler.Fields[za0003].Name, bts, err = msgp.ReadStringBytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Handler", "Fields", za0003, "Name")
+										return
+									}
+								case "v":
+									z.Handler.Fields[za0003].Value, bts, err = msgp.ReadUint32Bytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Handler", "Fields", za0003, "Value")
+										return
+									}
+								default:
+									bts, err = msgp.Skip(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Handler", "Fields", za0003)
+										return
+									}
+								}
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Handler")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -920,6 +1344,15 @@ func (z *TaskDefaults) Msgsize() (s int) {
 			s += z.Command.Params[za0002].Msgsize()
 		}
 	}
+	s += 2
+	if z.Handler == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+		for za0003 := range z.Handler.Fields {
+			s += 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Handler.Fields[za0003].Name) + 2 + msgp.Uint32Size
+		}
+	}
 	return
 }
 
@@ -927,8 +1360,8 @@ func (z *TaskDefaults) Msgsize() (s int) {
 func (z *TaskVersion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.App == "" {
 		zb0001Len--
@@ -946,9 +1379,17 @@ func (z *TaskVersion) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Last == nil {
+	if z.OnNode == false {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.OnWorker == false {
+		zb0001Len--
+		zb0001Mask |= 0x80
+	}
+	if z.Last == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -986,6 +1427,16 @@ func (z *TaskVersion) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Since)
 		}
 		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendBool(o, z.OnNode)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendBool(o, z.OnWorker)
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			if z.Last == nil {
@@ -1056,6 +1507,18 @@ func (z *TaskVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Since")
 				return
 			}
+		case "n":
+			z.OnNode, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OnNode")
+				return
+			}
+		case "w":
+			z.OnWorker, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OnWorker")
+				return
+			}
 		case "l":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1087,7 +1550,7 @@ func (z *TaskVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *TaskVersion) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint64Size + 2 + z.Defaults.Msgsize() + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2
+	s = 1 + 2 + msgp.Uint64Size + 2 + z.Defaults.Msgsize() + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2
 	if z.Last == nil {
 		s += msgp.NilSize
 	} else {
@@ -1100,12 +1563,16 @@ func (z *TaskVersion) Msgsize() (s int) {
 func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(2)
-	var zb0001Mask uint8 /* 2 bits */
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
 	_ = zb0001Mask
 	if z.First == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2
+	}
+	if z.Earlier == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1131,6 +1598,18 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.First.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "First")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Earlier)))
+			for za0002 := range z.Earlier {
+				o, err = z.Earlier[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Earlier", za0002)
 					return
 				}
 			}
@@ -1193,6 +1672,25 @@ func (z *TaskVersions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "e":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Earlier")
+				return
+			}
+			if cap(z.Earlier) >= int(zb0003) {
+				z.Earlier = (z.Earlier)[:zb0003]
+			} else {
+				z.Earlier = make([]TaskVersion, zb0003)
+			}
+			for za0002 := range z.Earlier {
+				bts, err = z.Earlier[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Earlier", za0002)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1216,6 +1714,10 @@ func (z *TaskVersions) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.First.Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Earlier {
+		s += z.Earlier[za0002].Msgsize()
 	}
 	return
 }

@@ -23,6 +23,7 @@ import (
 type taskDefaultsTable struct {
 	*stateMachineContext
 	byTask  map[string][]TaskVersion // immutable slices; see [TaskVersions]
+	earlier map[string][]TaskVersion // likewise
 	taskOf  map[uint64]string        // by version ID
 	holders map[uint64]int           // number of sessions, by version ID
 	first   map[string]*TaskVersion  // by task; see [TaskVersions]
@@ -37,7 +38,8 @@ func newTaskDefaultsTable(shared *stateMachineContext) *taskDefaultsTable {
 	return &taskDefaultsTable{
 		stateMachineContext: shared,
 		byTask:              make(map[string][]TaskVersion), taskOf: make(map[uint64]string), holders: make(map[uint64]int),
-		first: make(map[string]*TaskVersion),
+		first:   make(map[string]*TaskVersion),
+		earlier: make(map[string][]TaskVersion),
 	}
 }
 
@@ -50,6 +52,7 @@ func (t *taskDefaultsTable) load(r *Record) error {
 	if versions.First != nil {
 		t.first[r.Key] = versions.First
 	}
+	t.earlier[r.Key] = versions.Earlier
 	return nil
 }
 
@@ -62,6 +65,7 @@ func (t *taskDefaultsTable) register(ses *Session, c *SetDefaults) {
 		if t.holders[ids[i]]++; t.holders[ids[i]] == 1 {
 			t.add(TaskVersion{ID: ids[i], Defaults: d, App: ses.App, Gen: ses.Gen, Since: t.meta.Elapsed}, c.Started && t.mayReplace(ses, d.Task))
 		}
+		t.noteRole(ses, d.Task, ids[i])
 	}
 	t.release(ses)
 	slices.Sort(ids)
@@ -90,6 +94,7 @@ func (t *taskDefaultsTable) add(v TaskVersion, started bool) {
 		t.first[task] = &TaskVersion{Defaults: TaskDefaults{Task: task, Spec: v.Defaults.Spec, Meta: v.Defaults.Meta}, Gen: v.Gen}
 	}
 	if len(all) > 0 && all[0].ID == v.ID {
+		v.OnNode, v.OnWorker = all[0].OnNode, all[0].OnWorker
 		all[0] = v
 		t.store(task, all)
 		return
@@ -145,6 +150,7 @@ func afterTakeover(all []TaskVersion, now int64) []TaskVersion {
 }
 
 func (t *taskDefaultsTable) store(task string, all []TaskVersion) {
+	t.retire(task, all)
 	t.index(task, all)
 	row := t.taskDefaultsRecord(task, all)
 	t.dirty.Records[row.ID()] = row
@@ -161,7 +167,8 @@ func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
 }
 
 func (t *taskDefaultsTable) taskDefaultsRecord(task string, all []TaskVersion) *Record {
-	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode((&TaskVersions{all, t.first[task]}).MarshalMsg(nil))}
+	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task]}
+	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode(versions.MarshalMsg(nil))}
 }
 
 func (t *taskDefaultsTable) taskDefaultsRecords() (records []*Record) {

@@ -97,14 +97,15 @@ type DroppedTask struct {
 func (s *State) DroppedTasks(since int64) iter.Seq[DroppedTask] {
 	return func(yield func(DroppedTask) bool) {
 		for task, ids := range s.scheduleTable.index.byTask {
-			if s.dropped(task, since) && s.mayTick(ids) && !yield(DroppedTask{task, ids.Len()}) {
+			if s.TaskDropped(task, since) && s.mayTick(ids) && !yield(DroppedTask{task, ids.Len()}) {
 				return
 			}
 		}
 	}
 }
 
-func (s *State) dropped(task string, since int64) bool {
+// TaskDropped is the test of [State.DroppedTasks] for one task, which need not have schedules.
+func (s *State) TaskDropped(task string, since int64) bool {
 	if !s.lacksHandler(task) {
 		return false
 	}

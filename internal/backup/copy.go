@@ -11,7 +11,7 @@ import (
 
 // PauseAll pauses every queue and schedule of the state in db, which no node is using.
 func PauseAll(db cluster.Storage) error {
-	state, eviction, err := loadState(db)
+	state, eviction, err := LoadState(db)
 	if err != nil {
 		return err
 	}

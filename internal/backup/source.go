@@ -171,7 +171,7 @@ const (
 // Replay applies entries to the state in db, and returns how many it applied.
 func Replay(ctx context.Context, db cluster.Storage, entries RaftEntryIteratorFunc, progress ProgressFunc) (replayed uint64, err error) {
 	progress.Report("loading the state", 0, 0)
-	state, eviction, err := loadState(db)
+	state, eviction, err := LoadState(db)
 	if err != nil {
 		return 0, err
 	}
@@ -197,7 +197,8 @@ func Replay(ctx context.Context, db cluster.Storage, entries RaftEntryIteratorFu
 	return replayed, flushState(state, eviction, db)
 }
 
-func loadState(db cluster.Storage) (*store.State, *store.Eviction, error) {
+// LoadState reads the state in db. Payloads beyond the default cache size stay on disk.
+func LoadState(db cluster.Storage) (*store.State, *store.Eviction, error) {
 	img, err := db.Image()
 	if err != nil {
 		return nil, nil, err

@@ -248,6 +248,10 @@ const ManagedSchedules Gate = 6
 // reloads in the audit log. Before, only the process with the handler had them.
 const CommandInfo Gate = 6
 
+// HandlerInfo stores the input fields that a task's current and earlier handlers read, and
+// whether nodes or workers handle it. Before, a release could not be compared with the last.
+const HandlerInfo Gate = 7
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

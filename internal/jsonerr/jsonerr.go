@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -37,6 +38,18 @@ func Redact(err error, target reflect.Type) error {
 		redacted.Struct = mismatch.Struct
 	}
 	return redacted
+}
+
+// Describe explains the decoding error err in a phrase that has no values; see [Redact].
+func Describe(err error, target reflect.Type) string {
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](Redact(err, target))
+	if !ok {
+		return "a value is not valid for its type"
+	}
+	if mismatch.Field == "" {
+		return fmt.Sprintf("got a JSON %s, expected %v", mismatch.Value, mismatch.Type)
+	}
+	return fmt.Sprintf("field %s is a JSON %s, expected %v", mismatch.Field, mismatch.Value, mismatch.Type)
 }
 
 // pathsIncludeKeys reports whether encoding/json puts map keys in the path of an error,

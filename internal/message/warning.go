@@ -8,6 +8,9 @@ const (
 	SignalNotAwaitedBy = "the run is waiting for %s, so signal %q stays unread"
 	InputRejected      = "the handler of task %q cannot decode the input: %s"
 	InputParamsInvalid = "the command of task %q rejects the input: %s"
+	InputCodecFailed   = "the input of task %q is encoded, and this program's codec is missing or fails"
+	InputFieldsDropped = "the handler of task %q ignores input fields that the last release read: %s"
+	InputFieldsUnknown = "the strict handler of task %q rejects these input fields: %s"
 	InputFieldsIgnored = "the handler of task %q ignores these input fields: %s"
 	CalendarsRemoved   = "the new trigger does not support %q, so its calendars were removed: to restore them, roll back to version %d"
 )

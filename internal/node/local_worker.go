@@ -65,9 +65,9 @@ func (w *localWorker) openSession(ctx context.Context) error {
 		open.Defaults = nil
 		w.awaitedGates = append(w.awaitedGates, format.TaskDefaults)
 	}
-	if w.replica.StorableDefaults(ctx, all) != all {
+	if closed := w.replica.ClosedDefaultsGates(ctx, all); len(closed) > 0 {
 		open.Defaults = w.replica.StorableDefaults(ctx, open.Defaults)
-		w.awaitedGates = append(w.awaitedGates, format.CommandInfo)
+		w.awaitedGates = append(w.awaitedGates, closed...)
 	}
 	exit, clusterID := w.cfg.Recorder.Previous()
 	open.Exit, err = storableExit(ctx, w.replica, exit, clusterID)

@@ -137,7 +137,9 @@ func (l *Link) profile() store.OpenSession {
 	}
 	for _, task := range p.Tasks {
 		if d := l.Node.Replica.TaskDefaults(task); d != nil {
-			p.Defaults.Tasks = append(p.Defaults.Tasks, *d)
+			own := *d
+			own.Handler = nil // releases are compared at the site
+			p.Defaults.Tasks = append(p.Defaults.Tasks, own)
 			p.Uses = append(p.Uses, runspec.TemplateOf(d).Queue)
 		}
 	}

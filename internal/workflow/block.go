@@ -31,6 +31,10 @@ var maxAwaitedInMemory = threshold.New(32, 1)
 // may end the attempt to free the goroutine, and never return. The handler then runs
 // again from the top once a step finishes that any of its goroutines waits for.
 func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
+	if t.probe != nil {
+		return false, t.endProbe(ctx)
+	}
+
 	// Nothing would resume a suspended handler at the deadline of ctx.
 	resumable := ctx.Err() == nil && !t.attempt.Bounded(ctx)
 	own := t.attempt.OnOwnGoroutine() // only that goroutine can suspend the attempt

@@ -21,6 +21,7 @@ type stepHistory struct {
 	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
 	onReplaced    func(*store.Run)              // called for each step whose failure a retry or Resolve has replaced
 	scratch       []*store.Run                  // backs the result of records
+	probe         *Probe                        // may be nil
 
 	replayProgress
 }
@@ -85,6 +86,7 @@ func (h *stepHistory) records(ctx context.Context, name string, order stepNumber
 	h.scratch, err = retryplan.AppendRecords(h.scratch[:0], find, h.run, name)
 	for _, r := range h.scratch {
 		h.advance(r.Step, order)
+		h.probe.noteReached(r)
 		order = inserted
 	}
 	return h.scratch, err

@@ -32,6 +32,7 @@ type InlineStepResult struct {
 func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
 	var scope *inlineStepScope
 	var record *store.Run
+	var unexecuted bool // a [Probe] never calls fn
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
 	err = t.locked(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
@@ -41,6 +42,11 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		t.outcomes.markProgress()
 		if record, err = t.valueRecordLocked(logCtx, name, found, store.Failed); err != nil {
 			return err
+		}
+		t.probeStepLocked(found, &n.Step, "", sequential)
+		if record == nil && t.probe != nil {
+			unexecuted = true
+			return nil
 		}
 		t.noteInlineLocked(record)
 		if record != nil {
@@ -61,6 +67,9 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		t.executing++
 		return nil
 	})
+	if unexecuted {
+		return out, t.endProbe(ctx)
+	}
 	if err != nil {
 		return out, err
 	}

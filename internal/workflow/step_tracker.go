@@ -70,6 +70,7 @@ type StepTracker struct {
 	inlineReturned sync.Cond
 	replay         *determinismCheckState // nil outside of tests
 	inputs         inputCheckState
+	probe          *Probe // nil unless the attempt is a dry run
 }
 
 // NewStepTracker returns the StepTracker of an attempt.
@@ -120,6 +121,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 	if err != nil {
 		return found, err
 	}
+	t.probeStepLocked(found, &n.Step, spec.Task, order)
 	if needs := len(n.Step.Needs); needs > store.MaxNeeds {
 		return found, fmt.Errorf("a step can depend on at most %d others, got %d: wait for them with WaitAll instead: %w", store.MaxNeeds, needs, store.ErrInvalid)
 	}

@@ -324,6 +324,9 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 	spec := g.spec()
 	spec.AtMostOnce = g.oneIn(3)
 	set := &store.SetDefaults{Tasks: []store.TaskDefaults{{Task: spec.Task, Spec: spec.Copy()}}, Started: g.oneIn(2)}
+	if n := s.Meta().Index % 8; n > 0 && format.HandlerInfo.Open(s) {
+		set.Tasks[0].Handler = &store.HandlerInfo{Input: 1, Fields: []store.InputField{{Object: 1, Name: string(rune('a' + n))}}}
+	}
 	if g.oneIn(2) {
 		set.Session = g.pickSession()
 		if spec.AtMostOnce {

@@ -116,7 +116,7 @@ func (s *service) storeDefaults(ctx context.Context, ses *store.Session, set *st
 			return err
 		}
 	}
-	return fmt.Errorf("describe commands: %w", store.ErrFormatLevel)
+	return fmt.Errorf("describe commands and handlers: %w", store.ErrFormatLevel)
 }
 
 // readDefaults decodes and validates the defaults that a worker sends in either form. They

@@ -49,6 +49,7 @@ func Command(env cmdline.Env, json *bool) *cobra.Command {
 // serveCommand returns the command that runs svc. invocation is how a user starts it.
 func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 	var probe, recordExit bool
+	var check checkFlags
 	flags := make(map[string]*pflag.Flag) // by variable
 
 	cmd := cmdline.NewCommand("serve", "Run a scheduler node with its console, or a worker", func(ctx context.Context, _ []string) error {
@@ -63,6 +64,8 @@ func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 		switch {
 		case err != nil:
 			return exit.WithCode(err, exit.Usage)
+		case check.source != "" || check.workflows:
+			return a.check(ctx, svc, cfg, env, check)
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)
 		case recordExit:
@@ -88,6 +91,7 @@ SLACK_WEBHOOK_URL.
 	standard := pflag.NewFlagSet("", pflag.ContinueOnError)
 	standard.BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")
 	standard.BoolVar(&recordExit, "record-exit", false, "only record an out-of-memory kill, as systemd's ExecStopPost")
+	check.register(standard)
 	for _, v := range slices.Concat(serveVariables, mailVariables, service.Variables) {
 		name := strings.ToLower(strings.ReplaceAll(v.Name, "_", "-"))
 		if strings.Contains(v.Usage, "`") {

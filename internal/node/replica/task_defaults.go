@@ -228,22 +228,37 @@ func (r *Replica) CanStoreDefaults(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// StorableDefaults returns c, without its descriptions of commands if some node cannot
-// store them yet. c may be nil.
+// StorableDefaults returns c, without the descriptions of commands and handlers that some
+// node cannot store yet. c may be nil.
 func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *store.SetDefaults {
-	if c == nil || !slices.ContainsFunc(c.Tasks, func(d store.TaskDefaults) bool { return d.Command != nil }) {
+	closed := r.ClosedDefaultsGates(ctx, c)
+	if len(closed) == 0 {
 		return c
-	}
-	if err := r.RequireLevel(ctx, format.CommandInfo.Level(), ""); !errors.Is(err, store.ErrFormatLevel) {
-		return c // the write reports any other error
 	}
 
 	plain := *c
 	plain.Tasks = slices.Clone(c.Tasks)
 	for i := range plain.Tasks {
-		plain.Tasks[i].Command = nil
+		plain.Tasks[i].Handler = nil // it has the highest gate
+		if closed[0] == format.CommandInfo {
+			plain.Tasks[i].Command = nil
+		}
 	}
 	return &plain
+}
+
+// ClosedDefaultsGates returns the gates for which [Replica.StorableDefaults] omits a part
+// of c, lowest first.
+func (r *Replica) ClosedDefaultsGates(ctx context.Context, c *store.SetDefaults) (closed []format.Gate) {
+	check := func(gate format.Gate, needs func(store.TaskDefaults) bool) {
+		// The write reports any other error.
+		if c != nil && slices.ContainsFunc(c.Tasks, needs) && errors.Is(r.RequireLevel(ctx, gate.Level(), ""), store.ErrFormatLevel) {
+			closed = append(closed, gate)
+		}
+	}
+	check(format.CommandInfo, func(d store.TaskDefaults) bool { return d.Command != nil })
+	check(format.HandlerInfo, func(d store.TaskDefaults) bool { return d.Handler != nil })
+	return closed
 }
 
 // SetDefaults registers the task defaults of an open session.

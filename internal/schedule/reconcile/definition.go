@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // A ScheduleDefinition is the desired state of a schedule. It is validated by
@@ -150,6 +151,8 @@ type Config struct {
 	HasTask func(task string) bool
 	NoTasks bool
 
+	Codec worker.Codec // of the inputs of runs; may be nil
+
 	registered  func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
 	inCluster   func(task string) *store.TaskDefaults // see [Reconciler.clusterDefaults]; set if follows is
 	follows     bool                                  // schedules may follow their tasks
@@ -165,10 +168,9 @@ type TaskDefaults struct {
 	Meta       []store.Pair
 	CheckInput func(input []byte) error // fails if the handler cannot decode input
 
-	UnknownFields func(input []byte) []string // those that the handler ignores; may be nil
-	InputType     reflect.Type                // of the handler; may be nil
-	Strict        bool                        // the handler rejects unknown fields instead
-	Command       *store.CommandInfo          // nil for other tasks
+	InputType reflect.Type       // of the handler; may be nil
+	Strict    bool               // the handler rejects unknown fields instead
+	Command   *store.CommandInfo // nil for other tasks
 }
 
 func (t *TaskDefaults) template() runspec.RunTemplate {

@@ -5,9 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/breakage"
+	"github.com/escapement-go/scheduler/internal/inputfields"
 	"github.com/escapement-go/scheduler/internal/jsonerr"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -39,29 +40,28 @@ func (r *Reconciler) inputLinter(ctx context.Context, c *Config, useLeader bool)
 	}
 }
 
-// lint checks the input of a schedule, or of its steps. A stored input that the
+// lintCalls checks the task and input of a schedule, or of its steps. A stored input that the
 // handler rejects was accepted by a node without that handler, or by another release.
-func (describe inputLinter) lint(sc *forecast.Schedule) (found []forecast.LintFinding) {
-	steps := []WorkflowStep{{Spec: sc.Spec, Input: sc.Input}}
-	if sc.Spec.Task == StepsTask {
-		if w, err := ReadSteps(sc.Input); err == nil { // it was validated when it was stored
-			steps = w.All
+func (p *Plan) lintCalls(sc *forecast.Schedule, describe inputLinter) (found []forecast.LintFinding) {
+	for _, call := range callsOf(sc.Spec, sc.Input) {
+		var problem breakage.Problem
+		if !isSpent(sc.Schedule) {
+			problem = p.work.lintCall(&call)
 		}
-	}
 
-	for _, step := range steps {
-		if step.From != "" {
-			continue
+		// A schedule's input is often typed by hand, so any ignored field is suspect.
+		if problem.Severity != cron.Fault && call.From == "" {
+			switch text, rejected := describe(call.Spec.Task, call.Input); {
+			case rejected:
+				problem = breakage.Problem{Severity: cron.Fault, Rule: forecast.RuleInput, Cause: text}
+			case text != "":
+				problem = breakage.Problem{Severity: cron.Warning, Rule: forecast.RuleInput, Cause: text}
+			}
 		}
-		text, rejected := describe(step.Spec.Task, step.Input)
-		if text == "" {
-			continue
+		if problem.Found() {
+			f := cron.Finding{Severity: problem.Severity, Rule: problem.Rule, Text: problem.Cause}
+			found = append(found, forecast.LintFinding{Schedule: sc.ID, Where: sc.Where, Finding: f})
 		}
-		f := forecast.LintFinding{Schedule: sc.ID, Where: sc.Where}
-		if f.Severity, f.Rule, f.Text = cron.Warning, forecast.RuleInput, text; rejected {
-			f.Severity = cron.Fault
-		}
-		found = append(found, f)
 	}
 	return found
 }
@@ -75,28 +75,34 @@ func (r *Reconciler) DescribeInput(task string, input []byte) (text string, reje
 }
 
 func (c *Config) describeInput(task string, input []byte) (text string, rejected bool) {
+	defaults := c.taskDefaults(task)
+	if text := defaults.describeRejection(task, input); text != "" || defaults.InputType == nil {
+		return text, text != ""
+	}
+	if ignored := inputfields.For(defaults.InputType).Ignored(input); len(ignored) > 0 {
+		return fmt.Sprintf(message.InputFieldsIgnored, task, joinFields(ignored)), defaults.Strict
+	}
+	return "", false
+}
+
+// describeRejection says why the handler of task rejects input. It is empty if it does not.
+func (t *TaskDefaults) describeRejection(task string, input []byte) (text string) {
 	defer func() {
 		if recover() != nil { // in the application's UnmarshalJSON
-			text, rejected = fmt.Sprintf(message.InputRejected, task, "decoding it panics"), true
+			text = fmt.Sprintf(message.InputRejected, task, "decoding it panics")
 		}
 	}()
 	if len(input) == 0 {
 		input = []byte("null")
 	}
 
-	defaults := c.taskDefaults(task)
-	if err := defaults.CheckInput(input); err != nil {
-		return fmt.Sprintf(message.InputRejected, task, describeDecodeError(jsonerr.Redact(err, defaults.InputType))), true
+	if err := t.CheckInput(input); err != nil {
+		return fmt.Sprintf(message.InputRejected, task, jsonerr.Describe(err, t.InputType))
 	}
-	if err := checkParams(defaults.Command, input); err != nil {
-		return fmt.Sprintf(message.InputParamsInvalid, task, fmt.Sprintf("%.1000s", err)), true
+	if err := checkParams(t.Command, input); err != nil {
+		return fmt.Sprintf(message.InputParamsInvalid, task, fmt.Sprintf("%.1000s", err))
 	}
-	if defaults.UnknownFields != nil {
-		if names := defaults.UnknownFields(input); len(names) > 0 {
-			return fmt.Sprintf(message.InputFieldsIgnored, task, fmt.Sprintf("%.200s", strings.Join(names, ", "))), defaults.Strict
-		}
-	}
-	return "", false
+	return ""
 }
 
 func checkParams(command *store.CommandInfo, input []byte) error {
@@ -108,15 +114,4 @@ func checkParams(command *store.CommandInfo, input []byte) error {
 		return errors.New(`want an object such as {"params": {"name": "text"}}`)
 	}
 	return taskinfo.CheckParams(taskinfo.Patterns(command), in.Params)
-}
-
-func describeDecodeError(err error) string {
-	typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err)
-	if !ok {
-		return "a value is not valid for its type"
-	}
-	if typeErr.Field == "" {
-		return fmt.Sprintf("got a JSON %s, expected %v", typeErr.Value, typeErr.Type)
-	}
-	return fmt.Sprintf("field %s is a JSON %s, expected %v", typeErr.Field, typeErr.Value, typeErr.Type)
 }

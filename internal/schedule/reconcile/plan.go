@@ -29,6 +29,10 @@ type Plan struct {
 
 	stored  *Reconciler                   // nil before the node has started
 	changes map[string]*forecast.Schedule // by ID; nil for a schedule that would be pruned
+
+	files     *DeclaredSchedules // nil without files or sources
+	redefined map[string]bool    // by ID: the declaration differs from the stored one
+	work      *workLinter
 }
 
 // Plan computes the schedules that would exist if proposed were applied, without
@@ -51,6 +55,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 		}
 	}
 	p, elapsed := &Plan{Wall: now, changes: make(map[string]*forecast.Schedule)}, now
+	p.files, p.redefined = files, make(map[string]bool)
 	if started {
 		p.stored = r
 		p.Wall, elapsed = r.node.Replica.Now()
@@ -69,6 +74,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 		if !p.accept(&next) {
 			continue
 		}
+		p.redefined[next.sc.ID] = !next.unchanged()
 		p.changes[next.sc.ID] = new(next.toForecast(p.Wall, elapsed))
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -76,7 +82,9 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
-	p.History.Inputs, p.History.Exists = r.inputLinter(ctx, proposed, started).lint, p.exists
+	describe := r.inputLinter(ctx, proposed, started)
+	p.work, p.History.Exists = newWorkLinter(p.stored, proposed, true), p.exists
+	p.History.Inputs = func(sc *forecast.Schedule) []forecast.LintFinding { return p.lintCalls(sc, describe) }
 	if undeclared := r.undeclared.Load(); undeclared != nil {
 		p.History.Undeclared = slices.DeleteFunc(slices.Clone(*undeclared), func(id string) bool {
 			sc := r.stored(id)

@@ -40,6 +40,7 @@ var Escapement = ImportPolicy{
 		{Path: ".", May: []string{
 			"internal/backup", "internal/backup/crypt", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/jsonerr", "internal/trailer", "internal/runlog", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
+			"internal/breakage", "internal/inputfields", "internal/workflowcheck",
 		}},
 
 		// The node wires the components together.
@@ -61,7 +62,7 @@ var Escapement = ImportPolicy{
 		}},
 		{Path: "internal/node/storageops", May: []string{
 			"internal/postmortem",
-			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "store/boltstore", "store/memstore",
+			"internal/node/nodeerr", "internal/node/replica", "cluster", "cluster/seglog", "store", "store/boltstore", "store/memstore",
 			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/throttle",
 		}},
 
@@ -69,7 +70,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"internal/site/sitestatus", "internal/dispatch", "internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge"}},
+		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge", "internal/inputfields", "internal/jsonerr"}},
+		{Path: "internal/workflowcheck", May: []string{"engine/cron", "store", "worker", "internal/breakage", "internal/node", "internal/runspec", "internal/workflow"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
@@ -134,12 +136,15 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/node/replica", "internal/jsonerr",
+			"worker", "internal/breakage", "internal/inputfields", "internal/threshold",
 		}},
 
 		// Shared utilities.
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
 		{Path: "internal/jsonerr"},
+		{Path: "internal/inputfields", May: []string{"store"}},
+		{Path: "internal/breakage", May: []string{"engine/cron"}},
 		{Path: "internal/trailer"},
 		{Path: "internal/chansync"},
 		{Path: "internal/load", May: []string{"internal/memlimit"}},
@@ -176,7 +181,7 @@ var Escapement = ImportPolicy{
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
-			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node/nodeerr", "internal/node/storageops", "internal/runspec",
+			"cluster", "cluster/boltlog", "store", "store/boltstore", "internal/backup", "internal/node/nodeerr", "internal/node/storageops", "internal/runspec",
 			"internal/backup/archive", "internal/backup/crypt", "internal/backup/crypt/agecipher", "internal/backup/objstore", "internal/backup/s3",
 		}},
 		{Path: "offsite", May: []string{".", "internal/bridge", "internal/backup", "internal/backup/objstore", "internal/backup/s3"}},

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -64,5 +65,50 @@ func TestLongWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		apitest.WantLines(t, "runs", recorded.Take(), "right for 1h0m0s")
+	})
+}
+
+// During a rollout, each node's Lint compares its own handlers with the releases before it.
+func TestLongLint_RolloutIsFaultOnlyIfFieldIsDropped(t *testing.T) {
+	type (
+		first  struct{ Cents int }
+		second struct{ Cents, Tax int }
+	)
+	oldFee, newFee := scheduler.NewJob[first]("fee"), scheduler.NewJob[second]("fee")
+	upgraded := make(map[string]bool)
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+		if upgraded[id] {
+			return []scheduler.Option{
+				scheduler.WithFunc(newFee, func(context.Context, second) error { return nil }), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			}
+		}
+		return []scheduler.Option{scheduler.WithFunc(oldFee, func(context.Context, first) error { return nil })}
+	}, func(w *apitest.SimCluster) {
+		t := w.T
+		restart := func(id string, upgrade bool) {
+			upgraded[id] = upgrade
+			w.Stop(id)
+			apitest.NoError(t, w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)))
+		}
+		wantFaults := func(want int) {
+			t.Helper()
+			time.Sleep(2 * time.Minute)
+			for id, s := range w.Nodes {
+				found, err := s.Lint(t.Context())
+				found = slices.DeleteFunc(found, func(f scheduler.Finding) bool { return f.Severity != scheduler.Fault })
+				if err != nil || len(found) != want {
+					t.Errorf("node %s: got %v and error %v, want %d faults", id, found, err, want)
+				}
+			}
+		}
+
+		apitest.Enqueue(t, w.Nodes["b"], oldFee, first{1}, scheduler.In(time.Hour))
+		restart("a", true)
+		apitest.Enqueue(t, w.Nodes["a"], newFee, second{1, 2}, scheduler.In(time.Hour))
+		apitest.Enqueue(t, w.Nodes["a"], apitest.Echo, "new", scheduler.In(time.Hour))
+		wantFaults(0)
+
+		restart("a", false) // the rollback drops a field and a task
+		wantFaults(2)
 	})
 }
