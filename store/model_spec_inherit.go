@@ -122,14 +122,14 @@ func (d *TaskDefaults) completeMeta(own []Pair) []Pair {
 	return InheritMeta(d.Meta, own)
 }
 
-// settle returns own without the assumed options that first, the defaults with which the
-// task was first registered, confirms. Without first, they all stay.
-func (first *TaskDefaults) settle(own *Spec) *Spec {
-	if own.Assumed == 0 || first == nil {
+// settle returns own without the assumed options that d, the defaults with which the
+// task was first registered, confirms. If d is nil, they all stay.
+func (d *TaskDefaults) settle(own *Spec) *Spec {
+	if own.Assumed == 0 || d == nil {
 		return own
 	}
 
-	s, task := own.Copy(), first.options()
+	s, task := own.Copy(), d.options()
 	s.Assumed, s.AssumedEntries = 0, nil
 	for _, o := range scalarOptions {
 		if own.Assumed&o.bit != 0 && o.equal(own, task) {
@@ -147,11 +147,11 @@ func (first *TaskDefaults) settle(own *Spec) *Spec {
 }
 
 // settleMeta is like settle for the metadata that is stored with own.
-func (first *TaskDefaults) settleMeta(own *Spec, meta []Pair) []Pair {
-	if own.Assumed&ownMeta == 0 || first == nil {
+func (d *TaskDefaults) settleMeta(own *Spec, meta []Pair) []Pair {
+	if own.Assumed&ownMeta == 0 || d == nil {
 		return meta
 	}
-	return unconfirmedEntries(own, "meta", meta, first.Meta, pairKey)
+	return unconfirmedEntries(own, "meta", meta, d.Meta, pairKey)
 }
 
 // mergeEntries returns own and the entries of task whose key own lacks, sorted by key.
