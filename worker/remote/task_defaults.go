@@ -108,10 +108,20 @@ func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRe
 // [store.ErrFormatLevel] while only a part can be stored, so that the worker calls again.
 func (s *service) storeDefaults(ctx context.Context, ses *store.Session, set *store.SetDefaults) error {
 	r := s.node.Replica
-	if set.Update != nil || r.StorableDefaults(ctx, set) == set {
+	storable := r.StorableDefaults(ctx, set)
+	if set.Update != nil || storable == set {
 		return r.SetDefaults(ctx, set)
 	}
-	if len(ses.Defaults) == 0 {
+
+	// Write only what the session lacks, since the worker calls until the last gate opens.
+	var lacks bool
+	r.View(func(st *store.State) {
+		lacks = slices.ContainsFunc(storable.Tasks, func(d store.TaskDefaults) bool {
+			stored := st.SessionDefaults(ses, d.Task)
+			return stored == nil || stored.Command == nil && d.Command != nil
+		})
+	})
+	if lacks {
 		if err := r.SetDefaults(ctx, set); err != nil {
 			return err
 		}
