@@ -30,6 +30,9 @@ type checker struct {
 	seed       maphash.Seed
 	byPosition map[uint64]*breakage.Problem // nil for no problem
 	timeouts   map[string]int               // by task
+
+	listed   int64 // the millisecond whose steps are in byParent
+	byParent map[store.RunID][]*store.Run
 }
 
 // Run adds the workflows that n's handlers would break to tally.
@@ -65,14 +68,10 @@ func (c *checker) replays(run *store.Run) bool {
 
 // check returns the problem of the workflows at run's position, or nil.
 func (c *checker) check(ctx context.Context, run *store.Run) (*breakage.Problem, error) {
-	var steps []*store.Run
-	for step, err := range c.node.Runs.AllSteps(ctx, run.ID) {
-		if err != nil {
-			return nil, err
-		}
-		steps = append(steps, step)
+	steps, err := c.stepsOf(ctx, run.ID)
+	if err != nil {
+		return nil, err
 	}
-	slices.SortFunc(steps, func(a, b *store.Run) int { return cmp.Compare(a.Step.Number, b.Step.Number) })
 
 	position, task := c.position(run, steps), run.Spec.Task
 	if problem, known := c.byPosition[position]; known {
@@ -81,7 +80,7 @@ func (c *checker) check(ctx context.Context, run *store.Run) (*breakage.Problem,
 	if c.timeouts[task] >= maxTimeouts {
 		return new(timedOut(task)), nil
 	}
-	run, err := c.node.Runs.Load(run)
+	run, err = c.node.Runs.Load(run)
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +98,25 @@ func (c *checker) check(ctx context.Context, run *store.Run) (*breakage.Problem,
 	}
 	c.byPosition[position] = problem
 	return problem, nil
+}
+
+// stepsOf returns the steps of a workflow by number. Finding them reads all runs whose IDs
+// have its millisecond, so it keeps those of the workflows that were enqueued with it.
+func (c *checker) stepsOf(ctx context.Context, id store.RunID) ([]*store.Run, error) {
+	if created := id.Time().UnixMilli(); c.byParent == nil || created != c.listed {
+		c.listed, c.byParent = created, make(map[store.RunID][]*store.Run)
+		for r, err := range c.node.Runs.List(ctx, &store.Query{From: created, To: created + 1}) {
+			if err != nil {
+				return nil, err
+			}
+			if r.Step != nil {
+				c.byParent[r.Step.Parent] = append(c.byParent[r.Step.Parent], r)
+			}
+		}
+	}
+	steps := c.byParent[id]
+	slices.SortFunc(steps, func(a, b *store.Run) int { return cmp.Compare(a.Step.Number, b.Step.Number) })
+	return steps, nil
 }
 
 // position hashes what decides the path of a replay, apart from inputs and results: the steps,
