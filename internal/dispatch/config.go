@@ -91,6 +91,7 @@ type Config struct {
 	NoFailureRouting bool // the choice of a worker ignores failures
 	NoHealthRouting  bool // or its health
 	NoMoves          bool // runs stay on an overloaded worker
+	NoExtendedLeases bool // a silent worker loses all its runs after LostAfter
 
 	MoveInterval time.Duration // replaces defaultMoveInterval in tests
 

@@ -42,7 +42,7 @@ func failsIfLost(ses *store.Session, run *store.Run) bool {
 func (r *leaseTracker) extendedUntil(st *store.State, o *orphanedLease) int64 {
 	ses, _ := st.Session(o.session)
 	absent := r.losses.absent[o.session]
-	if absent == nil || !extendsLease(st, &ses, st.LiveRun(o.run)) {
+	if absent == nil || r.cfg.NoExtendedLeases || !extendsLease(st, &ses, st.LiveRun(o.run)) {
 		return 0
 	}
 	return absent.since + extendedLease

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os/exec"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -18,13 +19,20 @@ const pythonPackage = "python/src/escapement"
 //go:embed python_api.py
 var pythonAPIScript string
 
+// pythonExceptions lists the breaking changes that were released. Each must be described
+// under "Exceptions" in docs/compatibility.md.
+var pythonExceptions = []string{
+	"escapement.Worker.__init__(patience) default: changed from 10 to _options.Default(10)", // 0.7.0
+}
+
 // comparePythonAPI reports nothing for a release that predates the package.
 func comparePythonAPI(ctx context.Context, released, current fs.FS) ([]string, error) {
 	if _, err := fs.Stat(released, "python"); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	extract := func(tree fs.FS) (apiContract, error) { return pythonContract(ctx, tree) }
-	return compareContracts(extract, released, current)
+	breaks, err := compareContracts(extract, released, current)
+	return slices.DeleteFunc(breaks, func(b string) bool { return slices.Contains(pythonExceptions, b) }), err
 }
 
 // pythonContract returns the package's exported names, with their base classes,

@@ -89,7 +89,7 @@ def describe_function(path: str, function: Function) -> Elements:
     required = []
     for label, default in zip(labels, defaults, strict=True):
         if default:
-            yield f"{path}({label}) default", ast.unparse(default_value(default))
+            yield f"{path}({label}) default", ast.unparse(default)
         else:
             required.append(label)
     yield f"{path} required parameters", str(sorted(required))
@@ -97,14 +97,6 @@ def describe_function(path: str, function: Function) -> Elements:
         yield f"{path}(*)", ""
     if args.kwarg:
         yield f"{path}(**)", ""
-
-
-def default_value(default: ast.expr) -> ast.expr:
-    """Unwrap the package's Default marker, which equals its argument."""
-    match default:
-        case ast.Call(ast.Attribute(attr="Default"), [value]):
-            return value
-    return default
 
 
 def required_members(cls: ast.ClassDef) -> set[str]:

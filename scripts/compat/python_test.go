@@ -36,6 +36,7 @@ class Client:
 		{"export", "'Client', ", "", "escapement.Client: removed"},
 		{"public module", "testing", "fakes", "escapement.testing.run: removed"},
 		{"default", "=30", "=60", "wait(limit) default: changed from 30 to 60"},
+		{"default in a marker", "=30", "=_options.Default(30)", "wait(limit) default: changed from 30 to _options.Default(30)"},
 		{"keyword", "limit", "timeout", "wait(limit) default: removed"},
 		{"order", "first=1, second=2", "second=2, first=1", "wait(first) position: changed"},
 		{"required parameter", "limit=30", "more, limit=30", "required parameters: changed"},

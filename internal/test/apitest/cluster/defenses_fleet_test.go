@@ -77,6 +77,7 @@ type fleetProcess struct {
 // A fleetResult summarizes a simulation.
 type fleetResult struct {
 	succeeded, failed int
+	excused           int               // see [fleet.excusedTicks]
 	blamed            map[string]string // a reason for each kind
 }
 
@@ -270,6 +271,8 @@ func (f *fleet) stopAll() {
 	time.Sleep(2 * time.Minute) // Raft leaves timers behind
 }
 
+const canaryInterval = 10 * time.Second
+
 // canarySchedules lists the schedules that have a canary, with their options.
 var canarySchedules = map[string]scheduler.RunOption{
 	"retried":  scheduler.ExpireAfter(20 * time.Second),
@@ -285,7 +288,7 @@ func (f *fleet) declare() {
 	release := scheduler.Canary{Share: 0.4, Failures: switches.releaseFailures, MaxLatency: 2 * f.takes}
 	apitest.NoError(f.t, s.SetCanary(ctx, releasedTask.Name(), "2", release))
 	for id, option := range canarySchedules {
-		every := scheduler.Every(10 * time.Second)
+		every := scheduler.Every(canaryInterval)
 		canary := scheduler.Canary{Share: 1, Failures: switches.scheduleFailures, MaxLatency: 2500 * time.Millisecond}
 		apitest.NoError(f.t, s.Schedule(ctx, id, every, scheduledTask.With(fleetJob{}, option)))
 		apitest.NoError(f.t, s.Schedule(ctx, id, every, scheduledTask.With(fleetJob{Takes: 2 * time.Second}, option), canary))
@@ -355,14 +358,11 @@ func (f *fleet) count(result *fleetResult) {
 	s, ctx := f.liveNodes()[0], scheduler.Linearizable(apitest.Context(f.t))
 	for r, err := range s.Runs(ctx, scheduler.RunFilter{}) {
 		apitest.NoError(f.t, err)
+		result.excused += f.excusedTicks(&r)
 
 		// Chance decides which single attempts a kill hits, and no defense can save them.
 		unavoidable := r.Attempt == 1 && r.Failures == 0
-
-		// A killed remote worker keeps such an attempt for two minutes, so each hit also
-		// costs this schedule a dozen ticks, with or without defenses.
-		byChance := f.workers > 0 && r.Schedule == "one-shot"
-		if r.State == scheduler.Succeeded && !byChance {
+		if r.State == scheduler.Succeeded {
 			result.succeeded++
 		} else if r.State == scheduler.Failed && !unavoidable {
 			result.failed++

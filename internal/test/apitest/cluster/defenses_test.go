@@ -1,12 +1,14 @@
 package cluster_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
@@ -25,10 +27,26 @@ var defenses = map[string]func(*defenseSwitches){
 	"failure routing": func(s *defenseSwitches) { s.NoFailureRouting = true },
 	"health routing":  func(s *defenseSwitches) { s.NoHealthRouting = true },
 	"moves":           func(s *defenseSwitches) { s.NoMoves = true },
+	"extended leases": func(s *defenseSwitches) { s.NoExtendedLeases = true },
 	"dominant shares": func(s *defenseSwitches) { s.NoDominantShares = true },
 	"reserved quota":  func(s *defenseSwitches) { s.NoQuotaReservations = true },
 	"release canary":  func(s *defenseSwitches) { s.releaseFailures = math.MaxInt16 },
 	"schedule canary": func(s *defenseSwitches) { s.scheduleFailures = math.MaxInt16 },
+}
+
+// excusedTicks is the one exception to the rule that a defense is harmless. An extended
+// lease lets a dead remote worker keep a single attempt for two minutes, during which its
+// schedule skips ticks; see docs/compatibility.md. It returns the ticks that r cost in this
+// way, and never more than fit in those two minutes.
+func (f *fleet) excusedTicks(r *scheduler.Run) int {
+	var switches defenseSwitches
+	f.turnOff(&switches)
+	extended := !switches.NoExtendedLeases && f.workers > 0 && r.Schedule == "one-shot"
+	if !extended || r.Crashes == 0 && r.State != scheduler.Running {
+		return 0
+	}
+	held := cmp.Or(r.Finished, time.Now()).Sub(cmp.Or(r.Started, r.Due))
+	return int(min(held, 2*time.Minute) / canaryInterval)
 }
 
 // A hardship is a situation in which no job, version or worker is at fault.
@@ -169,10 +187,11 @@ func compareDefenses(t *testing.T, h hardship, seed uint64, controls map[string]
 	for name, turnOff := range controls {
 		off := simulateFleet(t, h, seed, turnOff)
 		report := t.Logf
-		if 100*on.succeeded < 95*off.succeeded || on.failed > off.failed {
+		if 100*(on.succeeded+on.excused) < 95*(off.succeeded+off.excused) || on.failed > off.failed {
 			report = t.Errorf
 		}
-		report("%d runs succeeded and %d failed; without %s, %d and %d", on.succeeded, on.failed, name, off.succeeded, off.failed)
+		report("%d runs succeeded, %d failed and %d ticks were excused; without %s, %d, %d and %d",
+			on.succeeded, on.failed, on.excused, name, off.succeeded, off.failed, off.excused)
 		if off.succeeded < 100 {
 			t.Errorf("too little work to compare")
 		}
