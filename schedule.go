@@ -234,7 +234,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 				return nil
 			}
 			in := c.inputs[name]
-			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, InputType: in.inputType, Command: in.command, Strict: strict}
+			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: in.decodes, InputType: in.inputType, ResultType: in.resultType, Command: in.command, Strict: strict}
 		},
 		HasTask: func(task string) bool {
 			return c.handlerSource(task).Handlers[task] != nil || slices.Contains(c.Tasks, task)

@@ -43,9 +43,10 @@ var workloadRules = []func(*alertRuleInput) []Need{causeAlerts, lostRunAlerts, t
 // a human decision.
 var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
-// evaluateAlerts returns deduplicated alerts, most severe first.
+// evaluateAlerts returns the alerts to display, deduplicated and most severe first. It omits
+// a cause that has cleared, which notifications keep so that no brief outage goes unreported.
 func evaluateAlerts(in *alertRuleInput) []Need {
-	alerts := withoutRedundant(allAlerts(in))
+	alerts := withoutRedundant(slices.DeleteFunc(allAlerts(in), in.hasCleared))
 	slices.SortStableFunc(alerts, compareLevels)
 	return alerts
 }
@@ -99,6 +100,14 @@ func (n *Need) covers(other *Need) bool {
 // usualCount returns how many runs normally fail with c in 15 minutes.
 func (in *alertRuleInput) usualCount(c *Cause) float64 {
 	return float64(in.baseline[c.Cause]) / (24 * 4)
+}
+
+// hasCleared reports whether n is about a cause from which its task has recovered.
+func (in *alertRuleInput) hasCleared(n Need) bool {
+	return slices.ContainsFunc(in.causes, func(c Cause) bool {
+		retrying := c.Retrying > 0 && in.verdicts[failing.Job{Task: c.Task}].Retries != nil
+		return c.Cause == n.Values.Cause && c.recovered && !retrying
+	})
 }
 
 // causeAlerts alerts on each frequent error of a handler.

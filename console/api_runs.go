@@ -166,7 +166,8 @@ type Cause struct {
 	Last     time.Time       `json:"last,omitzero"`
 	Run      scheduler.RunID `json:"run"` // the newest run
 
-	lost bool // the newest run was lost with its worker
+	lost      bool // the newest run was lost with its worker
+	recovered bool // see [hasRecovered]
 }
 
 // Tasks lists the tasks that had a run recently, have a schedule, or are registered

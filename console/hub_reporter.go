@@ -39,7 +39,8 @@ func newHubAlertSource(s *scheduler.Scheduler) sitestatus.AlertSource {
 
 func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alerts []sitestatus.Alert, _ error) {
 	urgentErr := r.tracker.OpenNow(ctx, r.evaluator.urgentAlerts())
-	active, err := r.evaluator.observeCluster(ctx)
+	in := new(alertRuleInput)
+	active, err := r.evaluator.observeInto(ctx, in)
 	if err := errors.Join(urgentErr, err); err != nil {
 		return nil, err
 	}
@@ -61,7 +62,7 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 		} else {
 			l = &listedIncident{alert: r.describe(ctx, &record.Value)}
 		}
-		l.alert.Cleared = !record.Value.Resolved.IsZero() || r.jobRecovered(&record, active.Problems)
+		l.alert.Cleared = !record.Value.Resolved.IsZero() || r.jobRecovered(&record, active.Problems) || in.hasCleared(record.Value.Problem)
 		listed[record.Key] = l
 		alerts = append(alerts, l.alert)
 

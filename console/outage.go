@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -11,16 +12,60 @@ import (
 // maxOutage limits how far back the start of an outage is traced.
 const maxOutage = 7 * 24 * time.Hour
 
+// maxSlowFailures limits the search for the last failure of a cause.
+const maxSlowFailures = 1000
+
 // recentCauses groups the failures since f.FinishedSince by cause. For a cause that
 // could raise an alert, First is the start of the outage, which may be much earlier.
 func recentCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher) ([]Cause, error) {
 	causes, err := groupByCause(ctx, sched, f, 20)
 	for i := range causes {
 		if c := &causes[i]; err == nil && c.N >= failing.MinFailures && !c.First.IsZero() {
-			c.First, err = outageStart(ctx, sched, f.RunFilter, c)
+			c.recovered, err = hasRecovered(ctx, sched, f.RunFilter, c)
+			if err == nil {
+				c.First, err = outageStart(ctx, sched, f.RunFilter, c)
+			}
 		}
 	}
 	return causes, err
+}
+
+// hasRecovered reports whether the task of c has stopped failing with that cause; see
+// [failing.Outage]. f selects the period in which c was counted. It reads a few runs.
+func hasRecovered(ctx context.Context, sched *scheduler.Scheduler, f scheduler.RunFilter, c *Cause) (bool, error) {
+	if c.lost || c.Failed == 0 {
+		return false, nil
+	}
+	f.Tasks = []string{c.Task}
+
+	// Runs are listed by enqueue time, so a slow one may have failed after the newest.
+	var last time.Time
+	failures := f
+	failures.Cause, failures.States, failures.Limit = c.Cause, []scheduler.RunState{scheduler.Failed}, failing.MinFailures
+	err := forEachRun(ctx, sched, failures, func(r *scheduler.Run) { last = maxTime(last, r.Finished) })
+	if err != nil || last.IsZero() {
+		return false, err
+	}
+	failures.FinishedSince, failures.Limit = last.Add(time.Nanosecond), maxSlowFailures
+	slow := 0
+	err = forEachRun(ctx, sched, failures, func(r *scheduler.Run) {
+		slow++
+		last = maxTime(last, r.Finished)
+	})
+	if err != nil || slow == maxSlowFailures {
+		return false, err
+	}
+
+	outage := failing.Outage{Failures: c.Failed, Lasted: min(last.Sub(c.First), overviewWindow), Ago: time.Since(last)}
+	f.States = []scheduler.RunState{scheduler.Succeeded}
+	after, during := f, f
+	after.FinishedSince, after.Limit = last.Add(time.Nanosecond), failing.MinSuccesses
+	during.From, during.To = c.First, c.Last.Add(time.Millisecond)
+	err = errors.Join(
+		forEachRun(ctx, sched, after, func(*scheduler.Run) { outage.SuccessesSince++ }),
+		visitNewest(ctx, sched, during, func(*scheduler.Run) { outage.Partial = true }),
+	)
+	return err == nil && outage.Over(), err
 }
 
 // outageStart returns the enqueue time of the first run that failed with cause c. It

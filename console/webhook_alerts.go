@@ -81,8 +81,13 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 }
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
-func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
-	in := &alertRuleInput{now: time.Now(), sitesGrouped: true}
+func (e *alertEvaluator) observeCluster(ctx context.Context) (notify.ActiveProblems[Need], error) {
+	return e.observeInto(ctx, new(alertRuleInput))
+}
+
+// observeInto is [alertEvaluator.observeCluster], and leaves the rules' input in in.
+func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (active notify.ActiveProblems[Need], err error) {
+	in.now, in.sitesGrouped = time.Now(), true
 	unavailable := make(map[string]bool)
 	active.Problems = make(map[string]Need)
 	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {

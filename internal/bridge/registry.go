@@ -23,21 +23,12 @@ func Register(t table) struct{} {
 // Lookup returns the registered table of type T. It panics unless the package that
 // registers T, with the same type arguments, is initialized.
 func Lookup[T table]() T {
-	found, ok := Find[T]()
-	if !ok {
-		panic(fmt.Sprintf("bridge: %T is not registered", found))
-	}
-	return found
-}
-
-// Find is like [Lookup] for a package that the program may not link.
-func Find[T table]() (found T, ok bool) {
 	for _, t := range tables {
-		if found, ok = t.(T); ok {
-			break
+		if found, ok := t.(T); ok {
+			return found
 		}
 	}
-	return found, ok
+	panic(fmt.Sprintf("bridge: %T is not registered", *new(T)))
 }
 
 // Of is [Lookup] for the root package's table.

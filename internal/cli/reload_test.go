@@ -361,6 +361,31 @@ func TestLongServe_WaitsForValidCommands(t *testing.T) {
 	}
 }
 
+func TestLint_WarnsOfFromThatPassesNothing(t *testing.T) {
+	t.Chdir(t.TempDir())
+	sh := newShell(t)
+	sh.write("commands.conf", requestsFile("request")+"  - {task: program, shell: id, stdin: true, user: nobody}\n")
+	for _, tc := range []struct {
+		first, second, link string
+		warns               bool
+	}{
+		{"program", "program", "from: a", true},
+		{"program", "request", "from: a", true},
+		{"request", "program", "from: a", true},
+		{"request", "request", "from: a", false}, // passes the body
+		{"program", "program", "needs: [a]", false},
+	} {
+		steps := "[{name: a, task: " + tc.first + "}, {name: b, task: " + tc.second + ", " + tc.link + "}]"
+		sh.write("schedules.yaml", "schedules: [{id: nightly, cron: '0 9 * * *', steps: "+steps+"}]")
+		sh.run("lint schedules.yaml commands.conf", 0)
+		if tc.warns {
+			sh.run("lint schedules.yaml commands.conf --strict", 1, `step "b" gets nothing from step "a"`)
+		} else {
+			sh.run("lint schedules.yaml commands.conf --strict", 0)
+		}
+	}
+}
+
 func TestLint_ChecksCommandsWithSchedules(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeText(t, "schedules.yaml", "schedules: [{id: nightly, task: a, cron: '0 9 * * *'}]")

@@ -12,7 +12,10 @@ func (a *app) reportCommands() []*cobra.Command {
 	return []*cobra.Command{
 		a.buildCommand(apiCommand{
 			use: "overview", route: "GET overview", short: "Show the alerts, and the throughput and latency of the last 15 minutes",
-			renderer: sections(a.alertTable("needs"), details("needs", "next", "longest", "nodes", "queues")),
+			run: func(ctx context.Context, r *apiRequest, _ []string) error {
+				alerts := a.alertTable("needs", a.siteAccess(ctx))
+				return a.callAndPrint(ctx, r, sections(alerts, details("needs", "next", "longest", "nodes", "queues")))
+			},
 		}),
 		a.buildCommand(apiCommand{
 			use: "tasks", route: "GET tasks", short: "List tasks with their runs of the last day",

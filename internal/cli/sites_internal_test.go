@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/escapement-go/scheduler/console"
 )
 
 func TestTables_ShowDetailsOfSites(t *testing.T) {
@@ -11,7 +13,8 @@ func TestTables_ShowDetailsOfSites(t *testing.T) {
 	doc := []byte(`{"runs": [{"attempt": 1, "site_attempt": 8}, {"attempt": 2}],
 		"alerts": [{"values": {"site": "lyon", "sites": ["berlin", "lyon"], "run": "` + id + `"}}]}`)
 
-	got := fmt.Sprint(table("runs", "attempt")(doc), new(app).alertTable("alerts")(doc))
+	readable := func(string) console.HubAccess { return console.HubRead }
+	got := fmt.Sprint(table("runs", "attempt")(doc), new(app).alertTable("alerts", readable)(doc))
 	for _, want := range []string{"[8] [2]", "Sites: berlin, lyon", "escapement --site lyon runs explain " + id} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in %s", want, got)

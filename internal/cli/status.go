@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +36,7 @@ func (a *app) statusCommand() *cobra.Command {
 				return err
 			}
 			nodes := table("nodes", "node=id", "status", "role=health.role", "voter", "contact", "behind", "clock=clock_offset", "level=health.level")
-			if err := a.print(doc, nodes, backupTable(status.Nodes), a.alertTable("alerts")); err != nil {
+			if err := a.print(doc, nodes, backupTable(status.Nodes), a.alertTable("alerts", a.siteAccess(ctx))); err != nil {
 				return err
 			}
 
@@ -84,7 +86,7 @@ func backupTable(nodes []console.Node) tableRenderer {
 }
 
 // alertTable returns a renderer for the alerts at path. Each has its details below it.
-func (a *app) alertTable(path string) tableRenderer {
+func (a *app) alertTable(path string, access func(site string) console.HubAccess) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
 		var alerts []console.Need
 		if json.Unmarshal(jsonPath(doc, path), &alerts) != nil || len(alerts) == 0 {
@@ -100,7 +102,7 @@ func (a *app) alertTable(path string) tableRenderer {
 			if sites := n.Values.Sites; sites != nil && len(*sites) > 1 {
 				rows = append(rows, []string{"", "", "  Sites: " + shortenError(strings.Join(*sites, ", "))})
 			}
-			for _, line := range []string{n.Text, message.Display(n.Proof), a.nextCommand(&n)} {
+			for _, line := range []string{n.Text, message.Display(n.Proof), a.nextCommand(&n, access)} {
 				if line != "" {
 					rows = append(rows, []string{"", "", "  " + line})
 				}
@@ -110,11 +112,40 @@ func (a *app) alertTable(path string) tableRenderer {
 	}
 }
 
+// siteAccess returns a function that tells what a site grants its hub, or "" if the site is
+// offline or too old, or that is unknown. Its first call requests the list of sites.
+func (a *app) siteAccess(ctx context.Context) func(site string) console.HubAccess {
+	list := sync.OnceValue(func() (page console.Sites) {
+		_ = a.client.call(ctx, newGetRequest("sites", nil), &page) // the alerts then suggest no command
+		return page
+	})
+	return func(site string) console.HubAccess {
+		for _, w := range list().Sites {
+			if w.Node == site && w.Connected && w.Site != nil {
+				return console.HubAccess(w.Site.Access)
+			}
+		}
+		return ""
+	}
+}
+
+// nextAtSite is [app.nextCommand] for a run of a site. It suggests no command that the site would refuse.
+func nextAtSite(site string, run scheduler.RunID, access console.HubAccess) string {
+	switch access {
+	case console.HubRead, console.HubOperate:
+		return "See: escapement --site " + shellWord(site) + " runs explain " + run.String()
+	case console.HubNone:
+		return fmt.Sprintf("Run %v is at site %q. To inspect it from here, start that site with --hub-access read.", run, site)
+	default:
+		return fmt.Sprintf("Run %v is at site %q.", run, site)
+	}
+}
+
 // nextCommand returns the command that shows more about an alert, if there is one.
-func (a *app) nextCommand(n *console.Need) string {
+func (a *app) nextCommand(n *console.Need, access func(site string) console.HubAccess) string {
 	switch {
 	case n.Values.Site != "" && !n.Values.Run.IsZero():
-		return "See: escapement --site " + shellWord(n.Values.Site) + " runs explain " + n.Values.Run.String()
+		return nextAtSite(n.Values.Site, n.Values.Run, access(n.Values.Site))
 	case n.Values.Cause != "":
 		return "See: " + a.client.invocation() + " runs list --cause " + n.Values.Cause
 	case !n.Values.Run.IsZero():

@@ -65,6 +65,7 @@ var (
 	SkippedInARow           = define("schedule_skipping", Warning, Schedule, message.SkippedInARow)
 	SkippedForStep          = define("schedule_skipping/step", Warning, Schedule, message.SkippedForStep)
 	SkippedForCleanup       = define("schedule_skipping/cleanup", Warning, Schedule, message.SkippedForCleanup)
+	SkippedForWorker        = define("schedule_skipping/worker", Warning, Schedule, message.SkippedForWorker)
 	ScheduleMissingUpstream = define("schedule_missing_dependency", Warning, Schedule, message.ScheduleMissingUpstream)
 	ScheduleRecreated       = define("schedule_recreated", Warning, Schedule, message.ScheduleRecreated)
 	ScheduledTaskDropped    = define("schedule_task_unhandled", Warning, Task, message.ScheduledTaskDropped)
@@ -166,6 +167,10 @@ var (
 	LateStep     = define("late_result/step", Warning, Run, message.LateStep)
 	LateFailure  = define("late_result/failure", Warning, Run, message.LateFailure)
 	LateReturn   = define("late_result/stopped", Warning, Run, message.LateReturn)
+
+	LateAfterResolve = define("late_result/resolved", Warning, Run, message.LateAfterResolve)
+	LateAfterRetry   = define("late_result/repeated", Warning, Run, message.LateAfterRetry)
+	LateDuringRetry  = define("late_result/retrying", Warning, Run, message.LateDuringRetry)
 
 	MoreSilentWorkers = define("omitted/worker_silent", Warning, Self, message.MoreSilentWorkers)
 	MoreLateResults   = define("omitted/late_result", Warning, Self, message.MoreLateResults)

@@ -35,6 +35,20 @@ func For(t reflect.Type) *Reader {
 	return r.(*Reader)
 }
 
+// Disjoint reports whether a value of type written is certain to set no field of type read,
+// although both have fields.
+func Disjoint(written, read reflect.Type) bool {
+	object, reader := objectType(written), For(read)
+	if object == nil || object.Kind() != reflect.Struct || len(reader.objects[reader.root]) == 0 {
+		return false
+	}
+	if reflect.PointerTo(object).Implements(reflect.TypeFor[json.Marshaler]()) {
+		return false
+	}
+	fields := members(object)
+	return len(fields) > 0 && !slices.ContainsFunc(fields, func(m member) bool { return reader.member(reader.root, m.name) != nil })
+}
+
 // describe numbers the objects of t breadth first. A limit of 0 means none.
 func describe(t reflect.Type, limit int) *store.HandlerInfo {
 	var objects []reflect.Type

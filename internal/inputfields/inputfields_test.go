@@ -102,3 +102,28 @@ func TestDescribe_LimitsLargeTypes(t *testing.T) {
 		t.Errorf("got %d fields, the last with value %d; want 1000, the last read as a whole", len(fields), fields[len(fields)-1].Value)
 	}
 }
+
+type renamed struct{ Total int }
+
+func (renamed) MarshalJSON() ([]byte, error) { return []byte(`{"price": 1}`), nil }
+
+func TestDisjoint_OnlyIfNothingCanPass(t *testing.T) {
+	for _, c := range []struct {
+		written, read any
+		want          bool
+	}{
+		{tree{}, line{}, true},
+		{[]*tree{}, []line{}, true},
+		{struct{ PRICE, Other int }{}, line{}, false},
+		{renamed{}, line{}, false},
+		{map[string]int{}, line{}, false},
+		{line{}, map[string]int{}, false},
+		{line{}, json.RawMessage{}, false},
+		{line{}, struct{}{}, false},
+		{struct{}{}, line{}, false},
+	} {
+		if got := inputfields.Disjoint(reflect.TypeOf(c.written), reflect.TypeOf(c.read)); got != c.want {
+			t.Errorf("Disjoint(%T, %T) = %v, want %v", c.written, c.read, got, c.want)
+		}
+	}
+}

@@ -44,6 +44,7 @@ const (
 	LintCalendarOutdated = "a calendar imported by an older scheduler version still excludes the original times of moved or canceled events: import its iCalendar file again"
 	LintUndeclared       = "schedule is no longer declared by the application: delete it, or set prune: true in a schedule file (in Go, WithPrune)"
 	LintMissingUpstream  = "depends on schedule %q, which does not exist"
+	LintFromIgnored      = "step %q gets nothing from step %q, because task %q reads no field of that result: to only order the steps, use needs instead of from"
 	LintTaskLost         = "the application no longer has a handler for task %q"
 	LintTaskPerhapsLost  = "task %q may have lost its handler, unless it belongs to another program"
 	LintPendingRuns      = "pending runs (at least %d, such as %s): %s"

@@ -33,6 +33,7 @@ type dispatchInspector interface {
 	QuarantinedTasks(*store.State) []dispatch.QuarantinedTask
 	Ready() map[string]dispatch.ReadyRunStats
 	Repairs() dispatch.RepairStatus
+	Silence(session uint64) time.Duration
 	SilentWorkers(*store.State) map[uint64]dispatch.SilentWorker
 	StalledQueues() []dispatch.StalledQueue
 	StalledSchedules() []dispatch.StalledSchedule

@@ -89,7 +89,7 @@ func (n *Node) Health() Health {
 	}
 	h.Backup, backupProblems = n.Storage.Backups.Status()
 	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.Storage.CorruptHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
-	h.Problems = slices.Concat(h.Problems, n.lossProblems(), n.diagnostics.describeLateResults(), n.heldRunProblems(), n.droppedTaskProblems())
+	h.Problems = slices.Concat(withLosses(h.Problems, n.lossProblems()), n.diagnostics.describeLateResults(), n.heldRunProblems(), n.droppedTaskProblems())
 	h.Problems = slices.Concat(h.Problems, n.trouble.problems(), n.Sites.problems(), n.Storage.PurgeProblems(), n.describeFeed(), n.diagnostics.describeExits(), n.runHealthChecks())
 	return h
 }

@@ -43,7 +43,7 @@ type Link struct {
 	Labels    []store.Pair
 	Capacity  int // runs held at once
 
-	NewAlertSource func() sitestatus.AlertSource // nil if the program has no alert rules
+	NewAlertSource func() sitestatus.AlertSource
 
 	refused bool // by the last response to Open
 
@@ -82,9 +82,7 @@ func (l *Link) lead(ctx context.Context) {
 
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	if l.NewAlertSource != nil {
-		tasks.Go(func() { l.alerts.run(ctx, l.NewAlertSource()) })
-	}
+	tasks.Go(func() { l.alerts.run(ctx, l.NewAlertSource()) })
 	l.stayConnected(ctx)
 }
 

@@ -17,15 +17,23 @@ import (
 // wantKept checks a run's late results, and that exactly these are reported.
 func (w *fixture) wantKept(id scheduler.RunID, want ...string) {
 	w.t.Helper()
+	w.wantLateResults(id, want...)
+	if len(want) == 0 {
+		w.wantProblems("late_result")
+	} else {
+		w.wantProblems("late_result", id.String())
+	}
+}
+
+func (w *fixture) wantLateResults(id scheduler.RunID, want ...string) {
+	w.t.Helper()
 	run, err := apitest.Get(w.t, w.s, id).Plain(w.t.Context(), w.s)
 	apitest.NoError(w.t, err)
-	var got, subjects []string
+	var got []string
 	for _, late := range run.LateResults {
 		got = append(got, fmt.Sprintf("%d %s %s %s%s", late.Number, late.Worker, late.Outcome, []byte(late.Result), late.Error))
-		subjects = []string{id.String()}
 	}
 	apitest.WantLines(w.t, "late results", got, want...)
-	w.wantProblems("late_result", subjects...)
 	w.wantEdgeNamed(id, len(want) > 0)
 }
 
@@ -126,7 +134,12 @@ func TestLongKeptResult_AfterRunMovedOn(t *testing.T) {
 				w.outage(tt.outage, func() { tt.action(w, f.ID()) })
 				apitest.WantState(t, w.s, f.ID(), tt.state)
 				time.Sleep(2 * time.Minute)
-				w.wantKept(f.ID(), tt.want)
+				if tt.state == scheduler.Succeeded && tt.late == nil { // the late result confirms the resolution
+					w.wantLateResults(f.ID(), tt.want)
+					w.wantProblems("late_result")
+				} else {
+					w.wantKept(f.ID(), tt.want)
+				}
 
 				apitest.NoError(t, w.s.DeleteRun(t.Context(), f.ID()))
 				w.wantProblems("late_result")

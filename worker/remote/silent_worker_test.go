@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -168,4 +169,43 @@ func TestLongSilentWorker_IsNamedOnEveryNodeAfterFailover(t *testing.T) {
 		w.partition("edge", via, false)
 		apitest.WantEqual(t, "result", result(w.fixture, f), 60)
 	})
+}
+
+func TestLongSilentWorker_IsBlamedForSkippedTicks(t *testing.T) {
+	for name, patience := range map[string]time.Duration{"extended lease": 0, "patience": 10 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *clusterFixture) {
+				via := w.Leader()
+				wantAdvice := func(want ...string) {
+					t.Helper()
+					for id, s := range w.Nodes {
+						var got []string
+						for _, p := range apitest.Root.Node(s).Health().Problems {
+							if p.Is(health.SkippedInARow) {
+								got = append(got, p.Text.ID)
+							}
+						}
+						apitest.WantLines(t, "advice of node "+id, got, want...)
+					}
+				}
+				cfg := w.config("edge", via)
+				cfg.Patience = patience
+				w.startWorker(cfg, worksFor)
+				apitest.NoError(t, w.Nodes[via].Schedule(t.Context(), "sync", scheduler.Every(2*time.Second), block.With(3600, scheduler.AtMostOnce())))
+				time.Sleep(time.Minute)
+				wantAdvice("schedule_skipping")
+
+				w.partition("edge", via, true)
+				defer w.partition("edge", via, false)
+				time.Sleep(90 * time.Second)
+				wantAdvice("schedule_skipping/worker")
+
+				successor := w.config("successor", via)
+				successor.Name = "edge"
+				w.startWorker(successor, scheduler.WithHandler(block, func(context.Context, int) (int, error) { return 0, nil }))
+				time.Sleep(90 * time.Second)
+				wantAdvice()
+			})
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/build"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -349,5 +350,65 @@ func TestSiteAlerts_FitSizeLimit(t *testing.T) {
 		apitest.NoError(t, err)
 		apitest.WantEqual(t, "ends with a count", got.Alerts[len(got.Alerts)-1].Problem.Is(health.MoreSiteProblems), omits)
 		apitest.WantEqual(t, "first has its output", got.Alerts[0].Output != "", !omits)
+	}
+}
+
+func TestLongSiteAlerts_RetriedStepLeavesOverview(t *testing.T) {
+	parent := scheduler.NewJob[int]("parent")
+	atSite := scheduler.Requires("site")
+	for name, call := range map[string]scheduler.Call{
+		"shard": scheduler.Broadcast(fleetJob, scheduler.FailIfLost).With(0, atSite),
+		"step":  parent.With(0),
+	} {
+		t.Run(name, func(t *testing.T) {
+			fleetTest(t, func(f *fleetFixture) {
+				f.startHub(scheduler.WithFunc(parent, func(ctx context.Context, _ int) error {
+					return apitest.ErrOf(fleetJob.Step(ctx, "job", 0, atSite).Wait(ctx))
+				}))
+				f.write("default.yaml", "schedules: []\n")
+				f.startSite("berlin", f.TempDir(), asCommand())
+				time.Sleep(time.Second)
+				f.broken.Store(true)
+				ids, err := f.hub.EnqueueMany(f.Context(), []scheduler.Call{call, call}) // of the same millisecond
+				apitest.NoError(f.T, err)
+				retry := func(id scheduler.RunID, alerts int) {
+					f.Helper()
+					time.Sleep(time.Minute)
+					apitest.NoError(f.T, f.hub.RetryNow(f.Context(), id))
+					time.Sleep(2 * time.Minute)
+					apitest.WantEqual(f.T, "alerts", len(f.overview()), alerts)
+				}
+
+				retry(ids[0], 1)
+				f.broken.Store(false)
+				retry(ids[0], 1) // the other run has still failed
+				retry(ids[1], 0)
+			})
+		})
+	}
+}
+
+func TestLongSiteAlerts_RepairedTaskLeavesOverview(t *testing.T) {
+	fleetTest(t, func(f *fleetFixture) {
+		f.startHub()
+		f.write("default.yaml", "schedules: []\n")
+		site := f.startSite("berlin", f.TempDir())
+		for _, alerts := range []int{1, 0} {
+			f.broken.Store(alerts > 0)
+			for range 20 {
+				apitest.Enqueue(f.T, site, fleetJob, 0)
+			}
+			time.Sleep(2 * time.Minute)
+			apitest.WantEqual(f.T, "alerts", len(f.overview()), alerts)
+		}
+	})
+}
+
+// The tests import package console themselves, so no other test would miss the import.
+func TestSiteAlerts_NeedNoImportByTheApplication(t *testing.T) {
+	pkg, err := build.ImportDir(".", 0)
+	apitest.NoError(t, err)
+	if !slices.Contains(pkg.Imports, "github.com/escapement-go/scheduler/console") {
+		t.Error("the package does not link the alert rules")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	_ "github.com/escapement-go/scheduler/console" // registers the alert rules that a site evaluates
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -38,8 +39,7 @@ func AcceptSites(schedules string) ServerOption {
 // them until it has reported their outcomes, however long it is disconnected. Payloads
 // arrive encoded, so the site needs the hub's [scheduler.WithCodec].
 //
-// The hub's receivers get the site's health problems and failed schedules. If the program
-// imports package console, which has the alert rules, they get all of its alerts.
+// The hub's receivers get every alert that the site would send to a webhook of its own.
 //
 // opts may be [scheduler.WithLabel], and [scheduler.WithConcurrency] for the number of
 // runs that the site holds at once (default 1,000; at most 100,000). cfg must not set
@@ -73,9 +73,8 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		serving.Go(func() { calls.Run(ctx) })
 
 		link := &site.Link{Node: root.Node(s), Schedules: root.Reconciler(s), Transport: newHubTransport(nodes, calls), Labels: labels, Capacity: capacity}
-		if console, ok := bridge.Find[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]](); ok {
-			link.NewAlertSource = func() sitestatus.AlertSource { return console.NewAlertSource(s) }
-		}
+		rules := bridge.Lookup[bridge.Console[notify.MailChannel, scheduler.Option, *scheduler.Scheduler]]()
+		link.NewAlertSource = func() sitestatus.AlertSource { return rules.NewAlertSource(s) }
 		link.Run(ctx)
 		return nil
 	})

@@ -558,3 +558,18 @@ func TestLocation_LocksNoFileWithContents(t *testing.T) {
 		apitest.WantEqual(t, "sizes of the locked files", lockedSizes, []int{0})
 	})
 }
+
+func TestLongLocation_SharingEndsWithDeletedHistory(t *testing.T) {
+	inEachLocation(t, func(t *testing.T, l *location) {
+		s := l.start(t.TempDir(), 2)
+		l.stop(l.start(t.TempDir(), 1))
+		time.Sleep(10 * time.Minute)
+		wantReason(t, s, "another instance")
+
+		other := s.Health(t.Context()).Problems[0].Subject
+		noError(t, l.source.(backup.HistoryEditor).DeleteHistory(t.Context(), other))
+		time.Sleep(10 * time.Minute)
+		wantReason(t, s, "")
+		l.wantRuns(2)
+	})
+}

@@ -31,12 +31,16 @@ func (v Verdicts) Recent(ctx context.Context, r *replica.Replica, job Job, perio
 		q.Tasks = []string{job.Task}
 	}
 
-	seen := 0
+	seen, copies := 0, stepCopies{replica: r}
 	for run, err := range r.Runs().List(ctx, q) {
 		if err != nil {
 			return Recent{}, err
 		}
-		if run.Step == nil && (run.More == nil || run.More.Schedule == job.Schedule) {
+		replaced, err := copies.replaced(ctx, run)
+		if err != nil {
+			return Recent{}, err
+		}
+		if !replaced && run.Step == nil && (run.More == nil || run.More.Schedule == job.Schedule) {
 			recent.add(run)
 		}
 		seen++

@@ -29,6 +29,9 @@ const (
 	MinFailures = 5
 	spikeFactor = 5
 
+	// MinSuccesses is the number of successes after the last failure that ends an [Outage].
+	MinSuccesses = 5
+
 	maxCheckedRuns = 100 // unfinished runs of one schedule
 )
 
@@ -78,6 +81,23 @@ func (v Verdicts) IsFrequent(task string, failed, retrying int, usual float64) b
 		n += retrying
 	}
 	return failed >= ManyFailures || n >= MinFailures && float64(n) >= spikeFactor*usual
+}
+
+// An Outage describes the permanent failures of a task with one error.
+type Outage struct {
+	Failures int
+	Lasted   time.Duration // from the first to the last of them
+	Ago      time.Duration // since the last
+
+	Partial        bool // other runs of the task succeeded meanwhile
+	SuccessesSince int
+}
+
+// Over reports whether the task has recovered. Successes alone prove nothing if it had them
+// all along, so a partial outage must also have paused for far longer than it used to.
+func (o Outage) Over() bool {
+	paused := o.Ago*time.Duration(o.Failures) >= spikeFactor*o.Lasted
+	return o.SuccessesSince >= MinSuccesses && (!o.Partial || paused)
 }
 
 // JudgeSchedule returns the verdict on sc at the given time of the leader.

@@ -18,7 +18,7 @@ type Schedule struct {
 	Where   string                   // file:line:column, if proposed by a schedule file
 	Shift   int64                    // ns to add to a tick to get wall time; nonzero for intervals
 
-	BlockingStep *store.Run // unfinished workflow step that causes skipped ticks, if any
+	SkipReason string // why it keeps skipping ticks; by default, [DescribeSkips] of its run
 }
 
 // A PerMinuteLoad counts the schedule ticks expected in one minute.

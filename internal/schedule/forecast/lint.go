@@ -123,7 +123,7 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, triggers trigg
 		return
 	}
 	if sc.Skips >= store.ManySkips {
-		out.report(cron.Warning, RuleSilenced, DescribeSkips(sc.Schedule, sc.BlockingStep).Reason)
+		out.report(cron.Warning, RuleSilenced, cmp.Or(sc.SkipReason, DescribeSkips(sc.Schedule, nil).Reason))
 	}
 
 	exhausted := false // the cron linter already reported that no ticks remain

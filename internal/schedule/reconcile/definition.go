@@ -168,9 +168,10 @@ type TaskDefaults struct {
 	Meta       []store.Pair
 	CheckInput func(input []byte) error // fails if the handler cannot decode input
 
-	InputType reflect.Type       // of the handler; may be nil
-	Strict    bool               // the handler rejects unknown fields instead
-	Command   *store.CommandInfo // nil for other tasks
+	InputType  reflect.Type       // of the handler; may be nil
+	ResultType reflect.Type       // likewise
+	Strict     bool               // the handler rejects unknown fields instead
+	Command    *store.CommandInfo // nil for other tasks
 }
 
 func (t *TaskDefaults) template() runspec.RunTemplate {

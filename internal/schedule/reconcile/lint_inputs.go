@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/breakage"
@@ -43,7 +44,8 @@ func (r *Reconciler) inputLinter(ctx context.Context, c *Config, useLeader bool)
 // lintCalls checks the task and input of a schedule, or of its steps. A stored input that the
 // handler rejects was accepted by a node without that handler, or by another release.
 func (p *Plan) lintCalls(sc *forecast.Schedule, describe inputLinter) (found []forecast.LintFinding) {
-	for _, call := range callsOf(sc.Spec, sc.Input) {
+	calls := callsOf(sc.Spec, sc.Input)
+	for _, call := range calls {
 		var problem breakage.Problem
 		if !isSpent(sc.Schedule) {
 			problem = p.work.lintCall(&call)
@@ -58,12 +60,27 @@ func (p *Plan) lintCalls(sc *forecast.Schedule, describe inputLinter) (found []f
 				problem = breakage.Problem{Severity: cron.Warning, Rule: forecast.RuleInput, Cause: text}
 			}
 		}
+		if !problem.Found() && call.From != "" {
+			problem = p.work.cfg.lintFrom(&call, calls)
+		}
 		if problem.Found() {
 			f := cron.Finding{Severity: problem.Severity, Rule: problem.Rule, Text: problem.Cause}
 			found = append(found, forecast.LintFinding{Schedule: sc.ID, Where: sc.Where, Finding: f})
 		}
 	}
 	return found
+}
+
+// lintFrom warns of a step whose handler would ignore the whole result that it is passed, as
+// a command does with that of another. It needs both handlers in this process.
+func (c *Config) lintFrom(step *WorkflowStep, all []WorkflowStep) breakage.Problem {
+	source := &all[slices.IndexFunc(all, func(s WorkflowStep) bool { return s.Name == step.From })] // ReadSteps has checked it
+	result, input := c.taskDefaults(source.Spec.Task).ResultType, c.taskDefaults(step.Spec.Task).InputType
+	if result == nil || input == nil || !inputfields.Disjoint(result, input) {
+		return breakage.Problem{}
+	}
+	cause := fmt.Sprintf(message.LintFromIgnored, step.Name, step.From, step.Spec.Task)
+	return breakage.Problem{Severity: cron.Warning, Rule: forecast.RuleInput, Cause: cause}
 }
 
 // DescribeInput says whether this node's handler of a task rejects input, or ignores

@@ -112,7 +112,7 @@ func (r *Reconciler) newCompiler(ctx context.Context) func(*store.Schedule) *for
 	return func(sc *store.Schedule) *forecast.Schedule {
 		next := &forecast.Schedule{Schedule: sc, Shift: wall - selectClock(sc.Trigger.TickClock(), wall, elapsed)}
 		if sc.Skips >= store.ManySkips {
-			next.BlockingStep = r.node.Runs.BlockingStep(sc)
+			next.SkipReason = r.node.DescribeSkips(sc).Reason
 		}
 		next.Rule, next.RuleErr = triggereval.Compile(&sc.Trigger, r.node.Triggers.Env(calendarByName, sc, q))
 		return next

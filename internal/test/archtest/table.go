@@ -160,7 +160,7 @@ var Escapement = ImportPolicy{
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/notify", "internal/site", "internal/site/forward", "internal/site/sitestatus", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
+			".", "console", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/notify", "internal/site", "internal/site/forward", "internal/site/sitestatus", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},

@@ -118,7 +118,7 @@ func TestLongWithPrune_OlderNodeDoesNotRecreateSchedule(t *testing.T) {
 }
 
 func TestLongWithPrune_ReportsScheduleThatOlderGenerationRecreates(t *testing.T) {
-	for _, remedy := range []string{"newer returns", "higher generation", "pause"} {
+	for _, remedy := range []string{"newer returns", "higher generation", "pause", "delete"} {
 		t.Run(remedy, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
@@ -148,6 +148,8 @@ func TestLongWithPrune_ReportsScheduleThatOlderGenerationRecreates(t *testing.T)
 					apitest.WantLines(t, "schedules", scheduleIDs(t, s))
 				case "higher generation":
 					deploy(3, "dropped")
+				case "delete":
+					apitest.NoError(t, s.DeleteSchedule(t.Context(), "dropped"))
 				case "pause":
 					apitest.NoError(t, s.PauseSchedule(t.Context(), "dropped"))
 				}
