@@ -95,7 +95,8 @@ func (s *Scheduler) Purge(ctx context.Context) (err error) {
 
 // PurgeSchedules is like [Scheduler.Purge], but also erases the versions of all deleted
 // schedules, which hold their inputs. Otherwise those last until retention removes them.
-// A schedule that was declared keeps its versions, so that a rollback can restore it.
+// A schedule that was declared keeps its versions, so that a rollback can restore it. Earlier
+// deletions can no longer be undone with [Scheduler.UndoSchedules].
 func (s *Scheduler) PurgeSchedules(ctx context.Context) (err error) {
 	defer annotate(&err, "purge deleted data and schedules")
 	if err := s.check(); err != nil {

@@ -34,3 +34,25 @@ func ExampleScheduler_FindSchedules() {
 	// digest/acme
 	// 2 <nil>
 }
+
+func ExampleScheduler_UndoSchedules() {
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+	call := SendEmail.With(Email{To: "team@example.com"})
+	if err := s.Schedule(ctx, "digest/acme", scheduler.Cron("@yearly"), call); err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Schedule(ctx, "digest/globex", scheduler.Cron("@yearly"), call, scheduler.Paused()); err != nil {
+		log.Fatal(err)
+	}
+
+	incident := scheduler.NewRunID()
+	_, err := s.PauseSchedules(scheduler.AsOperation(ctx, incident), scheduler.ScheduleFilter{Prefix: "digest/"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	counts, err := s.UndoSchedules(ctx, incident) // a customer who had opted out stays paused
+	fmt.Println(counts.Changed, err)
+	// Output: 1 <nil>
+}

@@ -207,7 +207,11 @@ type Run struct {
 	Rejected bool   `json:"rejected,omitzero"`
 
 	UnreadSignals []UnreadSignal `json:"unread_signals,omitempty"`
-	ContinuedAs   RunID          `json:"continued_as,omitzero"` // see [Task.ContinueAsNew]
+
+	// SignalKind is "approval" if the step receives an [Approval] or a similar struct, and
+	// "data" for another signal. It is empty if an earlier release declared the step.
+	SignalKind  string `json:"signal_kind,omitzero"`
+	ContinuedAs RunID  `json:"continued_as,omitzero"` // see [Task.ContinueAsNew]
 
 	DebounceKey    string `json:"debounce_key,omitzero"`    // see [Debounce]
 	DebouncedCalls int    `json:"debounced_calls,omitzero"` // calls merged into the run, including the first
@@ -327,6 +331,9 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 			v.Update = r.Spec.Task
 		case r.IsSignalWait():
 			v.Signal = r.Spec.Task
+			if r.Step.More != nil {
+				v.SignalKind = r.Step.More.SignalKind.String()
+			}
 		}
 	}
 	if steps := r.Steps(); steps != nil {

@@ -41,10 +41,16 @@ type ScheduleSpec struct {
 type ScheduleResult struct {
 	Outcome string // "created", "updated", "unchanged" or "failed"
 	Err     error  // why it failed, as from [ScheduleClient.Set]
+
+	// Moved reports that the schedule existed under another tenant, PreviousTenant. IDs are
+	// shared by all tenants, so an unintended move means that two of them use the same ID.
+	Moved          bool
+	PreviousTenant string
 }
 
 // Set creates a schedule or replaces its whole definition; see [Scheduler.Schedule]. An
 // unchanged definition writes nothing and moves no tick. A paused schedule stays paused.
+// If it moves to another tenant, the node logs a warning; [ScheduleClient.SetEach] reports it.
 func (c ScheduleClient) Set(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
 	defer annotate(&err, "schedule %q", id)
 	return c.apply(ctx, reconcile.Set, ScheduleSpec{id, when, call, opts}.edit())
@@ -74,7 +80,7 @@ func (c ScheduleClient) SetEach(ctx context.Context, specs []ScheduleSpec) (resu
 		for i, r := range applied {
 			_, err := r.Cause()
 			annotate(&err, "schedule %q", batch[i].ID)
-			results = append(results, ScheduleResult{Outcome: string(r.Outcome), Err: err})
+			results = append(results, ScheduleResult{Outcome: string(r.Outcome), Err: err, Moved: r.Moved, PreviousTenant: r.PreviousTenant})
 		}
 	}
 	return results, nil

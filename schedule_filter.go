@@ -123,12 +123,17 @@ func outlineSchedules(ctx context.Context, s *Scheduler, f ScheduleFilter) iter.
 type ScheduleCounts struct {
 	Changed  int
 	Declared int // skipped; see [Schedule].Declared
+
+	// Skipped counts the schedules that [Scheduler.UndoSchedules] left alone because they were
+	// edited since the pause, or deleted too long ago.
+	Skipped int `json:",omitempty"`
 }
 
 // PauseSchedules calls [Scheduler.PauseSchedule] for the first f.Limit matching schedules
 // that are not paused. An empty filter matches all. Declared schedules are skipped and
 // counted; change those by ID. The changes share one audit log entry, but are not
 // atomic: after an error, the counts cover the work done, and the call is safe to repeat.
+// [Scheduler.UndoSchedules] reverts them.
 //
 // Errors: those of [Scheduler.FindSchedules], and the common write errors listed in the
 // package documentation.
@@ -138,7 +143,8 @@ func (s *Scheduler) PauseSchedules(ctx context.Context, f ScheduleFilter) (_ Sch
 }
 
 // ResumeSchedules is like [Scheduler.PauseSchedules], but calls
-// [Scheduler.ResumeSchedule] for paused schedules.
+// [Scheduler.ResumeSchedule] for paused schedules, whoever paused them. To end a bulk pause,
+// prefer [Scheduler.UndoSchedules].
 func (s *Scheduler) ResumeSchedules(ctx context.Context, f ScheduleFilter) (_ ScheduleCounts, err error) {
 	defer annotate(&err, "resume schedules")
 	return changeSchedules(ctx, s, f, reconcile.Resume, func(sc *Schedule) bool { return sc.Paused })
@@ -168,6 +174,10 @@ func changeSchedules(
 	if err != nil || f.hasEmptyList() {
 		return counts, err
 	}
+	operation, err := operationID(ctx, s, action)
+	if err != nil {
+		return counts, err
+	}
 	ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())
 
 	size := node.BulkSize{Total: f.Limit}
@@ -185,7 +195,7 @@ func changeSchedules(
 		}
 	}
 	change := func(ctx context.Context, sc reconcile.Subject) error {
-		return componentsOf(s).reconciler.ChangeSelected(ctx, action, sc)
+		return componentsOf(s).reconciler.ChangeSelected(ctx, action, sc, operation)
 	}
 	counts.Changed, err = node.ChangeMany(ctx, node.Batches(selected, size), change)
 	return counts, err

@@ -39,7 +39,8 @@ type signalSpec struct {
 	name      string
 	valueType reflect.Type
 	shape     string
-	exact     bool // shape accepts only values that decode as valueType
+	exact     bool             // shape accepts only values that decode as valueType
+	kind      store.SignalKind // zero for an update
 	key       string
 }
 
@@ -50,10 +51,13 @@ func newSignalSpec(name string, valueType reflect.Type) signalSpec {
 
 // NewSignal declares a named type of message that can be sent to a run.
 func NewSignal[T any](name string) Signal[T] {
-	return Signal[T]{newSignalSpec(name, reflect.TypeFor[T]())}
+	spec := newSignalSpec(name, reflect.TypeFor[T]())
+	spec.kind = workflow.SignalKindOf(spec.valueType)
+	return Signal[T]{spec}
 }
 
-// An Approval is a person's decision, for use as a Signal[Approval].
+// An Approval is a person's decision, for use as a Signal[Approval]. The console offers
+// Approve and Reject for this type, and for any struct with the boolean field "approved".
 type Approval struct {
 	Approved bool   `json:"approved"`
 	By       string `json:"by,omitempty"`
@@ -86,7 +90,7 @@ func receiveSignal(ctx context.Context, sig *signalSpec, name string, opts []Ste
 // declareWait adds the step that waits for the signal, or for the update of the same name.
 func (f *workflowAttempt) declareWait(ctx context.Context, sig *signalSpec, name string, update bool, opts []StepOption) (RunID, error) {
 	o := newStepSettings(opts)
-	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape, Update: update}
+	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape, Update: update, SignalKind: sig.kind}
 	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
 	if err != nil {
 		return RunID{}, err

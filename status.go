@@ -200,13 +200,16 @@ type Event struct {
 	// the journal.
 	Author string    `json:"author,omitzero"`
 	Note   string    `json:"note,omitzero"`
-	From   string    `json:"from,omitzero"`   // client address, for console requests
+	From   string    `json:"from,omitzero"`   // address of a console user or remote client
 	Action string    `json:"action,omitzero"` // such as "cancel", "pause queue" or "set schedule"
 	Target string    `json:"target,omitzero"` // ID or name of the first affected object
 	Detail string    `json:"detail,omitzero"` // also why a [Preemptible] run was moved
 	Count  int       `json:"count,omitzero"`  // number of affected objects
 	Until  time.Time `json:"until,omitzero"`  // time of the last change in a bulk operation
 	Filter string    `json:"filter,omitzero"` // of a bulk operation, such as "state=failed task=mail"
+
+	// Operation identifies a bulk pause or deletion of schedules; see [Scheduler.UndoSchedules].
+	Operation RunID `json:"operation,omitzero"`
 
 	// Value is the JSON value of a signal, encoded like [Run].Result. Task, Queue,
 	// Tenant and Schedule then describe the recipient. Values over 2 KiB are omitted.
@@ -337,7 +340,7 @@ func publicEvent(e *store.EventRecord) Event {
 	}
 	if c := &e.Change; e.Kind == store.EventChanged {
 		v.Author, v.Note, v.From, v.Action, v.Target, v.Detail = c.Author.Name, c.Author.Note, c.Author.From, c.Action, c.Target, c.Detail
-		v.Count, v.Until = int(c.Count), timeFromNanos(c.Until)
+		v.Count, v.Until, v.Operation = int(c.Count), timeFromNanos(c.Until), RunID(c.Operation)
 		v.Filter, v.Value, v.ValueOmitted = c.Author.Filter, c.Value, c.ValueOmitted
 		v.Task, v.Queue, v.Tenant, v.Schedule = c.Task, c.Queue, c.Tenant, c.Schedule
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -150,7 +151,7 @@ func (b *reportBuilder) describeSchedule(ctx context.Context, id string, r *Repo
 	}
 	r.addSentence("Schedule %s runs %s %s, and %s", id, sc.Task, sc.Trigger.Describe(), next)
 
-	outcomes, err := tickOutcomes(ctx, b.sched, id, time.Now().Add(-lastWeek), time.Now())
+	outcomes, err := tickOutcomes(b.sched.Ticks(ctx, id, time.Now().Add(-lastWeek), time.Now()))
 	if err != nil {
 		return err
 	}
@@ -162,10 +163,10 @@ func (b *reportBuilder) describeSchedule(ctx context.Context, id string, r *Repo
 	)
 }
 
-func tickOutcomes(ctx context.Context, sched *scheduler.Scheduler, id string, from, to time.Time) (facts []Fact, err error) {
+func tickOutcomes(ticks iter.Seq2[scheduler.Tick, error]) (facts []Fact, err error) {
 	counts := make(map[scheduler.TickOutcome]int)
 	n := 0
-	for t, err := range sched.Ticks(ctx, id, from, to) {
+	for t, err := range ticks {
 		if err != nil {
 			return nil, err
 		}

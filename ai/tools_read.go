@@ -218,13 +218,14 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 	if !sc.Paused {
 		s.Next, _ = sc.Trigger.Next(time.Now(), 5) // fails for custom triggers and named calendars
 	}
-	if s.LastWeek, err = tickOutcomes(ctx, ts.sched, in.ID, time.Now().Add(-lastWeek), time.Now()); err != nil {
+	if s.LastWeek, err = ts.visibleTickOutcomes(ctx, c, in.ID, time.Now().Add(-lastWeek), time.Now()); err != nil {
 		return nil, err
 	}
-	for v, err := range ts.sched.ScheduleVersions(ctx, in.ID) {
-		if err != nil {
-			return nil, err
-		}
+	versions, err := ts.visibleVersions(ctx, c, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range versions {
 		s.Changed = append(s.Changed, fmt.Sprintf("version %d at %s by %s %s", v.Version, v.At.Format(time.DateTime), cmp.Or(ts.redact.author(v.Author), "the application"), v.Note))
 	}
 	s.Changed = s.Changed[max(0, len(s.Changed)-5):]
@@ -286,9 +287,9 @@ func (ts *toolset) explainTick(ctx context.Context, c Caller, in struct {
 		return nil, err
 	}
 	if !in.To.IsZero() {
-		return tickOutcomes(ctx, ts.sched, in.Schedule, in.At, in.To)
+		return ts.visibleTickOutcomes(ctx, c, in.Schedule, in.At, in.To)
 	}
-	return ts.sched.ExplainTick(ctx, in.Schedule, in.At)
+	return ts.explainVisibleTick(ctx, c, in.Schedule, in.At)
 }
 
 type runSummary struct {
@@ -382,6 +383,9 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 	}
 	if c.Tenant != "" && e.Run.Tenant != c.Tenant {
 		return nil, fmt.Errorf("run %v: %w", in.ID, scheduler.ErrNotFound)
+	}
+	if err := ts.restrictExplanation(ctx, c, &e); err != nil {
+		return nil, err
 	}
 	if !ts.cfg.Payloads {
 		e.Run.Input, e.Run.Result, e.Run.Published, e.Run.UnreadSignals = nil, nil, nil, nil

@@ -76,6 +76,7 @@ var exampleBodies = map[string]string{
 	"POST schedules/pause":           "task=other",
 	"POST schedules/resume":          "task=other",
 	"POST schedules/delete":          "task=other",
+	"POST schedules/undo":            "operation=019b76da-a800-7c31-9e52-6f1d0c178f35",
 	"GET schedules/{id}/explain":     "at=2000-01-01T09:00:00Z",
 	"POST schedules/{id}/bring-back": "",
 }
@@ -88,9 +89,9 @@ func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
-		"GET runs/find": http.StatusNotFound,
-		"GET backup":    http.StatusConflict,                                           // no data directory
-		"GET export":    http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
+		"GET runs/find": http.StatusNotFound, "POST schedules/undo": http.StatusNotFound,
+		"GET backup": http.StatusConflict,                                           // no data directory
+		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
 		"DELETE sites/{name}": http.StatusNotFound,
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }

@@ -241,7 +241,7 @@ func unschedulableText(in *alertRuleInput, task string) string {
 	return "The " + strings.Join(reasons, "; ") + "."
 }
 
-// signalAlerts raises one alert per signal name that workflows are waiting for.
+// signalAlerts raises one alert per signal name for which workflows may need a person.
 func signalAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, r := range in.signalWaits {
 		i := slices.IndexFunc(alerts, func(n Need) bool { return n.Values.Signal == r.Signal })

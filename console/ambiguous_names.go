@@ -1,10 +1,10 @@
 package console
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -97,7 +97,17 @@ func (n *nameFinder) inUse(param, name string) (bool, error) {
 
 // isRegistered reports whether a name is known even without a run or schedule.
 func isRegistered(sched *scheduler.Scheduler, param, name string) (found bool) {
-	internals.Node(sched).Replica.View(func(st *store.State) {
+	n := internals.Node(sched)
+	if param == "worker" {
+		for s := range node.Walk(n, (*store.State).Sessions) {
+			if s.Node == name {
+				return true
+			}
+		}
+		return false
+	}
+
+	n.Replica.View(func(st *store.State) {
 		switch param {
 		case "tenant":
 			found = st.Queue(store.TenantQueue(name)).Known
@@ -105,8 +115,6 @@ func isRegistered(sched *scheduler.Scheduler, param, name string) (found bool) {
 			found = st.Queue(name).Known
 		case "task":
 			found = st.KnownTask(name)
-		case "worker":
-			found = slices.ContainsFunc(slices.Collect(st.Sessions()), func(s store.Session) bool { return s.Node == name })
 		}
 	})
 	return found

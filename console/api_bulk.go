@@ -15,7 +15,18 @@ type bulkActionQuery struct {
 
 type scheduleBulkQuery struct {
 	schedulesFilter
-	Action string `query:"action"` // pause, resume or delete
+	Action string `query:"action"` // pause, resume, delete or undo
+
+	Operation scheduler.RunID `query:"operation"` // the bulk pause or deletion to undo
+}
+
+type scheduleUndoInput struct {
+	Operation scheduler.RunID `query:"operation"` // ID of the bulk pause or deletion; required
+	Tenant    []string        `query:"tenant" exact:"tenant_exact"`
+	Task      []string        `query:"task" exact:"task_exact"`
+	Queue     []string        `query:"queue" exact:"queue_exact"`
+
+	Body scheduleBulkOptions `body:""`
 }
 
 type scheduleBulkInput struct {
@@ -41,12 +52,21 @@ type Preview struct {
 	Workflows int `json:"workflows,omitempty"` // affected runs that have steps; retry-plan shows what a retry of each would do
 
 	Schedules []string `json:"schedules,omitempty"` // IDs of up to five affected schedules
+
+	PausedBy []pauseGroup `json:"paused_by,omitempty"` // of a resume: who paused the affected schedules; the ten largest groups
+}
+
+// A pauseGroup counts the schedules that one author paused, by ID or in one bulk operation.
+type pauseGroup struct {
+	N         int             `json:"n"`
+	Author    string          `json:"author,omitempty"`   // omitted if unknown, as for a schedule that was created paused
+	Operation scheduler.RunID `json:"operation,omitzero"` // undo it to resume only these
 }
 
 // LeftAlone counts the runs or schedules that a bulk action skips for one reason.
 type LeftAlone struct {
 	N      int    `json:"n"`
-	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state; for a schedule, "declared", "paused", "not paused" or "not allowed"
+	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state; for a schedule, "declared", "paused", "not paused" or "not allowed", and in an undo "edited" (since the pause) or "too old"
 }
 
 type bulkActionInput struct {
@@ -68,7 +88,7 @@ type bulkOperationPathParams struct {
 // An Operation reports the progress of a bulk action.
 type Operation struct {
 	ID       scheduler.RunID `json:"id"`
-	Action   string          `json:"action"` // retry, cancel or delete for runs; pause_schedules, resume_schedules or delete_schedules
+	Action   string          `json:"action"` // retry, cancel or delete for runs; pause_schedules, resume_schedules, delete_schedules or undo_schedules
 	Filter   string          `json:"filter"` // the query string that selects the runs or schedules
 	State    string          `json:"state"`  // first (waiting for the initial batch), running, stopping, done, stopped or failed
 	User     string          `json:"user,omitempty"`
@@ -82,6 +102,9 @@ type Operation struct {
 	Outcomes RetryOutcomes `json:"outcomes,omitzero"` // of a retry; updated for up to an hour after it ends
 
 	Declared int `json:"declared,omitempty"` // declared schedules that were skipped
+
+	Undoable bool `json:"undoable,omitempty"` // schedules/undo takes its ID
+	Skipped  int  `json:"skipped,omitempty"`  // of an undo: schedules that were edited since, were deleted too long ago or are not allowed
 }
 
 // RetryOutcomes counts the runs of a bulk retry by their latest known result.

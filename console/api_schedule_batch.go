@@ -21,4 +21,7 @@ type scheduleBatchResult struct {
 	ID      string   `json:"id"`
 	Outcome string   `json:"outcome"` // created, updated, unchanged or failed
 	Problem *Problem `json:"problem,omitempty"`
+
+	Moved          bool   `json:"moved,omitempty"`           // the schedule existed under another tenant
+	PreviousTenant string `json:"previous_tenant,omitempty"` // if it moved
 }

@@ -46,6 +46,8 @@ type Changed struct {
 	Filter       string           `json:"filter,omitempty"`        // of a bulk operation
 	Value        *json.RawMessage `json:"value,omitempty"`         // of a signal, masked; requires read_input
 	ValueOmitted bool             `json:"value_omitted,omitempty"` // the value exceeded 2 KiB, or its run was deleted
+
+	Operation scheduler.RunID `json:"operation,omitzero"` // of a bulk pause or deletion of schedules, for schedules/undo
 }
 
 func (h *auditHTTPHandler) list(q *apiRequest, in auditQuery) (Audit, error) {
@@ -80,6 +82,7 @@ func auditRow(e scheduler.Event) Changed {
 	row := Changed{
 		Index: e.Index, Time: e.Time, Until: e.Until, Author: e.Author, Note: e.Note, From: e.From, Action: e.Action,
 		Target: e.Target, Detail: e.Detail, Count: e.Count, Refused: e.Kind == "refused", Filter: e.Filter, ValueOmitted: e.ValueOmitted,
+		Operation: e.Operation,
 	}
 	if e.Value != "" {
 		row.Value = new(json.RawMessage(e.Value))

@@ -19,7 +19,7 @@ var forwardedRoutes = []string{
 
 	"GET schedules", "GET schedules/bulk/preview", "GET forecast", "GET lint", "POST triggers/preview",
 	"GET schedules/{id}", "GET schedules/{id}/ticks", "GET schedules/{id}/days", "GET schedules/{id}/explain", "GET schedules/{id}/versions",
-	"POST schedules", "POST schedules/batch", "POST schedules/pause", "POST schedules/resume", "PUT schedules/{id}",
+	"POST schedules", "POST schedules/batch", "POST schedules/pause", "POST schedules/resume", "POST schedules/undo", "PUT schedules/{id}",
 	"POST schedules/{id}/run", "POST schedules/{id}/pause", "POST schedules/{id}/resume", "POST schedules/{id}/backfill",
 	"POST schedules/{id}/rollback", "POST schedules/{id}/promote", "POST schedules/{id}/revert", "POST schedules/{id}/bring-back",
 	"GET calendars", "GET calendars/{name}", "PUT calendars/{name}",

@@ -74,6 +74,9 @@ type filterProbe struct {
 	field string // the number to add up; without one, each item counts as 1
 }
 
+// bulkPause is the ID of the operation that the setup "paused" makes.
+var bulkPause = scheduler.NewRunID()
+
 var filterProbes = map[string]filterProbe{
 	"GET runs":                   {list: "runs"},
 	"GET runs/tally":             {query: "by=state", list: "counts", field: "n"},
@@ -88,6 +91,7 @@ var filterProbes = map[string]filterProbe{
 	"POST schedules/pause":       {field: "expected"},
 	"POST schedules/resume":      {setup: "paused", field: "expected"},
 	"POST schedules/delete":      {field: "expected"},
+	"POST schedules/undo":        {setup: "paused", query: "operation=" + bulkPause.String(), field: "expected"},
 	"GET tenants":                {list: "tenants"},
 	"GET demand":                 {list: "queues"},
 }
@@ -96,7 +100,7 @@ func (p filterProbe) count(w *fixture, route string, params url.Values) (n int) 
 	w.Helper()
 	switch p.setup {
 	case "paused":
-		apitest.NoError(w.T, apitest.ErrOf(w.s.PauseSchedules(w.Context(), scheduler.ScheduleFilter{})))
+		apitest.NoError(w.T, apitest.ErrOf(w.s.PauseSchedules(scheduler.AsOperation(w.Context(), bulkPause), scheduler.ScheduleFilter{})))
 	case "pending":
 		for _, r := range apitest.Collect(w.T, w.s.Runs(w.Context(), scheduler.RunFilter{})) {
 			apitest.NoError(w.T, errors.Join(w.s.PauseQueue(w.Context(), r.Queue), w.s.RetryNow(w.Context(), r.ID)))

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/store"
 )
 
 type overviewHTTPHandler struct {
@@ -95,7 +96,7 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 	f.FinishedSince, f.States = time.Time{}, []scheduler.RunState{scheduler.Blocked}
 	steps, err := cachedIfUnrestricted(q, &h.signalWaits, shortTTL, func(ctx context.Context) (steps []stepAwaitingSignal, err error) {
 		err = forEachRun(ctx, h.sched, f.RunFilter, func(r *scheduler.Run) {
-			if r.Signal == "" {
+			if r.Signal == "" || r.SignalKind == store.SignalData.String() { // a wait of unknown kind may need a person
 				return
 			}
 			step := stepAwaitingSignal{step: *r, workflow: r.Task}

@@ -101,10 +101,11 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET schedules/{id}/explain", Read, "Explain why a schedule did or did not run at a given time.", h.ticks.explain),
 		newRoute("GET schedules/{id}/versions", Read, "List a schedule's versions, newest first.", h.schedules.versions),
 
-		newRoute("GET schedules/bulk/preview", Read, "Preview a bulk pause, resume or delete of schedules.", h.bulk.previewSchedules),
+		newRoute("GET schedules/bulk/preview", Read, "Preview a bulk pause, resume, delete or undo of schedules.", h.bulk.previewSchedules),
 		newRoute("POST schedules/pause", Bulk, "Pause all matching schedules, except declared ones.", h.bulk.pauseSchedules),
 		newRoute("POST schedules/resume", Bulk, "Resume all matching schedules, except declared ones.", h.bulk.resumeSchedules),
 		newRoute("POST schedules/delete", Bulk, "Delete all matching schedules, except declared ones.", h.bulk.deleteSchedules),
+		newRoute("POST schedules/undo", Bulk, "Undo a bulk pause or deletion, except for schedules that were changed since.", h.bulk.undoSchedules),
 
 		newRoute("POST triggers/preview", Read, "Validate a trigger and preview its next ticks.", h.ticks.preview),
 		newRoute("GET forecast", Read, "Count upcoming ticks by minute.", h.ticks.forecast),

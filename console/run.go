@@ -70,9 +70,9 @@ func explainRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) (
 			e.Reason = strings.Replace(e.Reason, g.Reason, generic, 1)
 			*g = scheduler.Gate{Name: g.Name, Reason: generic, Until: g.Until}
 		}
-		g.Reason = maskText(g.Reason)
+		g.Reason = maskText(q.scope.hideRuns(q.ctx(), sched, g.Reason, id))
 	}
-	e.Reason = maskText(e.Reason)
+	e.Reason = maskText(q.scope.hideRuns(q.ctx(), sched, e.Reason, id))
 	return e, err
 }
 

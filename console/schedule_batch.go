@@ -40,6 +40,7 @@ func (h *scheduleWriteHTTPHandler) setEach(q *apiRequest, in scheduleBatchInput)
 	for i, r := range results {
 		item := &out.Results[i]
 		item.ID, item.Outcome = edits[i].ID, string(r.Outcome)
+		item.Moved, item.PreviousTenant = r.Moved, r.PreviousTenant
 		if r.Err != nil {
 			item.Problem = toProblem(locateFieldError(internals.Error(r.Err, "schedule %q", item.ID), edits[i].Fields))
 			out.Failed++

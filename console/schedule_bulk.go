@@ -9,6 +9,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/store"
 )
 
 var scheduleActions = map[string]reconcile.Action{"pause": reconcile.Pause, "resume": reconcile.Resume, "delete": reconcile.Delete}
@@ -48,8 +49,12 @@ func (h *bulkActionHTTPHandler) scheduleSkipReason(r *http.Request, action strin
 
 func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQuery) (out Preview, _ error) {
 	switch {
+	case in.Action == "undo":
+		return h.previewUndo(q, in)
 	case scheduleActions[in.Action] == "":
-		return out, invalid("parameter action must be pause, resume or delete")
+		return out, invalid("parameter action must be pause, resume, delete or undo")
+	case !in.Operation.IsZero():
+		return out, invalid("parameter operation requires the action undo")
 	case in.Action == "delete" && in.isEmpty():
 		return out, invalid("deleting schedules requires at least one filter")
 	}
@@ -63,7 +68,7 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 	}
 	out.Go = goScheduleSnippet(in.Action, &f)
 
-	skipped := make(map[string]int)
+	skipped, pauses := make(map[string]int), make(pauseTally)
 	for s, err := range internals.OutlineSchedules(q.ctx(), h.sched, f) {
 		if err != nil {
 			return out, err
@@ -74,10 +79,14 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 			continue
 		}
 		out.Will++
+		if in.Action == "resume" {
+			pauses.add(s.Ref.Schedule(), q.scope)
+		}
 		if len(out.Schedules) < maxExamples {
 			out.Schedules = append(out.Schedules, s.Schedule)
 		}
 	}
+	out.PausedBy = pauses.largest()
 	out.conclude(q, ChangeSchedule, in.asTarget(), skipped)
 	return out, nil
 }
@@ -105,7 +114,7 @@ func (h *bulkActionHTTPHandler) changeSchedules(q *apiRequest, action string, in
 		return op, err
 	}
 
-	preview, err := h.previewSchedules(q, scheduleBulkQuery{in.schedulesFilter, action})
+	preview, err := h.previewSchedules(q, scheduleBulkQuery{schedulesFilter: in.schedulesFilter, Action: action})
 	if err != nil {
 		return Operation{}, err
 	}
@@ -119,6 +128,7 @@ func (h *bulkActionHTTPHandler) changeSchedules(q *apiRequest, action string, in
 
 	op := newOperation(q, id, name, &bulkActionInput{Body: bulkOptions{Rate: in.Body.Rate, Note: in.Body.Note}})
 	op.state.Expected = preview.Will
+	op.state.Undoable = action != "resume" && internals.Reconciler(h.sched).RecordsOperations()
 	detached, scope := q.http.WithContext(context.WithoutCancel(q.ctx())), q.scope // the operation outlives the request
 	return h.launch(q, op, func() error { return h.applyToSchedules(op, detached, scope, action, &in.schedulesFilter) })
 }
@@ -142,8 +152,12 @@ func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Requ
 		}
 	}
 
+	var operation store.RunID
+	if op.state.Undoable {
+		operation = store.RunID(op.state.ID)
+	}
 	change := func(ctx context.Context, s reconcile.Subject) error {
-		return internals.Reconciler(h.sched).ChangeSelected(ctx, scheduleActions[action], s)
+		return internals.Reconciler(h.sched).ChangeSelected(ctx, scheduleActions[action], s, operation)
 	}
 	return applyBatches(h.runner, op, node.Batches(selected, node.BulkSize{Batch: op.batchSize}), func(batch []reconcile.Subject) (int, error) {
 		return node.ChangeBatch(op.ctx, batch, change)

@@ -154,6 +154,9 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 	}
 
 	warnings.checkCalendars(prev, fields, out.Definition)
+	if prev.Version != 0 && out.Tenant != prev.Tenant {
+		warnings.add("tenant_changed", fmt.Sprintf(message.ScheduleChangedTenant, prev.ID, prev.Tenant, out.Tenant))
+	}
 	out.Warnings = warnings.list
 	return out, nil
 }

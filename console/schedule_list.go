@@ -90,7 +90,7 @@ func (h *scheduleReadHTTPHandler) page(q *apiRequest, in schedulesQuery) (out Sc
 		if err != nil {
 			return out, err
 		}
-		row.Findings = filterFindings(findings, s.ID)
+		row.Findings = h.visibleFindings(q, findings, s.ID)
 		out.Schedules = append(out.Schedules, row)
 	}
 	return out, h.markChangedSince(q, out.Schedules)

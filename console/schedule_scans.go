@@ -85,7 +85,7 @@ func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, er
 		if err != nil {
 			return out, err
 		}
-		out.Findings = append(out.Findings, filterFindings(all, s.ID)...)
+		out.Findings = append(out.Findings, h.visibleFindings(q, all, s.ID)...)
 	}
 	return out, nil
 }

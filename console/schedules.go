@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -90,7 +91,7 @@ func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Sch
 	if err := q.allowPartial(err); err != nil {
 		return row, err
 	}
-	row.Findings = filterFindings(findings, in.ID)
+	row.Findings = h.visibleFindings(q, findings, in.ID)
 	q.version = strconv.Itoa(in.schedule.Version)
 	row.Definition, err = q.redact.redactDefinition(q, &in.schedule)
 	return row, err
@@ -104,21 +105,28 @@ func (h *scheduleReadHTTPHandler) summarize(q *apiRequest, s scheduler.Schedule,
 		row.Zone = row.Soon[0].Location().String()
 	}
 
+	restrictSchedule(q, h.sched, &row)
+
 	stats, err := h.recentStats(q, &s, recent)
 	row.Last, row.Took = stats.last, stats.duration
 	return row, q.allowPartial(err)
 }
 
 func (h *scheduleReadHTTPHandler) recentStats(q *apiRequest, s *scheduler.Schedule, n int) (scheduleStats, error) {
-	load := func(ctx context.Context) (scheduleStats, error) { return h.ticks.recentStats(ctx, s, n) }
+	scope := q.scope
+	load := func(ctx context.Context) (scheduleStats, error) { return h.ticks.recentStats(ctx, scope, s, n) }
 	if q.stream != nil { // it would flood the cache with refreshes that outlive the request
 		return load(replica.SkipCorrupt(scheduler.Relaxed(q.ctx()), nil))
 	}
-	return h.stats.entry(scheduleStatsKey{s.ID, s.Trial, n}).get(q, shortTTL, load)
+	key := scheduleStatsKey{id: s.ID, canaryVersion: s.Trial, n: n}
+	if !scope.unrestricted() {
+		key.scope = fmt.Sprintf("%q %q", scope.Tenants, scope.Queues)
+	}
+	return h.stats.entry(key).get(q, shortTTL, load)
 }
 
 type scheduleStatsKey struct {
-	id               string
+	id, scope        string
 	canaryVersion, n int
 }
 

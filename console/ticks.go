@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 type tickHTTPHandler struct {
@@ -23,11 +24,11 @@ type tickHTTPHandler struct {
 // request daily counts instead.
 const maxTicks = 2000
 
-// history is like [scheduler.Scheduler.Ticks], but ends without an error when the
-// schedule's trigger cannot be evaluated.
-func (h *tickHTTPHandler) history(ctx context.Context, id string, from, to time.Time) iter.Seq2[scheduler.Tick, error] {
+// history is like [scheduler.Scheduler.Ticks], but yields only the ticks in scope, and ends
+// without an error when the schedule's trigger cannot be evaluated.
+func (h *tickHTTPHandler) history(ctx context.Context, scope Scope, id string, from, to time.Time) iter.Seq2[scheduler.Tick, error] {
 	return func(yield func(scheduler.Tick, error) bool) {
-		for t, err := range h.sched.Ticks(ctx, id, from, to) {
+		for t, err := range visibleTicks(ctx, h.sched, scope, id, h.sched.Ticks(ctx, id, from, to)) {
 			if errors.Is(err, scheduler.ErrTriggerUnavailable) || !yield(t, err) {
 				return
 			}
@@ -48,7 +49,7 @@ func (in *tickRangeQuery) timeRange(now time.Time, defaultDays int) (from, to ti
 // lastTicks returns a schedule's last n recorded ticks, oldest first. The history
 // cannot be read backward. lastTicks therefore guesses a start time from how often
 // the schedule fires, and retries from an earlier time until it has n ticks.
-func (h *tickHTTPHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
+func (h *tickHTTPHandler) lastTicks(ctx context.Context, scope Scope, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
 	interval := 24 * time.Hour
 	if upcoming := upcomingTicks(s, 3); len(upcoming) == 3 {
 		interval = upcoming[2].Sub(upcoming[0]) / 2
@@ -63,7 +64,7 @@ func (h *tickHTTPHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, 
 		}
 
 		var last []scheduler.Tick
-		for t, err := range h.history(ctx, s.ID, from, time.Time{}) {
+		for t, err := range h.history(ctx, scope, s.ID, from, time.Time{}) {
 			if err != nil {
 				return nil, err
 			}
@@ -117,7 +118,7 @@ func (h *tickHTTPHandler) list(q *apiRequest, in tickRangeQuery) (Ticks, error) 
 	from, to := in.timeRange(now, 14)
 	out := Ticks{Zone: "UTC", Ticks: []Tick{}}
 
-	for t, err := range h.history(q.ctx(), in.ID, from, to) {
+	for t, err := range h.history(q.ctx(), q.scope, in.ID, from, to) {
 		if err != nil {
 			return out, err
 		}
@@ -162,7 +163,7 @@ func (h *tickHTTPHandler) days(q *apiRequest, in tickRangeQuery) (Days, error) {
 		durations = nil
 	}
 
-	for t, err := range h.history(q.ctx(), in.ID, from, to) {
+	for t, err := range h.history(q.ctx(), q.scope, in.ID, from, to) {
 		if err != nil {
 			return out, err
 		}
@@ -207,7 +208,7 @@ func (h *tickHTTPHandler) resolveTickTime(q *apiRequest, id string, at time.Time
 	if at.Nanosecond() == 0 {
 		precision = time.Second
 	}
-	for t, err := range h.history(q.ctx(), id, at, at.Add(precision)) {
+	for t, err := range h.history(q.ctx(), q.scope, id, at, at.Add(precision)) {
 		return t.Nominal, err
 	}
 	return at, nil
@@ -222,7 +223,7 @@ func (h *tickHTTPHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswe
 	if err != nil {
 		return TickAnswer{}, err
 	}
-	t, err := h.sched.ExplainTick(q.ctx(), in.ID, at)
+	t, err := h.explainInScope(q, in.ID, at)
 	if err != nil {
 		return TickAnswer{}, err
 	}
@@ -247,13 +248,31 @@ func (h *tickHTTPHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswe
 	return out, nil
 }
 
+// explainInScope is like [scheduler.Scheduler.ExplainTick], but treats a tick outside the
+// caller's scope as one that is no longer retained.
+func (h *tickHTTPHandler) explainInScope(q *apiRequest, id string, at time.Time) (scheduler.Tick, error) {
+	t, err := h.sched.ExplainTick(q.ctx(), id, at)
+	if err != nil || q.scope.unrestricted() {
+		return t, err
+	}
+	if t.Outcome == 0 {
+		t.Reason = q.scope.hideRuns(q.ctx(), h.sched, t.Reason, scheduler.RunID{})
+		return t, nil
+	}
+	history := scopedHistory{sched: h.sched, scope: q.scope, id: id}
+	if visible, err := history.restrict(q.ctx(), &t); !visible {
+		return scheduler.Tick{Nominal: t.Nominal, Reason: message.TickNotRetained}, err
+	}
+	return t, nil
+}
+
 type scheduleStats struct {
 	last     []Mark
 	duration string
 }
 
-func (h *tickHTTPHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n int) (stats scheduleStats, err error) {
-	ticks, err := h.lastTicks(ctx, s, n)
+func (h *tickHTTPHandler) recentStats(ctx context.Context, scope Scope, s *scheduler.Schedule, n int) (stats scheduleStats, err error) {
+	ticks, err := h.lastTicks(ctx, scope, s, n)
 	if err != nil {
 		return stats, err
 	}

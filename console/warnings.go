@@ -14,7 +14,7 @@ import (
 
 // A Warning points out a likely mistake in a write that succeeded.
 type Warning struct {
-	Kind string `json:"kind"` // unknown_queue, signal_not_awaited, input_rejected, input_field_ignored, calendars_removed
+	Kind string `json:"kind"` // unknown_queue, signal_not_awaited, input_rejected, input_field_ignored, calendars_removed, tenant_changed
 	Text string `json:"text"`
 }
 

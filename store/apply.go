@@ -131,9 +131,11 @@ func (s *State) execute(c *Command) Result {
 	case KindPutSchedule:
 		return s.scheduleHandler.put(c.Schedule)
 	case KindPauseSchedule:
-		return s.scheduleHandler.pause(c.Pause)
+		return s.scheduleHandler.pauseAs(c.Pause, c.pauseOrigin())
 	case KindDeleteSchedule:
-		return s.runCreator.deleteSchedule(c.Delete)
+		return s.runCreator.deleteSchedule(c.Delete, c.Operation)
+	case KindUndoSchedule:
+		return s.scheduleHandler.undo(c.Undo)
 	case KindTick:
 		return s.runCreator.tick(c.Tick)
 	case KindRearm:

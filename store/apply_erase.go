@@ -107,6 +107,7 @@ func (s *State) purge(p *Purge) Result {
 		for sc := range s.ScheduleTombstones() {
 			if sc.Declared == 0 { // the others can still be restored by a rollback
 				s.scheduleHandler.deleteVersions(sc)
+				s.scheduleHandler.forgetUndo(sc)
 			}
 		}
 	}

@@ -323,17 +323,21 @@ func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule) {
 	h.schedules.publish(&n)
 }
 
-func (h *scheduleCommandHandler) pause(p *PauseSchedule) Result {
+func (h *scheduleCommandHandler) pause(p *PauseSchedule) Result { return h.pauseAs(p, PauseOrigin{}) }
+
+// pauseAs pauses or resumes a schedule on behalf of an author or a bulk operation.
+func (h *scheduleCommandHandler) pauseAs(p *PauseSchedule, by PauseOrigin) Result {
 	old := h.schedules.Schedule(p.ID)
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: p.ID}
 	}
 	if old.Paused == p.Paused {
+		h.takeOverPause(old, p, by)
 		return Result{}
 	}
 
 	n := *old
-	n.Paused, n.PausedAt = p.Paused, 0
+	n.Paused, n.PausedAt, n.PausedBy = p.Paused, 0, h.pausedBy(old, p, by)
 	now := h.now(n.Trigger.TickClock())
 	switch {
 	case !p.Paused:

@@ -248,7 +248,7 @@ func (s *scheduledRunCreator) backfill(c *Backfill) Result {
 	return Result{}
 }
 
-func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
+func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID) Result {
 	const reason = "the schedule was deleted"
 	old := s.schedules.Schedule(d.ID)
 	switch {
@@ -271,6 +271,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 		tombstone.Succeeded = n.Succeeded
 		tombstone.Pruned = &PrunedSchedule{Spec: n.Spec, Input: n.Input, Meta: n.Meta, Canary: n.Canary, Next: n.Next}
 	}
+	tombstone.recordDeletion(&n, operation)
 
 	s.schedules.remove(&tombstone)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})

@@ -189,6 +189,10 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 	node.run = n.Run.ID
 	step := n.Step
 	step.Parent, step.Number, step.Adoption, step.node = group.parent.run, number, nil, node
+	if step.More != nil && step.More.SignalKind != 0 && !format.SignalKinds.Open(h) { // older nodes skip the field
+		step.More = new(*step.More)
+		step.More.SignalKind = 0
+	}
 	step.Root, step.More = h.runs.rootAbove(step.Parent), h.stepIndex.internShape(step.More)
 	r := &Run{ID: n.Run.ID, Spec: spec, Input: nilIfEmpty(n.Run.Input), Key: n.Run.Key, Clock: Elapsed, Due: Never, Created: h.meta.Wall, Step: &step, More: more}
 	if len(n.Run.Meta) > 0 || n.Run.Trace != "" {

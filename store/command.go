@@ -88,6 +88,7 @@ const (
 	KindRemoveSite
 	KindAcquit
 	KindClaimRuns
+	KindUndoSchedule
 	kindEnd
 )
 
@@ -107,6 +108,10 @@ type Command struct {
 	By *Author `msg:"by,omitempty"` // set if the command is audited
 
 	Guard *ScheduleGuard `msg:"gd,omitempty" json:",omitempty"` // a precondition; level 6
+
+	// Operation makes a pause or deletion of a schedule part of a bulk operation, which
+	// [UndoSchedule] can revert. It requires level 7.
+	Operation RunID `msg:"op,omitzero" json:",omitzero"`
 
 	Enqueue    *Enqueue        `msg:"e,omitempty"`
 	Lease      *Lease          `msg:"l,omitempty"`
@@ -149,6 +154,7 @@ type Command struct {
 	RemoveSite string          `msg:"rm,omitempty"` // its name
 	Acquit     *Acquit         `msg:"aq,omitempty"`
 	Claim      *ClaimRuns      `msg:"cr,omitempty" json:",omitempty"`
+	Undo       *UndoSchedule   `msg:"us,omitempty" json:",omitempty"`
 
 	// SiteOffline makes KindRemoveSite spare older copies of the site's disk. It requires level 6.
 	SiteOffline bool `msg:"so,omitempty" json:",omitempty"`
@@ -475,6 +481,16 @@ type DeleteSchedule struct {
 	Gen uint64 `msg:"g,omitempty"`
 }
 
+// UndoSchedule reverts what a bulk operation did to one schedule. The result is
+// [CodeNotFound] if the schedule is no longer paused or deleted by that operation, and
+// [CodeConflict] if it is but cannot be reverted; see [Schedule.Undoable]. It requires
+// format level 7.
+type UndoSchedule struct {
+	ID        string `msg:"i"`
+	Operation RunID  `msg:"o"`
+	Next      int64  `msg:"x,omitempty"` // the next tick from now, if a calendar may have changed it
+}
+
 // TickCommand records the outcomes of a schedule's due ticks. Version and Armed are
 // the schedule's version and next tick time as the leader read them. The command is
 // rejected if the schedule no longer has those values.
@@ -694,7 +710,7 @@ func (c *Command) hasBody() bool {
 
 		KindPutSchedule: c.Schedule != nil && c.Schedule.Schedule.Spec != nil, KindPauseSchedule: c.Pause != nil, KindDeleteSchedule: c.Delete != nil,
 		KindTick: c.Tick != nil, KindRearm: c.Rearm != nil, KindStart: c.Start != nil, KindRunNow: c.RunNow != nil, KindBackfill: c.Backfill != nil,
-		KindPutCalendar: c.Calendar != nil, KindCanary: c.Canary != nil,
+		KindPutCalendar: c.Calendar != nil, KindCanary: c.Canary != nil, KindUndoSchedule: c.Undo != nil,
 
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,

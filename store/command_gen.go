@@ -473,8 +473,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(49)
-	var zb0001Mask uint64 /* 49 bits */
+	zb0001Len := uint32(51)
+	var zb0001Mask uint64 /* 51 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -500,173 +500,181 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Enqueue == nil {
+	if z.Operation.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Lease == nil {
+	if z.Enqueue == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Complete == nil {
+	if z.Lease == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.EndLease == nil {
+	if z.Complete == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Checkpoint == nil {
+	if z.EndLease == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Run == nil {
+	if z.Checkpoint == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Expire == nil {
+	if z.Run == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Schedule == nil {
+	if z.Expire == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Pause == nil {
+	if z.Schedule == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Delete == nil {
+	if z.Pause == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Tick == nil {
+	if z.Delete == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Rearm == nil {
+	if z.Tick == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Queue == nil {
+	if z.Rearm == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Open == nil {
+	if z.Queue == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.End == nil {
+	if z.Open == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Prune == nil {
+	if z.End == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Cluster == nil {
+	if z.Prune == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.QueuePart == 0 {
+	if z.Cluster == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Start == nil {
+	if z.QueuePart == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.RunNow == nil {
+	if z.Start == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Backfill == nil {
+	if z.RunNow == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Calendar == nil {
+	if z.Backfill == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Canary == nil {
+	if z.Calendar == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.Yield == nil {
+	if z.Canary == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Steps == nil {
+	if z.Yield == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Signal == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Record == nil {
+	if z.Signal == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Refused == nil {
+	if z.Record == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.Reschedule == nil {
+	if z.Refused == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.DeleteRuns == nil {
+	if z.Reschedule == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Purge == nil {
+	if z.DeleteRuns == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Defaults == nil {
+	if z.Purge == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Append == nil {
+	if z.Defaults == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Resolve == nil {
+	if z.Append == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.Lose == nil {
+	if z.Resolve == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.LateResult == nil {
+	if z.Lose == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.Move == nil {
+	if z.LateResult == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.Accept == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
 	}
-	if z.RemoveSite == "" {
+	if z.Accept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
 	}
-	if z.Acquit == nil {
+	if z.RemoveSite == "" {
 		zb0001Len--
 		zb0001Mask |= 0x400000000000
 	}
-	if z.Claim == nil {
+	if z.Acquit == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000000
 	}
-	if z.SiteOffline == false {
+	if z.Claim == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000000
+	}
+	if z.Undo == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000000000000
+	}
+	if z.SiteOffline == false {
+		zb0001Len--
+		zb0001Mask |= 0x4000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -740,6 +748,15 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "op"
+			o = append(o, 0xa2, 0x6f, 0x70)
+			o, err = z.Operation.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			if z.Enqueue == nil {
@@ -752,7 +769,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			if z.Lease == nil {
@@ -774,7 +791,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			if z.Complete == nil {
@@ -796,7 +813,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			if z.EndLease == nil {
@@ -809,7 +826,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "h"
 			o = append(o, 0xa1, 0x68)
 			if z.Checkpoint == nil {
@@ -831,7 +848,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendBytes(o, z.Checkpoint.Data)
 			}
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			if z.Run == nil {
@@ -844,7 +861,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			if z.Expire == nil {
@@ -857,7 +874,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			if z.Schedule == nil {
@@ -870,7 +887,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			if z.Pause == nil {
@@ -900,7 +917,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "v"
 			o = append(o, 0xa1, 0x76)
 			if z.Delete == nil {
@@ -939,7 +956,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			if z.Tick == nil {
@@ -952,7 +969,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			if z.Rearm == nil {
@@ -971,7 +988,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			if z.Queue == nil {
@@ -984,7 +1001,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Open == nil {
@@ -997,7 +1014,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.End == nil {
@@ -1009,7 +1026,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.End.ID)
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			if z.Prune == nil {
@@ -1022,7 +1039,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			if z.Cluster == nil {
@@ -1035,12 +1052,12 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendUint8(o, uint8(z.QueuePart))
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Start == nil {
@@ -1053,7 +1070,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			if z.RunNow == nil {
@@ -1066,7 +1083,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "f"
 			o = append(o, 0xa1, 0x66)
 			if z.Backfill == nil {
@@ -1079,7 +1096,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "cl"
 			o = append(o, 0xa2, 0x63, 0x6c)
 			if z.Calendar == nil {
@@ -1113,7 +1130,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "cn"
 			o = append(o, 0xa2, 0x63, 0x6e)
 			if z.Canary == nil {
@@ -1152,7 +1169,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "yl"
 			o = append(o, 0xa2, 0x79, 0x6c)
 			if z.Yield == nil {
@@ -1189,7 +1206,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "sp"
 			o = append(o, 0xa2, 0x73, 0x70)
 			if z.Steps == nil {
@@ -1202,7 +1219,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "sg"
 			o = append(o, 0xa2, 0x73, 0x67)
 			if z.Signal == nil {
@@ -1215,7 +1232,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "rc"
 			o = append(o, 0xa2, 0x72, 0x63)
 			if z.Record == nil {
@@ -1228,7 +1245,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "rf"
 			o = append(o, 0xa2, 0x72, 0x66)
 			if z.Refused == nil {
@@ -1241,7 +1258,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "rs"
 			o = append(o, 0xa2, 0x72, 0x73)
 			if z.Reschedule == nil {
@@ -1254,7 +1271,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "dr"
 			o = append(o, 0xa2, 0x64, 0x72)
 			if z.DeleteRuns == nil {
@@ -1276,7 +1293,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.DeleteRuns.AsOf)
 			}
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "pg"
 			o = append(o, 0xa2, 0x70, 0x67)
 			if z.Purge == nil {
@@ -1312,7 +1329,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "td"
 			o = append(o, 0xa2, 0x74, 0x64)
 			if z.Defaults == nil {
@@ -1325,7 +1342,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "ai"
 			o = append(o, 0xa2, 0x61, 0x69)
 			if z.Append == nil {
@@ -1338,7 +1355,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolve == nil {
@@ -1351,7 +1368,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Lose == nil {
@@ -1364,7 +1381,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "lr"
 			o = append(o, 0xa2, 0x6c, 0x72)
 			if z.LateResult == nil {
@@ -1377,7 +1394,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
@@ -1400,7 +1417,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "ar"
 			o = append(o, 0xa2, 0x61, 0x72)
 			if z.Accept == nil {
@@ -1413,12 +1430,12 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
 			// string "rm"
 			o = append(o, 0xa2, 0x72, 0x6d)
 			o = msgp.AppendString(o, z.RemoveSite)
 		}
-		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
 			// string "aq"
 			o = append(o, 0xa2, 0x61, 0x71)
 			if z.Acquit == nil {
@@ -1431,7 +1448,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
 			// string "cr"
 			o = append(o, 0xa2, 0x63, 0x72)
 			if z.Claim == nil {
@@ -1444,7 +1461,44 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
+			// string "us"
+			o = append(o, 0xa2, 0x75, 0x73)
+			if z.Undo == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0016Len := uint32(3)
+				var zb0016Mask uint8 /* 3 bits */
+				_ = zb0016Mask
+				if z.Undo.Next == 0 {
+					zb0016Len--
+					zb0016Mask |= 0x4
+				}
+				// variable map header, size zb0016Len
+				o = append(o, 0x80|uint8(zb0016Len))
+
+				// skip if no fields are to be emitted
+				if zb0016Len != 0 {
+					// string "i"
+					o = append(o, 0xa1, 0x69)
+					o = msgp.AppendString(o, z.Undo.ID)
+					// string "o"
+					o = append(o, 0xa1, 0x6f)
+					o, err = z.Undo.Operation.MarshalMsg(o)
+					if err != nil {
+						err = msgp.WrapError(err, "Undo", "Operation")
+						return
+					}
+					if (zb0016Mask & 0x4) == 0 { // if not omitted
+						// string "x"
+						o = append(o, 0xa1, 0x78)
+						o = msgp.AppendInt64(o, z.Undo.Next)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
 			// string "so"
 			o = append(o, 0xa2, 0x73, 0x6f)
 			o = msgp.AppendBool(o, z.SiteOffline)
@@ -1567,6 +1621,12 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						}
 					}
 				}
+			}
+		case "op":
+			bts, err = z.Operation.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
 			}
 		case "e":
 			if msgp.IsNil(bts) {
@@ -2688,6 +2748,58 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "us":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Undo = nil
+			} else {
+				if z.Undo == nil {
+					z.Undo = new(UndoSchedule)
+				}
+				var zb0022 uint32
+				zb0022, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Undo")
+					return
+				}
+				for zb0022 > 0 {
+					zb0022--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Undo")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "i":
+						z.Undo.ID, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Undo", "ID")
+							return
+						}
+					case "o":
+						bts, err = z.Undo.Operation.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Undo", "Operation")
+							return
+						}
+					case "x":
+						z.Undo.Next, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Undo", "Next")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Undo")
+							return
+						}
+					}
+				}
+			}
 		case "so":
 			z.SiteOffline, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2720,7 +2832,7 @@ func (z *Command) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Guard.ID) + 2 + msgp.Uint64Size
 	}
-	s += 2
+	s += 3 + z.Operation.Msgsize() + 2
 	if z.Enqueue == nil {
 		s += msgp.NilSize
 	} else {
@@ -2966,6 +3078,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Claim.Msgsize()
+	}
+	s += 3
+	if z.Undo == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Undo.ID) + 2 + z.Undo.Operation.Msgsize() + 2 + msgp.Int64Size
 	}
 	s += 3 + msgp.BoolSize
 	return
@@ -7822,6 +7940,95 @@ func (z *TickCommand) Msgsize() (s int) {
 		s += z.Waits[za0002].Msgsize()
 	}
 	s += 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Reason) + 2 + z.Run.Msgsize() + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *UndoSchedule) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Next == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o = msgp.AppendString(o, z.ID)
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o, err = z.Operation.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Operation")
+			return
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendInt64(o, z.Next)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *UndoSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			z.ID, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ID")
+				return
+			}
+		case "o":
+			bts, err = z.Operation.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
+		case "x":
+			z.Next, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Next")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *UndoSchedule) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.ID) + 2 + z.Operation.Msgsize() + 2 + msgp.Int64Size
 	return
 }
 

@@ -123,6 +123,8 @@ var features = append([]versionGatedFeature{
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
 	{"purging deleted schedules", format.ManagedSchedules.Level(), func(c *Command) bool { return c.Purge != nil && c.Purge.Schedules }},
 	{"managing schedules through a client", format.ManagedSchedules.Level(), func(c *Command) bool { return c.Guard != nil }},
+	{"undoing a bulk change of schedules", format.ScheduleUndo.Level(), func(c *Command) bool { return c.Kind == KindUndoSchedule || !c.Operation.IsZero() }},
+	{"auditing the address of a remote client", format.RemoteAuthors.Level(), func(c *Command) bool { return c.By != nil && c.By.Remote }},
 	{"redacting the audit log", format.AuditRedaction.Level(), func(c *Command) bool { return c.Prune != nil && c.Prune.RedactThrough != 0 }},
 	{"registering task defaults", format.TaskDefaults.Level(), func(c *Command) bool {
 		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil

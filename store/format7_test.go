@@ -31,6 +31,16 @@ func format7Records() map[string]record {
 		Earlier: []store.TaskVersion{{ID: 1, Defaults: described}},
 	}
 
+	operation := store.RunID{15: 7}
+	records["bulk-delete"] = &store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "nightly"}, Operation: operation}
+	records["bulk-tombstone"] = &store.Schedule{
+		ID: "nightly", Deleted: 1, PausedBy: &store.PauseOrigin{Author: "ann", Operation: operation, Last: 2},
+		DeletedBy: &store.BulkDeletion{Operation: operation, Saved: store.PrunedSchedule{Input: []byte("1"), Next: 3}},
+	}
+	records["remote-change"] = &store.Change{Author: store.Author{Name: "shop", From: "192.0.2.1", Remote: true}, Operation: operation}
+	records["approval-wait"] = &store.StepMore{Shape: "{}", SignalKind: store.SignalApproval}
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindUndoSchedule, Undo: &store.UndoSchedule{ID: "nightly", Operation: operation, Next: 4}})
+
 	return records
 }
 

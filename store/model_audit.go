@@ -23,6 +23,9 @@ type Author struct {
 
 	Operation uint64 `msg:"op,omitempty"` // random ID shared by the commands of a bulk operation
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
+
+	// Remote means that From is the address of an application, not of an operator. Level 7.
+	Remote bool `msg:"r,omitempty" json:",omitempty"`
 }
 
 // encodedAuditAuthor carries the generated codec for [Author]. Generating the codec on
@@ -33,6 +36,7 @@ type encodedAuditAuthor struct {
 	From      string `msg:"f,omitempty"`
 	Operation uint64 `msg:"op,omitempty"`
 	Filter    string `msg:"fi,omitempty"`
+	Remote    bool   `msg:"r,omitempty"`
 }
 
 // MarshalMsg implements msgp.Marshaler.
@@ -86,6 +90,9 @@ type Change struct {
 	Queue        string `msg:"q,omitempty"`
 	Tenant       string `msg:"n,omitempty"`
 	Schedule     string `msg:"s,omitempty"`
+
+	// Operation identifies a bulk change of schedules for [UndoSchedule]. Level 7.
+	Operation RunID `msg:"p,omitzero" json:",omitzero"`
 }
 
 const (
@@ -115,7 +122,7 @@ func (r *Record) decodeChange() (c Change) {
 }
 
 func (c *Command) auditEntry() Change {
-	n := Change{Count: 1}
+	n := Change{Count: 1, Operation: c.Operation}
 	set := func(action, target, detail string) { n.Action, n.Target, n.Detail = action, target, detail }
 	pauseAction := func(p bool, subject string) string {
 		if p {
@@ -151,6 +158,8 @@ func (c *Command) auditEntry() Change {
 		set(pauseAction(c.Pause.Paused, "schedule"), c.Pause.ID, "")
 	case KindDeleteSchedule:
 		set("delete schedule", c.Delete.ID, "")
+	case KindUndoSchedule:
+		set("undo schedule change", c.Undo.ID, "operation "+c.Undo.Operation.String())
 	case KindBackfill:
 		set("backfill schedule", c.Backfill.Schedule, "")
 	case KindCanary:

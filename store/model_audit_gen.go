@@ -10,8 +10,8 @@ import (
 func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Detail == "" {
 		zb0001Len--
@@ -49,8 +49,12 @@ func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Operation.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -120,6 +124,15 @@ func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o = msgp.AppendString(o, z.Schedule)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o, err = z.Operation.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
 		}
 	}
 	return
@@ -233,6 +246,12 @@ func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Schedule")
 				return
 			}
+		case "p":
+			bts, err = z.Operation.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -247,7 +266,7 @@ func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Change) Msgsize() (s int) {
-	s = 1 + 2 + z.Author.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Action) + 2 + msgp.StringPrefixSize + len(z.Target) + 2 + msgp.StringPrefixSize + len(z.Detail) + 2 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Value) + 3 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Schedule)
+	s = 3 + 2 + z.Author.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Action) + 2 + msgp.StringPrefixSize + len(z.Target) + 2 + msgp.StringPrefixSize + len(z.Detail) + 2 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Value) + 3 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + z.Operation.Msgsize()
 	return
 }
 
@@ -255,8 +274,8 @@ func (z *Change) Msgsize() (s int) {
 func (z *encodedAuditAuthor) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Note == "" {
 		zb0001Len--
@@ -273,6 +292,10 @@ func (z *encodedAuditAuthor) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Filter == "" {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Remote == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -301,6 +324,11 @@ func (z *encodedAuditAuthor) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "fi"
 			o = append(o, 0xa2, 0x66, 0x69)
 			o = msgp.AppendString(o, z.Filter)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendBool(o, z.Remote)
 		}
 	}
 	return
@@ -354,6 +382,12 @@ func (z *encodedAuditAuthor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Filter")
 				return
 			}
+		case "r":
+			z.Remote, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Remote")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -368,6 +402,6 @@ func (z *encodedAuditAuthor) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *encodedAuditAuthor) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.StringPrefixSize + len(z.From) + 3 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Filter)
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.StringPrefixSize + len(z.From) + 3 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Filter) + 2 + msgp.BoolSize
 	return
 }

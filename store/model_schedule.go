@@ -204,6 +204,24 @@ type Schedule struct {
 
 	// Pruned is set in the tombstone of a schedule that its application deleted. Level 5.
 	Pruned *PrunedSchedule `msg:"pr,omitempty" json:",omitempty"`
+
+	// PausedBy is set by a [PauseSchedule] command, and DeletedBy in the tombstone that a
+	// bulk deletion leaves. Level 7.
+	PausedBy  *PauseOrigin  `msg:"pb,omitempty" json:",omitempty"`
+	DeletedBy *BulkDeletion `msg:"db,omitempty" json:",omitempty"`
+}
+
+// A PauseOrigin records who paused a schedule.
+type PauseOrigin struct {
+	Author    string `msg:"u,omitempty"`
+	Operation RunID  `msg:"o,omitzero"` // zero unless it was a bulk pause
+	Last      uint64 `msg:"v"`          // [Schedule].Last at the time
+}
+
+// A BulkDeletion holds what an [UndoSchedule] command needs to restore a deleted schedule.
+type BulkDeletion struct {
+	Operation RunID          `msg:"o"`
+	Saved     PrunedSchedule `msg:"s"`
 }
 
 // A PrunedSchedule holds the fields of a [Schedule] that its tombstone lacks, so that it

@@ -7,6 +7,75 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
+func (z *BulkDeletion) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "o"
+	o = append(o, 0x82, 0xa1, 0x6f)
+	o, err = z.Operation.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Operation")
+		return
+	}
+	// string "s"
+	o = append(o, 0xa1, 0x73)
+	o, err = z.Saved.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Saved")
+		return
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *BulkDeletion) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "o":
+			bts, err = z.Operation.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
+		case "s":
+			bts, err = z.Saved.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Saved")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *BulkDeletion) Msgsize() (s int) {
+	s = 1 + 2 + z.Operation.Msgsize() + 2 + z.Saved.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Calendar) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -1008,6 +1077,101 @@ func (z Overlap) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *PauseOrigin) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Author == "" {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Operation.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendString(o, z.Author)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o, err = z.Operation.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
+		}
+		// string "v"
+		o = append(o, 0xa1, 0x76)
+		o = msgp.AppendUint64(o, z.Last)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PauseOrigin) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "u":
+			z.Author, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Author")
+				return
+			}
+		case "o":
+			bts, err = z.Operation.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
+		case "v":
+			z.Last, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Last")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PauseOrigin) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Author) + 2 + z.Operation.Msgsize() + 2 + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *PrunedSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -1234,8 +1398,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(41)
-	var zb0001Mask uint64 /* 41 bits */
+	zb0001Len := uint32(43)
+	var zb0001Mask uint64 /* 43 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -1372,6 +1536,14 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Pruned == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
+	}
+	if z.PausedBy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000000
+	}
+	if z.DeletedBy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1660,6 +1832,72 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Pruned.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Pruned")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+			// string "pb"
+			o = append(o, 0xa2, 0x70, 0x62)
+			if z.PausedBy == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0005Len := uint32(3)
+				var zb0005Mask uint8 /* 3 bits */
+				_ = zb0005Mask
+				if z.PausedBy.Author == "" {
+					zb0005Len--
+					zb0005Mask |= 0x1
+				}
+				if z.PausedBy.Operation.IsZero() {
+					zb0005Len--
+					zb0005Mask |= 0x2
+				}
+				// variable map header, size zb0005Len
+				o = append(o, 0x80|uint8(zb0005Len))
+
+				// skip if no fields are to be emitted
+				if zb0005Len != 0 {
+					if (zb0005Mask & 0x1) == 0 { // if not omitted
+						// string "u"
+						o = append(o, 0xa1, 0x75)
+						o = msgp.AppendString(o, z.PausedBy.Author)
+					}
+					if (zb0005Mask & 0x2) == 0 { // if not omitted
+						// string "o"
+						o = append(o, 0xa1, 0x6f)
+						o, err = z.PausedBy.Operation.MarshalMsg(o)
+						if err != nil {
+							err = msgp.WrapError(err, "PausedBy", "Operation")
+							return
+						}
+					}
+					// string "v"
+					o = append(o, 0xa1, 0x76)
+					o = msgp.AppendUint64(o, z.PausedBy.Last)
+				}
+			}
+		}
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+			// string "db"
+			o = append(o, 0xa2, 0x64, 0x62)
+			if z.DeletedBy == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "o"
+				o = append(o, 0x82, 0xa1, 0x6f)
+				o, err = z.DeletedBy.Operation.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "DeletedBy", "Operation")
+					return
+				}
+				// string "s"
+				o = append(o, 0xa1, 0x73)
+				o, err = z.DeletedBy.Saved.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "DeletedBy", "Saved")
 					return
 				}
 			}
@@ -2162,6 +2400,104 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "pb":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.PausedBy = nil
+			} else {
+				if z.PausedBy == nil {
+					z.PausedBy = new(PauseOrigin)
+				}
+				var zb0014 uint32
+				zb0014, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "PausedBy")
+					return
+				}
+				for zb0014 > 0 {
+					zb0014--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "PausedBy")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "u":
+						z.PausedBy.Author, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "PausedBy", "Author")
+							return
+						}
+					case "o":
+						bts, err = z.PausedBy.Operation.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "PausedBy", "Operation")
+							return
+						}
+					case "v":
+						z.PausedBy.Last, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "PausedBy", "Last")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "PausedBy")
+							return
+						}
+					}
+				}
+			}
+		case "db":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.DeletedBy = nil
+			} else {
+				if z.DeletedBy == nil {
+					z.DeletedBy = new(BulkDeletion)
+				}
+				var zb0015 uint32
+				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "DeletedBy")
+					return
+				}
+				for zb0015 > 0 {
+					zb0015--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "DeletedBy")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "o":
+						bts, err = z.DeletedBy.Operation.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "DeletedBy", "Operation")
+							return
+						}
+					case "s":
+						bts, err = z.DeletedBy.Saved.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "DeletedBy", "Saved")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "DeletedBy")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2223,6 +2559,18 @@ func (z *Schedule) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Pruned.Msgsize()
+	}
+	s += 3
+	if z.PausedBy == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.PausedBy.Author) + 2 + z.PausedBy.Operation.Msgsize() + 2 + msgp.Uint64Size
+	}
+	s += 3
+	if z.DeletedBy == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + z.DeletedBy.Operation.Msgsize() + 2 + z.DeletedBy.Saved.Msgsize()
 	}
 	return
 }

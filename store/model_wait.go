@@ -218,7 +218,23 @@ type StepMore struct {
 	Update bool `msg:"uw,omitempty"`
 	// Reply is set on the marker that holds the reply to an update.
 	Reply *Reply `msg:"ur,omitempty"`
+
+	// SignalKind classifies the type of a [StepSignal]. It is ignored below format level 7.
+	SignalKind SignalKind `msg:"sk,omitempty" json:",omitempty"`
 }
+
+// SignalKind specifies whether a signal wait expects a person's decision.
+type SignalKind uint8
+
+// The kinds of signals. The zero value means that the kind was not recorded.
+const (
+	_              SignalKind = iota
+	SignalApproval            // a struct with the boolean field "approved"
+	SignalData                // any other type
+)
+
+// String returns the kind's name, or "" for the zero value.
+func (k SignalKind) String() string { return enumName([]string{"", "approval", "data"}, k) }
 
 // An InheritedOutcome is how a step ended before its child workflow was restarted by a
 // retry of the parent. The new step ends the same way, whether in success or failure,

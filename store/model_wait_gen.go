@@ -686,6 +686,34 @@ func (z SignalGuard) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z SignalKind) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SignalKind) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = SignalKind(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z SignalKind) Msgsize() (s int) {
+	s = msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z SignalVerdict) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -765,8 +793,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -831,6 +859,10 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Reply == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.SignalKind == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -952,6 +984,11 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "sk"
+			o = append(o, 0xa2, 0x73, 0x6b)
+			o = msgp.AppendUint8(o, uint8(z.SignalKind))
 		}
 	}
 	return
@@ -1152,6 +1189,16 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "sk":
+			{
+				var zb0006 uint8
+				zb0006, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "SignalKind")
+					return
+				}
+				z.SignalKind = SignalKind(zb0006)
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1182,6 +1229,7 @@ func (z *StepMore) Msgsize() (s int) {
 	} else {
 		s += z.Reply.Msgsize()
 	}
+	s += 3 + msgp.Uint8Size
 	return
 }
 

@@ -99,11 +99,15 @@ func (s *State) applyAudited(c *Command) Result {
 
 // isRoutine reports whether the audit log should treat c as ordinary application
 // traffic rather than an operator's change. That is the case if c acts on
-// individual runs or on a schedule that the application manages, and has no note, client
-// address or bulk operation ID.
+// individual runs or on a schedule that the application manages, and has no note,
+// operator's address or bulk operation ID.
 func (c *Command) isRoutine() bool {
 	onRuns := c.Run != nil || c.Enqueue != nil || c.Signal != nil || c.RunNow != nil || c.Reschedule != nil
-	return (onRuns || c.Guard != nil) && *c.By == Author{Name: c.By.Name}
+	application := Author{Name: c.By.Name}
+	if c.By.Remote {
+		application.From, application.Remote = c.By.From, true
+	}
+	return (onRuns || c.Guard != nil) && *c.By == application
 }
 
 func (n *Change) setSignal(signal *Signal, to *Run) {

@@ -58,6 +58,18 @@ func TestLongAuditLog_RoutineCallsDoNotEvictOtherRows(t *testing.T) {
 	}
 }
 
+func TestLongAuditLog_RemoteClientsDoNotEvictOtherRows(t *testing.T) {
+	m, client := newMachineAt(t, store.Level7), &store.Author{Name: "shop", From: "192.0.2.1", Remote: true}
+	m.mustApply(pause("payroll", true, &store.Author{Name: "ann", From: "192.0.2.2"}))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	for range store.MaxChanges + 1 {
+		m.mustApply(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}, By: client})
+	}
+	if rows := changes(m.s); rows[0].Target != "payroll" || rows[1].Author != *client {
+		t.Errorf("got rows starting with %+v", rows[:2])
+	}
+}
+
 func TestAuditLog_OmitsLargeSignalValues(t *testing.T) {
 	m := newMachineAt(t, store.Level2)
 	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))

@@ -29,13 +29,15 @@ type scheduleTable struct {
 	encoder   scheduleEncoder
 
 	prunedDependents map[string]struct{} // IDs in deleted that were pruned and have a TriggerAfterAll
+
+	byOperation operationIndex
 }
 
 func newScheduleTable(shared *stateMachineContext, defaults *taskDefaultsTable) *scheduleTable {
 	return &scheduleTable{
 		stateMachineContext: shared, defaults: defaults, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
 		active: make(map[string]struct{}), index: newScheduleIndex(),
-		prunedDependents: make(map[string]struct{}), attention: attention.New(),
+		prunedDependents: make(map[string]struct{}), attention: attention.New(), byOperation: make(operationIndex),
 	}
 }
 
@@ -59,6 +61,7 @@ func (t *scheduleTable) put(sc *Schedule) {
 func (t *scheduleTable) putEntry(sc *Schedule, entry *scheduleEntry) {
 	old := t.byID[sc.ID]
 	t.byID[sc.ID] = entry
+	t.byOperation.move(sc.ID, old.operation(sc.ID), sc.operation())
 	was := old.names()
 	t.index.update(sc.ID, was, entry.names(), sc.Paused)
 	t.attention.Put(sc.Number, sc.summary(), was.Task, sc.Spec.Task)
@@ -82,6 +85,7 @@ func (t *scheduleTable) remove(tombstone *Schedule) {
 	was := t.byID[tombstone.ID].names()
 	t.index.update(tombstone.ID, was, scheduleNames{}, false)
 	t.attention.Remove(tombstone.Number, was.Task)
+	t.byOperation.move(tombstone.ID, t.byID[tombstone.ID].operation(tombstone.ID), RunID{})
 	delete(t.byID, tombstone.ID)
 	t.stalled.Remove(tombstone.ID)
 	delete(t.active, tombstone.ID)
@@ -95,6 +99,7 @@ func (t *scheduleTable) setDeleted(tombstone *Schedule) {
 }
 
 func (t *scheduleTable) putDeleted(tombstone *Schedule) {
+	t.byOperation.move(tombstone.ID, t.deleted[tombstone.ID].operation(), tombstone.operation())
 	t.deleted[tombstone.ID] = tombstone
 	if tombstone.Pruned != nil && tombstone.Trigger.Kind == TriggerAfterAll {
 		t.prunedDependents[tombstone.ID] = struct{}{}
@@ -102,6 +107,7 @@ func (t *scheduleTable) putDeleted(tombstone *Schedule) {
 }
 
 func (t *scheduleTable) forgetDeleted(id string) {
+	t.byOperation.move(id, t.deleted[id].operation(), RunID{})
 	delete(t.deleted, id)
 	delete(t.prunedDependents, id)
 }
@@ -309,6 +315,9 @@ func (t *scheduleTable) load(row []byte) error {
 	sc.ID = string(id)
 	if sc.Canary != nil {
 		sc.Canary.Spec = t.specs.internSpec(sc.Canary.Spec)
+	}
+	if sc.DeletedBy != nil {
+		sc.DeletedBy.Saved.Spec = t.specs.internSpec(sc.DeletedBy.Saved.Spec)
 	}
 	switch {
 	case sc.Deleted != 0:

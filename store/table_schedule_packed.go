@@ -21,9 +21,10 @@ type scheduleEntry struct {
 
 // Schedule properties that can be read without decoding the schedule.
 const (
-	flagMayRearm = 1 << iota // see [scheduleEntry.mayRearm]
-	flagDeclared             // see [ScheduleRef.Declared]
-	flagPaused               // see [ScheduleRef.Paused]
+	flagMayRearm   = 1 << iota // see [scheduleEntry.mayRearm]
+	flagDeclared               // see [ScheduleRef.Declared]
+	flagPaused                 // see [ScheduleRef.Paused]
+	flagBulkPaused             // see [scheduleEntry.operation]
 )
 
 // A schedule is kept encoded to save memory only if no tick is due within packHorizon ns.
@@ -170,6 +171,9 @@ func (e *scheduleEncoder) entry(sc *Schedule, n uint32, fields []byte) *schedule
 	}
 	if sc.Paused {
 		e.row[0] |= flagPaused
+	}
+	if !sc.operation().IsZero() {
+		e.row[0] |= flagBulkPaused
 	}
 	e.row = append(binary.AppendUvarint(e.row, uint64(len(sc.Spec.Tenant))), sc.Spec.Tenant...)
 	spec, header := e.sharedSpec(sc.Spec), len(e.row)

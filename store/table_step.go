@@ -31,22 +31,23 @@ var maxSharedShapes = threshold.New(256, 1)
 type waitType struct {
 	shape  string
 	update bool
+	kind   SignalKind
 }
 
 // internShape returns a shared copy of m if only its [waitType] is set, and otherwise m.
 // This saves memory when many steps wait for the same signal.
 func (s *stepIndex) internShape(m *StepMore) *StepMore {
-	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape, Update: m.Update}) {
+	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape, Update: m.Update, SignalKind: m.SignalKind}) {
 		return m
 	}
-	key := waitType{m.Shape, m.Update}
+	key := waitType{m.Shape, m.Update, m.SignalKind}
 	if shared := s.shapes[key]; shared != nil {
 		return shared
 	}
 	if s.shapes == nil || len(s.shapes) >= maxSharedShapes.Get() {
 		s.shapes = make(map[waitType]*StepMore)
 	}
-	m = &StepMore{Shape: m.Shape, Update: m.Update} // the command may still belong to its caller
+	m = &StepMore{Shape: m.Shape, Update: m.Update, SignalKind: m.SignalKind} // the command may still belong to its caller
 	s.shapes[key] = m
 	return m
 }

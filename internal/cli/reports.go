@@ -37,7 +37,7 @@ func (a *app) printAudit(ctx context.Context, r *apiRequest, _ []string) error {
 	if next := jsonField(doc, "next"); next != nil && !a.json {
 		defer a.notef("There are older entries. Continue with --before %s", next)
 	}
-	return a.print(doc, table("changes", "time", "author", "action", "target", "refused", "count", "filter", "detail", "note"))
+	return a.print(doc, table("changes", "time", "author", "action", "target", "refused", "count", "filter", "detail", "note", "operation"))
 }
 
 func (a *app) calendarsCommand() *cobra.Command {

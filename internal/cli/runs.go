@@ -74,7 +74,8 @@ func (a *app) runsCommand() *cobra.Command {
 		a.buildCommand(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", renderer: table("", "id", "task", "state", "paused")}),
 		a.buildCommand(apiCommand{
 			use: "signal RUN NAME [VALUE]", route: "POST runs/{id}/signals/{name}", idempotent: true, run: a.sendSignal,
-			example: `  escapement runs signal 178f35 go-live '{"approved": true}'`,
+			example: `  escapement runs signal 178f35 go-live '{"approved": true}'   # only if its signal_kind is approval
+  escapement runs signal 178f35 paid '{"amount": 1999}'`,
 		}),
 		a.buildCommand(apiCommand{
 			use: "update RUN NAME [VALUE]", route: "POST runs/{id}/updates/{name}", idempotent: true, run: a.callUpdate,

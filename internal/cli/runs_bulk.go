@@ -98,9 +98,13 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 	case preview.Refused != "":
 		return exit.Errorf(exit.Denied, "%s", preview.Refused)
 	case dryRun || preview.Will == 0:
-		return a.print(preview, table("", "matching", "affected=will"), table("left", "skipped=n", "reason"))
+		tables := []tableRenderer{table("", "matching", "affected=will"), table("left", "skipped=n", "reason")}
+		if len(preview.PausedBy) > 0 {
+			tables = append(tables, table("paused_by", "paused=n", "by=author", "operation"))
+		}
+		return a.print(preview, tables...)
 	}
-	question := fmt.Sprintf("%s %d of %d matching %s?", verb, preview.Will, preview.Matching, noun)
+	question := describePauses(&preview) + fmt.Sprintf("%s %d of %d matching %s?", verb, preview.Will, preview.Matching, noun)
 	if verb == "Retry" {
 		question = bulkRetryWarning(preview.Workflows) + question
 	}
@@ -113,6 +117,7 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 	if err := a.client.call(ctx, r, &op); err != nil {
 		return err
 	}
+	defer a.noteUndo(&op) // also if it is interrupted
 	if err := a.waitForOperation(ctx, &op, noun); err != nil {
 		return err
 	}

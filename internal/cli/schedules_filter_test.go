@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -65,5 +66,25 @@ func TestFilters_NameWithCommas(t *testing.T) {
 		sh.run("schedules delete --tenant-exact 'Elm, Ltd.' -y", 0, `done +1`)
 		sh.run("schedules delete --tenant-exact [1,2] -y", 0, `done +1`)
 		sh.run("schedules list", 0, `TRIGGER\nshort .*\n$`)
+	})
+}
+
+func TestSchedules_Undo(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		for _, id := range []string{"a1", "a2", "a3"} {
+			sh.run("schedules set "+id+" --task echo --cron @yearly", 0)
+		}
+		sh.run("schedules pause a1", 0)
+		sh.run("schedules pause --all -y", 0, `To undo: escapement.* schedules undo [0-9a-f-]{36}`)
+		id := regexp.MustCompile(`[0-9a-f-]{36}`).FindString(sh.run("audit", 0))
+
+		sh.run("schedules resume --all", 2, `2 by "token" in operation `+id+`, 1 by "token"\. Resume 3 of 3`)
+		sh.run("schedules resume --all --dry-run", 0, `2 +token +`+id)
+		sh.run("schedules set a2 --cron @monthly", 0)
+		sh.run("schedules undo "+id+" --dry-run", 0, `1 +edited`)
+		sh.run("schedules undo "+id+" -y", 0, `done +1`, `skipped: 1`)
+		sh.run("schedules list --paused", 0, `TRIGGER\na1 .*\na2 .*\n$`)
+		sh.run("schedules undo 019b76da-a800-7c31-9e52-6f1d0c178f35 -y", 3, "nothing is left to undo")
+		sh.run("schedules undo nonsense -y", 2)
 	})
 }

@@ -29,6 +29,7 @@ const (
 // A tombstone lasts as long as the schedule's tick history, but only the newest
 // maxDeleted are kept. Even so, each lasts at least keepDeleted (ns). A tick can fire
 // slightly early, and the tombstone stops a recreated schedule from firing it again.
+// maxDeleted also spares those of a bulk deletion that can still be undone.
 const (
 	maxDeleted  = 10_000
 	keepDeleted = int64(time.Minute)
@@ -197,7 +198,7 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 		if sc.Restorable(e.elapsed) {
 			continue
 		}
-		if age > 0 && since > age || len(gone)-i > maxDeleted {
+		if age > 0 && since > age || len(gone)-i > maxDeleted && !sc.Undoable(e.elapsed) {
 			ids = append(ids, sc.ID)
 		}
 	}

@@ -240,6 +240,18 @@ const SessionSlots Gate = 5
 // application defines it again within an hour. Before, only its history continued.
 const ReturningSchedules Gate = 5
 
+// ScheduleUndo records who paused a schedule, and what a bulk pause or deletion changed, so
+// that it can be undone. Before, only the audit log had the author, and no list of schedules.
+const ScheduleUndo Gate = 7
+
+// SignalKinds stores with a signal wait whether its type is an approval. Before, that field
+// of a step was ignored.
+const SignalKinds Gate = 7
+
+// RemoteAuthors lets the author of a routine call have an address. Before, any address
+// marked the call as an operator's.
+const RemoteAuthors Gate = 7
+
 // ManagedSchedules lets a command require that a schedule is undeclared and unchanged, and a
 // purge erase the versions of deleted schedules. Before, only retention removed those.
 const ManagedSchedules Gate = 6

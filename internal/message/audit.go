@@ -18,6 +18,7 @@ const (
 	AuditPauseSchedule    = "pause schedule"
 	AuditResumeSchedule   = "resume schedule"
 	AuditDeleteSchedule   = "delete schedule"
+	AuditUndoSchedule     = "undo schedule change"
 	AuditBackfillSchedule = "backfill schedule"
 	AuditPromoteSchedule  = "promote schedule"
 	AuditRevertSchedule   = "revert schedule"

@@ -13,6 +13,8 @@ const (
 	InputFieldsUnknown = "the strict handler of task %q rejects these input fields: %s"
 	InputFieldsIgnored = "the handler of task %q ignores these input fields: %s"
 	CalendarsRemoved   = "the new trigger does not support %q, so its calendars were removed: to restore them, roll back to version %d"
+
+	ScheduleChangedTenant = "schedule %q moved from tenant %q to tenant %q"
 )
 
 // Errors for a request that would create a schedule without a trigger.

@@ -83,3 +83,11 @@ def test_fake_client_records_runs_and_signals():
     for call in (client.get, client.wait):
         with pytest.raises(escapement.Error, match="FakeClient"):
             call(run_id)
+
+
+def test_set_reports_a_move_to_another_tenant() -> None:
+    schedules = FakeClient().schedules
+    results = [
+        schedules.set("news", "mail", cron="@daily", tenant=tenant) for tenant in ("a, b", "c")
+    ]
+    assert [(r.moved, r.previous_tenant) for r in results] == [(False, ""), (True, "a, b")]

@@ -95,17 +95,38 @@ func (g *Generator) pause(s *store.State) store.Command {
 	p := &store.PauseSchedule{ID: g.scheduleID()}
 	sc := s.Schedule(p.ID)
 	p.Paused = sc == nil || !sc.Paused
+	if undo := g.undo(s, p.ID); undo != nil {
+		return store.Command{Kind: store.KindUndoSchedule, Undo: undo}
+	}
 	c := store.Command{Kind: store.KindPauseSchedule, Pause: p}
+	if format.ScheduleUndo.Open(s) && g.index%3 == 0 {
+		p.Paused, c.Operation = true, bulkOperation
+	}
 	if format.ManagedSchedules.Open(s) && sc != nil && g.index%4 == 0 {
 		c.Guard = &store.ScheduleGuard{ID: p.ID, Version: sc.Version}
 	}
 	return c
 }
 
+// bulkOperation is the ID of every generated bulk pause and deletion.
+var bulkOperation = store.RunID{15: 1}
+
+// undo returns nil, unless bulkOperation has left the schedule deleted or, sometimes, paused.
+func (g *Generator) undo(s *store.State, id string) *store.UndoSchedule {
+	sc, tombstone := s.Schedule(id), s.DeletedSchedule(id)
+	paused := sc != nil && sc.PausedBy != nil && sc.PausedBy.Operation == bulkOperation && g.index%2 == 0
+	if !paused && (tombstone == nil || tombstone.DeletedBy == nil) {
+		return nil
+	}
+	return &store.UndoSchedule{ID: id, Operation: bulkOperation}
+}
+
 func (g *Generator) deleteSchedule(s *store.State) store.Command {
 	d := &store.DeleteSchedule{ID: g.scheduleID()}
 	if format.ReturningSchedules.Open(s) && s.Meta().Index%2 == 0 {
 		d.App, d.Gen = "app", 2
+	} else if format.ScheduleUndo.Open(s) && g.index%3 != 0 {
+		return store.Command{Kind: store.KindDeleteSchedule, Delete: d, Operation: bulkOperation}
 	}
 	return store.Command{Kind: store.KindDeleteSchedule, Delete: d}
 }

@@ -55,5 +55,5 @@ func (r rescheduleServer) Reschedule(ctx context.Context, q *pb.RescheduleReques
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	return new(pb.RescheduleResponse), statusOf(r.node.Runs.Reschedule(ctx, change))
+	return new(pb.RescheduleResponse), statusOf(r.node.Runs.Reschedule(r.asClient(ctx), change))
 }

@@ -243,7 +243,7 @@ func (r runsServer) Cancel(ctx context.Context, q *pb.RunRequest) (*pb.CancelRes
 	}
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	if err := r.s.Cancel(ctx, scheduler.RunID(runID(q.Run))); err != nil {
+	if err := r.s.Cancel(r.asClient(ctx), scheduler.RunID(runID(q.Run))); err != nil {
 		return nil, statusOf(err)
 	}
 	return new(pb.CancelResponse), nil

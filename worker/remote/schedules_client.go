@@ -88,7 +88,7 @@ func (c schedulesClient) send(ctx context.Context, action reconcile.Action, batc
 		if uncertain && action == reconcile.Delete && errors.Is(err, scheduler.ErrNotFound) {
 			err = nil // an earlier try deleted it
 		}
-		*into[i] = reconcile.EditResult{Outcome: reconcile.Outcome(r.Outcome), Err: err}
+		*into[i] = reconcile.EditResult{Outcome: reconcile.Outcome(r.Outcome), Err: err, Moved: r.Moved, PreviousTenant: r.PreviousTenant}
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (s schedulesServer) EditSchedules(ctx context.Context, q *pb.EditSchedulesR
 	}
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout+time.Duration(len(edits))*timePerEdit)
 	defer cancel()
-	results, err := m.Apply(ctx, action, edits)
+	results, err := m.Apply(s.asClient(ctx), action, edits)
 	if err != nil {
 		return nil, statusOf(err)
 	}
@@ -86,7 +86,10 @@ func (s schedulesServer) EditSchedules(ctx context.Context, q *pb.EditSchedulesR
 			return nil, err
 		}
 		st := status.Convert(err)
-		res.Results = append(res.Results, &pb.ScheduleResult{Outcome: string(r.Outcome), Code: uint32(st.Code()), Message: st.Message(), Fault: faultOf(st), Field: field})
+		res.Results = append(res.Results, &pb.ScheduleResult{
+			Outcome: string(r.Outcome), Code: uint32(st.Code()), Message: st.Message(), Fault: faultOf(st), Field: field,
+			Moved: r.Moved, PreviousTenant: r.PreviousTenant,
+		})
 	}
 	return res, nil
 }

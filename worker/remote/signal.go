@@ -92,7 +92,7 @@ func (r runsServer) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.Signal
 	if q.Extended.GetKey() != "" {
 		ctx = workflow.WithSender(ctx, runID(q.Extended.Sender))
 	}
-	id, err := r.s.SendSignal(ctx, req)
+	id, err := r.s.SendSignal(r.asClient(ctx), req)
 	if errors.Is(err, workflowops.ErrStillFinishing) && ctx.Err() != nil {
 		return &pb.SignalResponse{Again: true}, nil
 	}

@@ -86,7 +86,7 @@ func (u updateServer) Update(ctx context.Context, q *pb.SignalRequest) (*pb.Upda
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	id, err := root.SendRequest(ctx, u.s, req)
+	id, err := root.SendRequest(u.asClient(ctx), u.s, req)
 	if errors.Is(err, workflowops.ErrStillFinishing) && ctx.Err() != nil {
 		return new(pb.UpdateResponse), nil
 	}

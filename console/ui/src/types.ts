@@ -94,6 +94,7 @@ export type Changed = {
   from?: string;
   index: number;
   note?: string;
+  operation?: string;
   refused?: boolean;
   target?: string;
   time: string;
@@ -535,7 +536,9 @@ export type Operation = {
   note?: string;
   outcomes?: RetryOutcomes;
   reason?: string;
+  skipped?: number;
   state: string;
+  undoable?: boolean;
   user?: string;
 };
 
@@ -554,6 +557,12 @@ export type Part = {
   name: string;
   run: string;
   state: string;
+};
+
+export type PauseGroup = {
+  author?: string;
+  n: number;
+  operation?: string;
 };
 
 export type PlannedStep = {
@@ -576,6 +585,7 @@ export type Preview = {
   go: string;
   left?: Array<LeftAlone>;
   matching: number;
+  paused_by?: Array<PauseGroup>;
   refused?: string;
   schedules?: Array<string>;
   will: number;
@@ -787,6 +797,7 @@ export type Run = {
   retrying?: boolean;
   schedule?: string;
   signal?: string;
+  signal_kind?: string;
   site_attempt?: number;
   snoozes?: number;
   started?: string;
@@ -882,7 +893,9 @@ export type ScheduleBatchRequest = {
 
 export type ScheduleBatchResult = {
   id: string;
+  moved?: boolean;
   outcome: string;
+  previous_tenant?: string;
   problem?: Problem;
 };
 
@@ -1011,6 +1024,7 @@ export type Step = {
   retrying?: boolean;
   schedule?: string;
   signal?: string;
+  signal_kind?: string;
   site_attempt?: number;
   snoozes?: number;
   started?: string;

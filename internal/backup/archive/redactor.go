@@ -47,7 +47,7 @@ var fieldRules = map[string]redactionRule{
 	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField, "ScheduleGuard.ID": keepField,
 	"Trigger.Expr": keepField, "Trigger.Zone": keepField, "Trigger.HashKey": keepField, "Trigger.After": keepField, "Trigger.Name": keepField, "Trigger.Params": keepField,
 	"Exclusion.Expr": keepField, "Exclusion.Calendar": keepField, "Exclusion.ICS": keepDates, "Calendar.Name": keepField,
-	"PauseSchedule.ID": keepField, "DeleteSchedule.ID": keepField, "DeleteSchedule.App": keepField, "EndCanary.Schedule": keepField,
+	"PauseSchedule.ID": keepField, "DeleteSchedule.ID": keepField, "UndoSchedule.ID": keepField, "DeleteSchedule.App": keepField, "EndCanary.Schedule": keepField,
 	"TickCommand.Schedule": keepField, "TickCommand.Reason": keepField, "DecidedSpan.Reason": keepField, "Tick.Reason": keepField,
 	"StartCommand.Schedule": keepField, "RunNow.Schedule": keepField, "Backfill.Schedule": keepField, "RearmTick.Schedule": keepField, "Prune.Schedules": keepField,
 	"RunMore.InputSchedule": keepField, "NewRun.InputSchedule": keepField,

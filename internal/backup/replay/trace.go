@@ -158,7 +158,7 @@ func (t *Trace) observe(leases map[uint64]*recordedAttempt, durations map[string
 func isExternal(c *store.Command) bool {
 	switch c.Kind {
 	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindResolve, store.KindPauseRun, store.KindResumeRun, store.KindReschedule, store.KindSignal,
-		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
+		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindUndoSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
 		store.KindPutCalendar, store.KindOpenSession, store.KindSetDefaults, store.KindStopSession, store.KindAcceptRuns, store.KindRemoveSite:
 		return true
 	case store.KindPutQueue:

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"maps"
 	"math/rand/v2"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -58,6 +60,9 @@ func describeFilter(filter map[string][]string) string {
 // Until then author omits the fields, so that bulk calls still work.
 func (r *Replica) author(ctx context.Context) *store.Author {
 	by := cluster.AuthorOf(ctx)
+	if by != nil && by.Remote && !r.AtLevel(format.RemoteAuthors.Level()) { // From would make the call an operator's
+		return &store.Author{Name: fmt.Sprintf("%.48s at %.48s", by.Name, by.From), Note: by.Note}
+	}
 	if by == nil || by.Operation == 0 || r.AtLevel(store.Level2) {
 		return by
 	}
@@ -67,6 +72,16 @@ func (r *Replica) author(ctx context.Context) *store.Author {
 // WithAuthor attributes the changes made with ctx to a user at a network address.
 func WithAuthor(ctx context.Context, name, note, address string) context.Context {
 	return cluster.By(ctx, &store.Author{Name: name, Note: note, From: address})
+}
+
+// AsRemoteClient attributes the changes made with ctx to an application at a network address.
+// An author that ctx already has, as from a gRPC interceptor, takes the place of name.
+func (*Replica) AsRemoteClient(ctx context.Context, name, address string) context.Context {
+	author := store.Author{Name: name, From: address, Remote: true}
+	if by := cluster.AuthorOf(ctx); by != nil {
+		author.Name, author.Note = by.Name, by.Note
+	}
+	return cluster.By(ctx, &author)
 }
 
 // RecordDenial records in the audit log that the user in ctx (see [WithAuthor]) was

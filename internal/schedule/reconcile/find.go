@@ -58,6 +58,8 @@ func (r *Reconciler) Find(ctx context.Context, query store.ScheduleQuery, onlyFa
 type Outline struct {
 	Subject
 	Paused, Declared bool
+
+	Ref store.ScheduleRef // set by [Reconciler.Outlines]
 }
 
 // Outlines is like [Reconciler.Find] for a caller that only counts. It decodes no schedule
@@ -72,7 +74,7 @@ func (r *Reconciler) Outlines(ctx context.Context, query store.ScheduleQuery, on
 					yield(Outline{}, err)
 					return
 				}
-				o := Outline{Paused: ref.Paused(), Declared: ref.Declared()}
+				o := Outline{Paused: ref.Paused(), Declared: ref.Declared(), Ref: ref}
 				o.Schedule, o.Task, o.Queue, o.Tenant = ref.Names()
 				if !yield(o, nil) {
 					return

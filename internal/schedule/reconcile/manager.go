@@ -72,7 +72,7 @@ func (e *pendingEdit) finish(outcome Outcome, err error) {
 	if err != nil {
 		outcome = Failed
 	}
-	*e.result, e.done = EditResult{outcome, err}, true
+	*e.result, e.done = EditResult{Outcome: outcome, Err: err}, true
 }
 
 // applyRound tries the first pending edit of each schedule.
@@ -207,6 +207,7 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 
 	if !m.r.raced(ctx, err, e.ID, old) {
 		e.finish(outcome, err)
+		m.r.noteMove(e.result, old, d)
 	}
 }
 

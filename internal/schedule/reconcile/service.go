@@ -63,6 +63,23 @@ const (
 type EditResult struct {
 	Outcome Outcome
 	Err     error
+
+	Moved          bool // [Set] gave an existing schedule another tenant
+	PreviousTenant string
+}
+
+// noteMove records in the result of a successful [Set] that it changed the schedule's tenant.
+// It also logs that, since the cause is often two tenants that use the same ID. old and d may be nil.
+func (r *Reconciler) noteMove(result *EditResult, old *store.Schedule, d *ScheduleDefinition) {
+	if result.Err != nil || old == nil || d == nil {
+		return
+	}
+	from, to := r.Resolved(old).Spec.Tenant, r.Resolved(&d.Schedule).Spec.Tenant
+	if from == to {
+		return
+	}
+	result.Moved, result.PreviousTenant = true, from
+	r.log.Warn("schedule moved to another tenant", keyScheduleID, old.ID, "previous_tenant", from, "tenant", to)
 }
 
 // Cause returns the invalid field, if there is one, and r.Err without a position in

@@ -37,8 +37,9 @@ func stopCommand(action Action, id string, guard *store.ScheduleGuard) store.Com
 
 // ChangeSelected pauses, resumes or deletes a schedule that a filter selected. It returns
 // [store.ErrConflict] if the schedule has since been declared, or has moved to another task,
-// queue or tenant, where the filter or the caller's rights may not reach.
-func (r *Reconciler) ChangeSelected(ctx context.Context, action Action, selected Subject) error {
+// queue or tenant, where the filter or the caller's rights may not reach. Unless operation is
+// zero, an [Undo] can revert a pause or deletion; see [Reconciler.RecordsOperations].
+func (r *Reconciler) ChangeSelected(ctx context.Context, action Action, selected Subject, operation store.RunID) error {
 	for {
 		var sc *store.Schedule
 		var spec *store.Spec
@@ -61,7 +62,9 @@ func (r *Reconciler) ChangeSelected(ctx context.Context, action Action, selected
 		if guardable {
 			guard = &store.ScheduleGuard{ID: sc.ID, Version: sc.Version}
 		}
-		if err := r.StopTicks(ctx, stopCommand(action, sc.ID, guard)); !r.raced(ctx, err, sc.ID, sc) {
+		c := stopCommand(action, sc.ID, guard)
+		c.Operation = operation
+		if err := r.StopTicks(ctx, c); !r.raced(ctx, err, sc.ID, sc) {
 			return err
 		}
 	}

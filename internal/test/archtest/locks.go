@@ -15,7 +15,8 @@ func CheckLocks(fset *token.FileSet, sources []SourceFile) []Violation {
 		}
 	}
 	listings := listingsOf(store, partsOf(store))
-	delete(listings, "SchedulePage") // examines fewer records than a page of cluster.Walk
+	delete(listings, "SchedulePage")  // examines fewer records than a page of cluster.Walk
+	delete(listings, "OperationPage") // likewise
 
 	var faults []Violation
 	for _, src := range sources {

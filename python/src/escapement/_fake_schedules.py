@@ -74,6 +74,8 @@ class FakeSchedules:
             paused=old.paused if old else paused,
             definition=_payload.dumps(fields),
         )
+        if old and old.tenant != self._stored[edit.id].tenant:
+            return pb.ScheduleResult(outcome="updated", moved=True, previous_tenant=old.tenant)
         return pb.ScheduleResult(outcome="updated" if old else "created")
 
 

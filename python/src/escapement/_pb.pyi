@@ -581,7 +581,9 @@ class ScheduleResult(_Message):
     message: _b.str
     fault: Fault
     field: _b.str
-    def __init__(self, *, outcome: _b.str = ..., code: _b.int = ..., message: _b.str = ..., fault: Fault = ..., field: _b.str = ...) -> None: ...
+    moved: _b.bool
+    previous_tenant: _b.str
+    def __init__(self, *, outcome: _b.str = ..., code: _b.int = ..., message: _b.str = ..., fault: Fault = ..., field: _b.str = ..., moved: _b.bool = ..., previous_tenant: _b.str = ...) -> None: ...
 
 class ReadSchedulesRequest(_Message):
     id: _b.str

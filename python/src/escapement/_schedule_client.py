@@ -50,12 +50,15 @@ class ScheduleSpec:
 
 @dataclasses.dataclass(frozen=True, slots=True)
 class ScheduleResult:
-    """The result of set_each for one schedule."""
+    """The result of set, or of set_each for one schedule."""
 
     id: str
     outcome: str
     """One of created, updated, unchanged and failed."""
     error: Error | None = None
+    moved: bool = False
+    """The schedule existed under another tenant, which may use the same ID by mistake."""
+    previous_tenant: str = ""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -119,7 +122,7 @@ class ScheduleClient:
         value: object = None,
         /,
         **options: Unpack[ScheduleOptions],
-    ) -> None:
+    ) -> ScheduleResult:
         """Create a schedule or replace its whole definition, with Worker.schedule's arguments.
 
         An unchanged definition writes nothing and moves no tick. The option paused applies
@@ -128,7 +131,8 @@ class ScheduleClient:
         Raises:
             ScheduleError: The definition is invalid, such as its cron expression or zone.
         """
-        self._apply("Set", ScheduleSpec(schedule_id, task, value, **options)._edit(), check_handler)
+        edit = ScheduleSpec(schedule_id, task, value, **options)._edit()
+        return self._apply("Set", edit, check_handler)
 
     async def set_async(
         self,
@@ -137,10 +141,10 @@ class ScheduleClient:
         value: object = None,
         /,
         **options: Unpack[ScheduleOptions],
-    ) -> None:
+    ) -> ScheduleResult:
         """Like set."""
         edit = ScheduleSpec(schedule_id, task, value, **options)._edit()
-        await cancelable(functools.partial(self._apply, "Set", edit))
+        return await cancelable(functools.partial(self._apply, "Set", edit))
 
     def set_each(self, specs: Iterable[ScheduleSpec]) -> builtins.list[ScheduleResult]:
         """Set any number of schedules, in batches, and return their results in order.
@@ -232,10 +236,11 @@ class ScheduleClient:
             raise OutcomeUnknownError(str(error), str(run)) from None
         return str(run)
 
-    def _apply(self, action: str, edit: pb.ScheduleEdit, check: Check) -> None:
+    def _apply(self, action: str, edit: pb.ScheduleEdit, check: Check) -> ScheduleResult:
         (result,) = self._send(action, [edit], check)
         if result.error:
             raise result.error
+        return result
 
     def _set(self, batch: _Batch, check: Check) -> builtins.list[ScheduleResult]:
         edits = [item for item in batch if not isinstance(item, ScheduleResult)]
@@ -260,7 +265,8 @@ class ScheduleClient:
             if result.code and not deleted_before:
                 results.append(ScheduleResult(edit.id, "failed", _error(edit.id, result)))
             else:
-                results.append(ScheduleResult(edit.id, result.outcome))
+                moved, previous = result.moved, result.previous_tenant
+                results.append(ScheduleResult(edit.id, result.outcome, None, moved, previous))
         return results
 
     def _get(self, schedule_id: str, check: Check) -> Schedule:

@@ -5913,14 +5913,16 @@ func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
 }
 
 type ScheduleResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Outcome       string                 `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"` // of Set: created, updated, unchanged or failed
-	Code          uint32                 `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`      // gRPC status code; 0 is success
-	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	Fault         *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
-	Field         string                 `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"` // the invalid field of the definition, such as cron or zone
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Outcome        string                 `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"` // of Set: created, updated, unchanged or failed
+	Code           uint32                 `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`      // gRPC status code; 0 is success
+	Message        string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Fault          *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
+	Field          string                 `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"`                                         // the invalid field of the definition, such as cron or zone
+	Moved          bool                   `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`                                        // Set gave an existing schedule another tenant
+	PreviousTenant string                 `protobuf:"bytes,7,opt,name=previous_tenant,json=previousTenant,proto3" json:"previous_tenant,omitempty"` // if it moved
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ScheduleResult) Reset() {
@@ -5984,6 +5986,20 @@ func (x *ScheduleResult) GetFault() *Fault {
 func (x *ScheduleResult) GetField() string {
 	if x != nil {
 		return x.Field
+	}
+	return ""
+}
+
+func (x *ScheduleResult) GetMoved() bool {
+	if x != nil {
+		return x.Moved
+	}
+	return false
+}
+
+func (x *ScheduleResult) GetPreviousTenant() string {
+	if x != nil {
+		return x.PreviousTenant
 	}
 	return ""
 }
@@ -6762,13 +6778,15 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\foption_flags\x18\x06 \x01(\rR\voptionFlags\x12)\n" +
 	"\x10explicit_options\x18\a \x03(\tR\x0fexplicitOptions\"P\n" +
 	"\x15EditSchedulesResponse\x127\n" +
-	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\x9a\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\xd9\x01\n" +
 	"\x0eScheduleResult\x12\x18\n" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12*\n" +
 	"\x05fault\x18\x04 \x01(\v2\x14.escapement.v1.FaultR\x05fault\x12\x14\n" +
-	"\x05field\x18\x05 \x01(\tR\x05field\"\xaf\x02\n" +
+	"\x05field\x18\x05 \x01(\tR\x05field\x12\x14\n" +
+	"\x05moved\x18\x06 \x01(\bR\x05moved\x12'\n" +
+	"\x0fprevious_tenant\x18\a \x01(\tR\x0epreviousTenant\"\xaf\x02\n" +
 	"\x14ReadSchedulesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\atenants\x18\x02 \x03(\tR\atenants\x12\x14\n" +

@@ -13,7 +13,7 @@ import { t } from '../words';
 import { publishedState } from './workflowstate';
 
 // An ApprovalRequest identifies a step that is waiting for a signal.
-type ApprovalRequest = { workflowID: string; stepID: string; signal: string; reload: () => unknown };
+export type ApprovalRequest = { workflowID: string; stepID: string; signal: string; reload: () => unknown };
 
 // approvalButtons returns the buttons that open the confirmation dialog, if the
 // user may approve.

@@ -6,6 +6,7 @@ import { said } from '../reasons';
 import { go, route, to } from '../router';
 import type { Changed } from '../types';
 import { t } from '../words';
+import { undoButton } from './bulk';
 
 // auditTarget returns the target that the URL filters by, or ''.
 export const auditTarget = (): string => route.value.query.get('target') ?? '';
@@ -49,6 +50,7 @@ export function changeDetails(change: Changed): Kids {
     // The detail of a signal or update is its name, which is user text.
     detail && h('p.muted.break', action === 'signal' || action === 'update' ? detail : said(detail)),
     approval(value),
+    change.operation && h('div.row', undoButton(change.operation)),
     value !== undefined && h('details', h('summary.small', t('Value')), json(value)),
     change.value_omitted && h('p.faint.small', t('The value was too large to record, or its run was deleted.')),
   ];

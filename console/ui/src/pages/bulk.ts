@@ -1,21 +1,22 @@
 import { useSignal } from '@preact/signals';
 import { begin, dismiss, isOver, operations, stop } from '../actions';
-import { chips, filterOf, without, withValue } from '../filter';
+import { baseKey, chips, filterOf, without, withValue } from '../filter';
 import { dialog, dialogBody, dialogFoot } from '../floats';
-import { h } from '../h';
+import { h, type Kids } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { mark } from '../marks';
 import { button, facts, input, link, note, snippet, waiting } from '../parts';
 import { sentence } from '../reasons';
-import { mount } from '../router';
+import { listParams, mount } from '../router';
+import { can } from '../session';
 import { displayError } from '../stored';
 import type { Cause, Operation, Preview } from '../types';
 import { type Key, num, t, tn, word } from '../words';
 import { deletionNotice, purgeButton } from './deletion';
 import { scheduleChips } from './schedulefilter';
 
-type Action = 'retry' | 'cancel' | 'delete' | 'pause_schedules' | 'resume_schedules' | 'delete_schedules';
+type Action = 'retry' | 'cancel' | 'delete' | 'pause_schedules' | 'resume_schedules' | 'delete_schedules' | 'undo_schedules';
 
 const onSchedules = (action: string) => action.endsWith('_schedules');
 
@@ -27,11 +28,32 @@ const texts: Record<Action, { title: Key; count: Key; confirm: [Key, Key]; progr
   pause_schedules: { title: 'Pause all matching schedules?', count: 'To pause', confirm: ['Pause {n} schedule', 'Pause {n} schedules'], progress: 'Pausing schedules: {n} of {m}', done: ['{n} schedule paused', '{n} schedules paused'] },
   resume_schedules: { title: 'Resume all matching schedules?', count: 'To resume', confirm: ['Resume {n} schedule', 'Resume {n} schedules'], progress: 'Resuming schedules: {n} of {m}', done: ['{n} schedule resumed', '{n} schedules resumed'] },
   delete_schedules: { title: 'Delete all matching schedules?', count: 'To delete', confirm: ['Delete {n} schedule', 'Delete {n} schedules'], progress: 'Deleting schedules: {n} of {m}', done: ['{n} schedule deleted', '{n} schedules deleted'] },
+  undo_schedules: { title: 'Undo this change of schedules?', count: 'To restore', confirm: ['Restore {n} schedule', 'Restore {n} schedules'], progress: 'Restoring schedules: {n} of {m}', done: ['{n} schedule restored', '{n} schedules restored'] },
 };
 
 // openBulk shows what an action on all runs or schedules that match would do, before it does anything.
 export const openBulk = (action: Action, query: URLSearchParams, causes: Cause[] = []) =>
   dialog(t(texts[action].title), close => h(Bulk, { action, query: onSchedules(action) ? query : filterOf(query), causes, close }));
+
+// undoButton offers to undo a bulk pause or deletion of schedules. It repeats the names in filter, on which the user's rights may depend.
+export function undoButton(operation: string, filter = new URLSearchParams(), before?: () => void): Kids {
+  const names = [...filter].filter(([key]) => listParams.includes(baseKey(key)));
+  const open = () => {
+    before?.();
+    openBulk('undo_schedules', new URLSearchParams([...names, ['operation', operation]]));
+  };
+  return can('bulk') && button(t('Undo …'), open, { kind: 'tiny' });
+}
+
+// pausedBy lists who paused the schedules that a resume affects.
+function pausedBy(p: Preview, query: URLSearchParams, close: () => void): Kids {
+  const groups = p.paused_by ?? [];
+  const rest = groups.reduce((n, g) => n - g.n, p.will);
+  return [
+    groups.map(g => h('div.row.wrap', { key: `${g.author} ${g.operation}` }, h('span.break', `${num(g.n)} · ${g.author ?? t('unknown author')}`), g.operation && [h('span.faint', t('in bulk')), undoButton(g.operation, query, close)])),
+    rest > 0 && h('div', `${num(rest)} · ${t('other authors')}`),
+  ];
+}
 
 const ways: [name: Key, body: Record<string, number>][] = [
   ['Retry 10 first, then the rest if they succeed', { first: 10 }],
@@ -58,7 +80,7 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
   const { first } = ways[way.value]![1];
   const inGo = retry && first ? p.go.replaceAll('{\n\t', `{\n\tLimit: ${first}, // if these succeed, repeat without the limit\n\t`) : p.go;
   const conditions = schedules ? scheduleChips(query) : chips(query, causes);
-  const reversible = verb === 'pause' || verb === 'resume';
+  const reversible = schedules && verb !== 'delete';
   const yes = async () => {
     close();
     await begin(route, query, body);
@@ -69,11 +91,13 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
       facts(
         ['Filter', h('span.row.wrap', conditions.map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), ![...query].length && t(schedules ? 'All schedules' : 'all runs'))],
         [texts[action].count, h('b.num', schedules ? num(p.will) : tn('{n} run', '{n} runs', p.will))],
+        p.paused_by && ['Paused by', pausedBy(p, query, close)],
         p.schedules && ['Examples', p.schedules.map(id => h('div.id.break', { key: id }, id))],
         !!p.left?.length && ['Excluded', p.left.map(x => h('div', { key: x.reason }, `${num(x.n)} · ${leftWord(x.reason)}`))],
       ),
       retry && !!p.workflows && note('amber', 'warn', t('Workflows among these runs: {n}. Their retry may repeat steps that succeeded. Open one to view its retry plan.', { n: p.workflows })),
       action === 'delete' && h('p', deletionNotice()),
+      verb === 'undo' && h('p', t('Schedules that were changed since stay as they are. Missed ticks run as far as each schedule’s catch-up policy allows.')),
       p.refused && note('ruby', 'failed', p.refused),
       retry
         ? h(
@@ -98,7 +122,7 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
         : p.will > mustType &&
             h(
               'label.block',
-              t(reversible ? 'Type {n} to confirm.' : 'Type {n} to confirm. This cannot be undone.', { n: String(p.will) }),
+              t(schedules ? 'Type {n} to confirm.' : 'Type {n} to confirm. This cannot be undone.', { n: String(p.will) }),
               h('span.field', input(typed, { inputmode: 'numeric' })),
             ),
       h(
@@ -123,6 +147,8 @@ const leftWords: Record<string, Key> = {
   declared: 'declared in code or a file',
   paused: 'already paused',
   'not paused': 'Not paused',
+  edited: 'edited since',
+  'too old': 'deleted more than a day ago',
   running: 'still running',
   retrying: 'retrying automatically',
   succeeded: 'already succeeded',
@@ -166,8 +192,9 @@ export function Operations() {
         'section.operation',
         { key: o.id, role: 'status' },
         over && mark(o.state !== 'done' || o.outcomes?.failed ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
-        h('div.stack.tight.grow', h('span', say, outcomes(o), o.declared && ` · ${t('Declared schedules skipped: {n}', { n: o.declared })}`, o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
+        h('div.stack.tight.grow', h('span', say, outcomes(o), o.declared && ` · ${t('Declared schedules skipped: {n}', { n: o.declared })}`, o.skipped && ` · ${t('Schedules skipped: {n}', { n: o.skipped })}`, o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
         over && o.action === 'delete' && purgeButton(),
+        over && o.undoable && o.done > 0 && undoButton(o.id, new URLSearchParams(o.filter)),
         over && o.action !== 'delete' && !onSchedules(o.action) && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
         over
           ? h('button.btn.quiet.icon.tiny', { type: 'button', 'aria-label': t('Close'), onclick: () => dismiss(o.id) }, icon('x', 13))

@@ -7,6 +7,7 @@ import { useWidth } from '../track';
 import type { Step, Workflow } from '../types';
 import { t } from '../words';
 import { isFinal, kindOf } from './runrow';
+import { isApproval } from './signal';
 import { stepKind } from './stepkind';
 
 const boxHeight = 54;
@@ -118,7 +119,7 @@ export function Graph({ workflow: w, chosen, pick }: Props) {
       },
       parts.length > 0 && h('rect.pile', { x: 4, y: -4, width: boxWidth, height: boxHeight, rx: 7 }),
       h('rect.box', { width: boxWidth, height: boxHeight, rx: 7 }),
-      h('g', { transform: 'translate(12 11)' }, mark(s.signal ? 'person' : kind)),
+      h('g', { transform: 'translate(12 11)' }, mark(isApproval(s) ? 'person' : kind)),
       h('text.name', { x: 34, y: 22.5 }, cut(nameOf(s), nameLength)),
       parts.length
         ? parts.length > 40
@@ -143,7 +144,7 @@ function shares(parts: { state: string }[]) {
 export const cut = (text: string, room: number) => (text.length > room ? `${[...text].slice(0, room - 1).join('')}…` : text);
 
 function under(s: Step): string {
-  if (s.signal && !isFinal(s)) return t('waiting for approval');
+  if (s.signal && !isFinal(s)) return t(isApproval(s) ? 'waiting for approval' : 'waiting for a signal');
   const begun = s.started ?? ((s.signal || s.step_kind === 'update') && s.created);
   const took = begun && s.finished && s.step_kind !== 'marker' && s.step_kind !== 'reply' && span(ms(s.finished) - ms(begun));
   return [stepKind(s), took].filter(Boolean).join(' · ') || s.task;

@@ -12,7 +12,7 @@ import { displayError } from '../stored';
 import { clock, goDuration, ms, now, span } from '../time';
 import type { Attempt, Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
 import { type Key, num, t, tn, tx, word } from '../words';
-import { approvalButtons } from './approval';
+import { SignalWaitLink, signalButtons } from './signal';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Command } from './command';
@@ -67,7 +67,7 @@ export function Run({ id }: { id: string }) {
     lateResultNotes(r),
     error && h('div.stack.loose.run-error', error, h(Comparison, { id: r.id }), advice),
     continuation(r),
-    why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
+    why?.question && !r.signal && h(SignalWaitLink, { id: why.question }), // there are the buttons
     !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: clock(end) })].filter(Boolean).map(x => ` · ${x}`))),
     r.state === 'running' && usual && !r.steps && h(Slow, { from: startOf(r), half: goDuration(usual.took_p50), most: goDuration(usual.took_p99) }),
     why?.gates && why.gates.length > 1 && why.gates.find(g => !g.open)?.name !== 'due' && gates(why.gates),
@@ -145,7 +145,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
   const update = awaitedUpdate(r);
   return [
     update && updateButton({ workflowID: r.parent!, update, reload: data.reload }),
-    signal && approvalButtons({ workflowID: r.parent!, stepID: r.id, signal, reload: data.reload }),
+    signal && signalButtons(r.parent!, r, data.reload),
     retryButton(r, data.reload),
     retryStepsButton(r, data.reload),
     retryPlanButton(r, data.reload),

@@ -21,7 +21,7 @@ export const scheduleFilterOf = (query: URLSearchParams) => new URLSearchParams(
 export const scheduleChips = (filter: URLSearchParams) =>
   [...filter].map(([key, value]) => {
     const state = states.find(([query]) => query === `${key}=${value}`);
-    return state ? { name: t('State'), text: t(state[1]) } : { name: nameOf(baseKey(key)), text: key === baseKey(key) ? value : quoteName(value) };
+    return state ? { name: t('State'), text: t(state[1]) } : { name: key === 'operation' ? t('Operation') : nameOf(baseKey(key)), text: key === baseKey(key) ? value : quoteName(value) };
   });
 
 // scheduleFilterLine edits the filter in the address. A change returns to the first page.

@@ -13,7 +13,6 @@ import { markOf, nameOf, titleOf } from '../steps';
 import { clock, ms, span } from '../time';
 import type { Step, Workflow as Answer } from '../types';
 import { t, tn } from '../words';
-import { approvalBanner, approvalButtons } from './approval';
 import { FailedCleanups } from './cleanup';
 import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Gantt } from './gantt';
@@ -22,6 +21,7 @@ import { retryPlanButton } from './retryplan';
 import { retryStepsButton } from './retrysteps';
 import { retryButton } from './run';
 import { isFinal, kindOf } from './runrow';
+import { isApproval, signalBanner, signalButtons, signalWaitText } from './signal';
 import { stepKind } from './stepkind';
 import { awaitedUpdate, updateBanners } from './update';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
@@ -32,7 +32,8 @@ export function Workflow({ name, id }: { name: string; id: string }) {
   const w = data.value;
   if (!w) return waiting(data);
   const r = w.run;
-  const asks = isFinal(r) ? undefined : w.steps.find(s => s.signal && !isFinal(s));
+  const waits = isFinal(r) ? [] : w.steps.filter(s => s.signal && !isFinal(s));
+  const asks = waits.find(isApproval) ?? waits[0];
   const updating = isFinal(r) ? undefined : w.steps.find(awaitedUpdate);
   const wanted = route.value.query.get('step');
   const chosen = w.steps.find(s => nameOf(s) === wanted) ?? asks ?? updating ?? w.steps.find(s => !isFinal(s) && s.state !== 'blocked') ?? w.steps.find(s => s.state === 'failed') ?? w.steps[0];
@@ -73,7 +74,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
       ),
     ),
     !!r.paused_until && failurePauseNote(r),
-    asks ? approvalBanner(r, { workflowID: r.id, stepID: asks.id, signal: asks.signal!, reload: data.reload }) : !r.paused_until && h('p.say', sentence(w.reason)),
+    asks ? signalBanner(r, asks, data.reload) : !r.paused_until && h('p.say', sentence(w.reason)),
     updating && h('div.section.stack.tight', updateBanners(r.id, w.steps, data.reload)),
     continuation(r),
     h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
@@ -99,11 +100,11 @@ function About({ workflowID, step: s, reload }: { workflowID: string; step: Step
   const shown = more.value ? open : open.slice(0, 8);
   return h(
     'section.panel',
-    h('div.panel-head', mark(s.signal ? 'person' : kind), h('h2.break', nameOf(s)), h('span.faint.small', asks ? t('waiting for approval') : stateWord(kind))),
+    h('div.panel-head', mark(isApproval(s) ? 'person' : kind), h('h2.break', nameOf(s)), h('span.faint.small', asks ? t(isApproval(s) ? 'waiting for approval' : 'waiting for a signal') : stateWord(kind))),
     h(
       'div.panel-body.stack',
       h('p.answer', about(s)),
-      asks && h('div.row', approvalButtons({ workflowID, stepID: s.id, signal: s.signal!, reload })),
+      asks && h('div.row', signalButtons(workflowID, s, reload)),
       open.length > 0 &&
         h(
           'ul.list.two',
@@ -126,7 +127,7 @@ function About({ workflowID, step: s, reload }: { workflowID: string; step: Step
 function about(s: Step): string {
   const parts = s.parts ?? [];
   if (parts.length) return t('{n} of {m} succeeded.', { n: parts.filter(p => p.state === 'succeeded').length, m: parts.length });
-  if (s.signal && !isFinal(s)) return t('Waiting for approval: {x}.', { x: s.signal });
+  if (s.signal && !isFinal(s)) return signalWaitText(s);
   if (awaitedUpdate(s)) return t('Waiting for update: {x}.', { x: s.update! });
   if (s.step_kind === 'reply') return t(s.rejected ? 'The workflow rejected update {x}.' : 'The workflow replied to update {x}.', { x: s.update! });
   if (s.step_kind === 'timer' && !isFinal(s)) return t('Waiting for the timer to fire.');

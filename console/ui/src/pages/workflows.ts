@@ -9,6 +9,7 @@ import { screenWidth } from '../track';
 import type { Run, Workflows as WorkflowList, WorkflowTask } from '../types';
 import { type Key, t, tn } from '../words';
 import { isFinal, kindOf } from './runrow';
+import { isApproval } from './signal';
 
 // Workflows are tasks whose runs have steps, and where the newest run of each stands.
 export function Workflows() {
@@ -75,5 +76,5 @@ const ends: Record<string, Key> = { succeeded: 'Succeeded', failed: 'Failed', ca
 function place(newest: Run, w: WorkflowTask) {
   const step = w.at;
   if (isFinal(newest) || !step) return h('span.row', mark(kindOf(newest)), t(ends[newest.state] ?? 'In progress'));
-  return h('span.row', mark(step.signal ? 'person' : kindOf(step)), h('span.clip', step.signal ? t('waiting for {x}', { x: step.signal }) : step.step));
+  return h('span.row', mark(isApproval(step) ? 'person' : kindOf(step)), h('span.clip', step.signal ? t('waiting for {x}', { x: step.signal }) : step.step));
 }

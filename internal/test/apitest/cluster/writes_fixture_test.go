@@ -161,6 +161,13 @@ func (f *fixture) pausedSchedule() {
 	f.must(f.leader.PauseSchedule(f.T.Context(), f.name))
 }
 
+// bulkPausedSchedule stores the ID of the operation in f.run.
+func (f *fixture) bulkPausedSchedule() {
+	f.schedule()
+	f.run = scheduler.NewRunID()
+	f.must(apitest.ErrOf(f.leader.PauseSchedules(scheduler.AsOperation(f.T.Context(), f.run), scheduler.ScheduleFilter{Prefix: f.name})))
+}
+
 func (f *fixture) changedSchedule() {
 	f.schedule()
 	f.must(f.leader.Schedule(f.T.Context(), f.name, yearly, job.With("changed")))

@@ -138,7 +138,12 @@ var writes = map[string]write{
 	"Scheduler.PauseSchedules":  {(*fx).schedule, byPrefix((*scheduler.Scheduler).PauseSchedules)},
 	"Scheduler.ResumeSchedules": {(*fx).pausedSchedule, byPrefix((*scheduler.Scheduler).ResumeSchedules)},
 	"Scheduler.DeleteSchedules": {(*fx).schedule, byPrefix((*scheduler.Scheduler).DeleteSchedules)},
-	"ScheduleClient.Delete":     {(*fx).schedule, func(c ctx, f *fx) error { return scheduler.SchedulesOf(f.follower).Delete(c, f.name) }},
+	"Scheduler.UndoSchedules": {(*fx).bulkPausedSchedule, func(c ctx, f *fx) error {
+		counts, err := f.follower.UndoSchedules(c, f.run)
+		return wantOne(counts.Changed, err)
+	}},
+	"POST schedules/undo":   {(*fx).bulkPausedSchedule, func(c ctx, f *fx) error { return bulk("POST schedules/undo", "operation="+f.run.String())(c, f) }},
+	"ScheduleClient.Delete": {(*fx).schedule, func(c ctx, f *fx) error { return scheduler.SchedulesOf(f.follower).Delete(c, f.name) }},
 	"Scheduler.UpdateTenant": {(*fx).tenant, func(c ctx, f *fx) error {
 		return f.follower.UpdateTenant(c, f.name, func(t *scheduler.Tenant) error {
 			t.Weight = 2

@@ -304,3 +304,43 @@ func TestScheduleClient_WorksInHandlerOfRemoteWorker(t *testing.T) {
 		apitest.WantEqual(t, "task", getThrough(t, scheduler.SchedulesOf(s), "a").Task, newsletter.Name())
 	})
 }
+
+func TestScheduleClient_ReportsMoveToAnotherTenant(t *testing.T) {
+	forEachScheduleClient(t, func(t *testing.T, c scheduler.ScheduleClient) {
+		var specs []scheduler.ScheduleSpec
+		for i, tenant := range []string{"oak", "ash", "ash", "elm"} {
+			specs = append(specs, scheduler.ScheduleSpec{ID: "news", When: everyMorning, Call: newsletter.With(fmt.Sprint(i), scheduler.ForTenant(tenant))})
+		}
+		results, err := c.SetEach(t.Context(), specs)
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "results", results, []scheduler.ScheduleResult{
+			{Outcome: "created"}, {Outcome: "updated", Moved: true, PreviousTenant: "oak"}, {Outcome: "updated"}, {Outcome: "updated", Moved: true, PreviousTenant: "ash"},
+		})
+	})
+}
+
+func TestAudit_NamesRemoteClientWithAddress(t *testing.T) {
+	for _, level := range []uint16{store.Level6, store.FormatLevel} {
+		synctest.Test(t, func(t *testing.T) {
+			s, ctx := apitest.Start(t, knowsNewsletter, apitest.WithMaxLevel(level)), t.Context()
+			client, _ := remotetest.NewClient(t, s, remote.AllowSchedules())
+			run := apitest.Enqueue(t, s, newsletter, "").ID()
+			apitest.NoError(t, scheduler.SchedulesOf(client).Set(ctx, "news", everyMorning, newsletter.With("")))
+			apitest.NoError(t, client.Reschedule(ctx, run, scheduler.In(time.Hour)))
+			apitest.NoError(t, client.Signal(ctx, run, "go", []byte("1")))
+			apitest.NoError(t, client.Cancel(ctx, run))
+
+			events := apitest.Collect(t, s.Events(ctx, scheduler.EventFilter{Kinds: []string{"changed"}}))
+			apitest.WantEqual(t, "audit entries", len(events), 4)
+			for _, e := range events {
+				name, address := e.Author, e.From
+				if level == store.Level6 {
+					name, address, _ = strings.Cut(e.Author, " at ")
+				}
+				if name != "remote client" || address == "" {
+					t.Errorf("level %d: %s: got author %q from %q, want the client and its address", level, e.Action, e.Author, e.From)
+				}
+			}
+		})
+	}
+}

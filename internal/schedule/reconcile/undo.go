@@ -1,0 +1,130 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// ErrNothingToUndo means that no schedule is paused or deleted by an operation.
+var ErrNothingToUndo = fmt.Errorf("nothing is left to undo; the operation is unknown, changed nothing, was undone or is too old: %w", store.ErrNotFound)
+
+// RecordsOperations reports whether the cluster can record a bulk change for an [Undo].
+func (r *Reconciler) RecordsOperations() bool {
+	return r.node.Replica.AtLevel(format.ScheduleUndo.Level())
+}
+
+// RequireUndo returns a [store.LevelError] unless [Reconciler.RecordsOperations] is true.
+func (r *Reconciler) RequireUndo(ctx context.Context) error {
+	return r.node.Replica.RequireLevel(ctx, format.ScheduleUndo.Level(), "undoing a bulk change of schedules")
+}
+
+// An Undo reverts one bulk pause or deletion. All that it needs is in the replicated state, so
+// any node can start or repeat it. It is safe for concurrent use.
+type Undo struct {
+	r         *Reconciler
+	operation store.RunID
+
+	mu      sync.Mutex // guards the fields below
+	refused int
+	example error
+}
+
+// Undo prepares to revert a bulk operation.
+func (r *Reconciler) Undo(operation store.RunID) *Undo { return &Undo{r: r, operation: operation} }
+
+// An UndoTarget is a schedule that is still paused or deleted by the operation.
+type UndoTarget struct {
+	Subject
+	Deleted  bool
+	Undoable bool // see [store.Schedule.Undoable]
+
+	record *store.Schedule
+}
+
+// Targets yields the operation's schedules by ID. The only error is that of ctx.
+func (u *Undo) Targets(ctx context.Context) iter.Seq2[UndoTarget, error] {
+	return func(yield func(UndoTarget, error) bool) {
+		for after := ""; ctx.Err() == nil; {
+			var page []store.ScheduleRef
+			u.r.node.Replica.View(func(st *store.State) { page = st.OperationPage(u.operation, after) })
+			if len(page) == 0 {
+				return
+			}
+
+			_, elapsed := u.r.node.Replica.LeaderNow()
+			for _, ref := range page {
+				sc := ref.Schedule()
+				var subject Subject
+				subject.Schedule, subject.Task, subject.Queue, subject.Tenant = ref.Names()
+				if !yield(UndoTarget{subject, sc.Deleted != 0, sc.Undoable(elapsed), sc}, nil) {
+					return
+				}
+				after = sc.ID
+			}
+		}
+		yield(UndoTarget{}, ctx.Err())
+	}
+}
+
+// Revert resumes or restores one schedule. It returns [store.ErrNotFound] or
+// [store.ErrConflict] if it left the schedule as it is, and the undo should continue. If the
+// reason is not that someone has changed the schedule, [Undo.Err] reports it.
+func (u *Undo) Revert(ctx context.Context, t UndoTarget) error {
+	err := u.propose(ctx, &store.UndoSchedule{ID: t.Schedule, Operation: u.operation, Next: u.nextTick(t)})
+	if paused := t.record.PausedBy; err == nil && t.Deleted && paused != nil && paused.Operation == u.operation && paused.Last == t.record.Last {
+		err = u.propose(ctx, &store.UndoSchedule{ID: t.Schedule, Operation: u.operation}) // the operation paused it first
+	}
+	return err
+}
+
+func (u *Undo) propose(ctx context.Context, c *store.UndoSchedule) error {
+	res, err := u.r.node.Replica.Propose(ctx, store.Command{Kind: store.KindUndoSchedule, Undo: c})
+	if err != nil {
+		return err
+	}
+	err = nodeerr.ResultError(res)
+	if !slices.Contains([]store.Code{store.CodeQuota, store.CodeInvalid, store.CodeUnknownTask, store.CodeCycle}, res.Code) {
+		return err
+	}
+
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.refused++
+	u.example = fmt.Errorf("%q: %w", c.ID, err)
+	return store.ErrConflict
+}
+
+// nextTick returns the next tick of a deleted schedule whose calendar may have changed, or 0.
+func (u *Undo) nextTick(t UndoTarget) int64 {
+	sc := t.record
+	if !t.Deleted || len(sc.Trigger.Except) == 0 || sc.Trigger.Kind == store.TriggerCustom {
+		return 0
+	}
+	var env trigger.CompileDependencies
+	u.r.node.Replica.View(func(st *store.State) { env = u.r.node.Triggers.Env(st.Calendar, sc, nil) })
+	rule, err := triggereval.Compile(&sc.Trigger, env)
+	if err != nil {
+		return 0 // the command reports a missing calendar
+	}
+	wall, _ := u.r.node.Replica.Now()
+	return rule.Next(wall)
+}
+
+// Err reports the schedules that could not be restored, for example because of a quota.
+func (u *Undo) Err() error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.refused == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d of the schedules cannot be restored, including %w", u.refused, u.example)
+}

@@ -1,0 +1,116 @@
+package store
+
+import "github.com/escapement-go/scheduler/internal/format"
+
+// A bulk pause or deletion marks each schedule that it changes with its ID. A later resume,
+// pause, deletion or creation replaces the mark, and an edit outdates it. So the marks are
+// exactly what can be undone, and no node has to remember the operation.
+
+// undoWindow is how long a bulk deletion can be undone: a day, in ns. It is part of the format.
+const undoWindow = int64(24 * 3600e9)
+
+// Undoable reports whether a bulk operation has paused sc, which nobody has edited since, or
+// has deleted it at most a day before the given time on the elapsed clock.
+func (sc *Schedule) Undoable(elapsed int64) bool {
+	switch {
+	case sc.operation().IsZero() || sc.Declared != 0:
+		return false
+	case sc.DeletedBy != nil:
+		return elapsed-sc.Deleted <= undoWindow
+	}
+	return sc.PausedBy.Last == sc.Last
+}
+
+func (c *Command) pauseOrigin() PauseOrigin {
+	origin := PauseOrigin{Operation: c.Operation}
+	if c.By != nil {
+		origin.Author = c.By.Name
+	}
+	return origin
+}
+
+// pausedBy returns the value of sc.PausedBy after p.
+func (h *scheduleCommandHandler) pausedBy(sc *Schedule, p *PauseSchedule, by PauseOrigin) *PauseOrigin {
+	if !p.Paused || !format.ScheduleUndo.Open(h) {
+		return nil
+	}
+	by.Last = sc.Last
+	return &by
+}
+
+// takeOverPause handles a pause by ID of a schedule that a bulk operation has paused, as when
+// a customer opts out during an incident. Undoing the operation then leaves it paused.
+func (h *scheduleCommandHandler) takeOverPause(sc *Schedule, p *PauseSchedule, by PauseOrigin) {
+	if sc.operation().IsZero() || !by.Operation.IsZero() {
+		return
+	}
+	n := *sc
+	n.PausedBy = h.pausedBy(sc, p, by)
+	h.schedules.publish(&n)
+}
+
+// recordDeletion completes the tombstone sc, which replaces old. operation may be zero.
+func (sc *Schedule) recordDeletion(old *Schedule, operation RunID) {
+	if operation.IsZero() || sc.Pruned != nil {
+		sc.PausedBy = nil
+		return
+	}
+	sc.Succeeded = old.Succeeded
+	sc.DeletedBy = &BulkDeletion{operation, PrunedSchedule{Spec: old.Spec, Input: old.Input, Meta: old.Meta, Canary: old.Canary, Next: old.Next}}
+}
+
+// forgetUndo erases the definition that a bulk deletion saved in a tombstone.
+func (h *scheduleCommandHandler) forgetUndo(tombstone *Schedule) {
+	if tombstone.DeletedBy == nil {
+		return
+	}
+	n := *tombstone
+	n.DeletedBy, n.PausedBy, n.Succeeded = nil, nil, nil
+	h.schedules.setDeleted(&n)
+}
+
+func (h *scheduleCommandHandler) undo(u *UndoSchedule) Result {
+	sc := h.schedules.Schedule(u.ID)
+	if sc == nil {
+		sc = h.schedules.deleted[u.ID]
+	}
+	switch {
+	case u.Operation.IsZero() || sc.operation() != u.Operation:
+		return Result{Code: CodeNotFound, Text: u.ID}
+	case !sc.Undoable(h.meta.Elapsed):
+		return Result{Code: CodeConflict, Text: "the schedule was edited since, or deleted too long ago"}
+	case sc.Deleted == 0:
+		return h.pause(&PauseSchedule{ID: u.ID})
+	}
+	return h.undelete(sc, u.Next)
+}
+
+// undelete restores a schedule with its version, pause and next tick, which may be overdue
+// as after downtime. next is as in [UndoSchedule].
+func (h *scheduleCommandHandler) undelete(tombstone *Schedule, next int64) Result {
+	saved := *tombstone
+	saved.Pruned, saved.DeletedBy = &tombstone.DeletedBy.Saved, nil
+	sc := h.fromTombstone(&saved, &PutSchedule{Schedule: Schedule{Trigger: saved.Trigger, Gen: saved.Gen}, Next: next})
+	if canary := saved.Pruned.Canary; canary != nil {
+		sc.Canary = new(*canary)
+		sc.Canary.Spec = h.specs.internSpec(canary.Spec)
+	}
+
+	res := h.validate(sc)
+	if res.Code == OK {
+		res = h.checkQuota(nil, sc)
+	}
+	if res.Code == OK {
+		res = h.setDependencies(sc)
+	}
+	if res.Code != OK { // never CodeNotFound, which would mean that nothing is left to undo
+		if res.Code == CodeNotFound {
+			res = Result{Code: CodeInvalid, Text: res.Text + " no longer exists"}
+		}
+		return res
+	}
+
+	h.schedules.forgetDeleted(sc.ID)
+	h.schedules.publish(sc)
+	return Result{}
+}
