@@ -61,7 +61,7 @@ func (c *checker) replay(ctx context.Context, run *store.Run, steps []*store.Run
 	defer running.Wait()
 	defer stop()
 	defer probe.End()
-	pool.Assign([]worker.Assignment{{Run: asLeased(run), Fence: run.Fence + 1}})
+	pool.Assign([]worker.Assignment{{Run: asLeased(run), Fence: run.Fence + 1}}) //nolint:contextcheck // the pool cancels handlers with its own contexts
 
 	limit := time.NewTimer(timeLimit)
 	defer limit.Stop()

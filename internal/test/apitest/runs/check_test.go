@@ -301,7 +301,7 @@ func writeMillionItems(b *testing.B, path string) {
 	s, err := scheduler.New(scheduler.WithDataDir(b.TempDir()), handles[feeV1]("fee"), apitest.Quiet)
 	must(err)
 	must(s.Start(b.Context()))
-	defer s.Shutdown(b.Context()) //nolint:errcheck // the backup is complete
+	defer s.Shutdown(b.Context())
 
 	input := json.RawMessage(`{"Cents": 1, "Lines": [{"SKU": "` + strings.Repeat("x", 150) + `"}]}`)
 	calls := slices.Repeat([]scheduler.Call{rawFee.With(input, scheduler.In(24*time.Hour))}, 1000)
