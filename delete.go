@@ -14,6 +14,7 @@ import (
 // DeleteRun permanently deletes a finished run with its steps, its logs and the values of
 // the signals that it received. Its ID can then be used again, unless it belongs to an
 // unfinished [Task.ContinueAsNew] chain. The audit log records the deletion.
+// A site deletes its copy of the run when it next contacts this hub.
 // The data leaves every node's files within a day, or with [Scheduler.Purge].
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run or one of its steps is unfinished, or
@@ -97,10 +98,16 @@ func (s *Scheduler) Purge(ctx context.Context) (err error) {
 // schedules, which hold their inputs. Otherwise those last until retention removes them.
 // A schedule that was declared keeps its versions, so that a rollback can restore it. Earlier
 // deletions can no longer be undone with [Scheduler.UndoSchedules].
+//
+// It also erases the versions that a schedule inherited from a deleted one with its ID. That
+// requires format level 7; below it, the error is [ErrFormatLevel] once the rest is purged.
 func (s *Scheduler) PurgeSchedules(ctx context.Context) (err error) {
 	defer annotate(&err, "purge deleted data and schedules")
 	if err := s.check(); err != nil {
 		return err
 	}
-	return componentsOf(s).node.Purge(ctx, store.Purge{Schedules: true})
+
+	// A failure with the reused IDs must not keep everything else in the files.
+	reused := componentsOf(s).reconciler.ErasePredecessors(ctx)
+	return cmp.Or(componentsOf(s).node.Purge(ctx, store.Purge{Schedules: true}), reused)
 }

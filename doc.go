@@ -72,8 +72,9 @@
 //   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]
-//   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany],
-//     [Scheduler.Purge], [WithCodec]
+//   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany], [WithCodec]
+//   - Erasing a customer: [Scheduler.PreviewErasure], [Scheduler.EraseTenant], and then
+//     [Scheduler.Purge] to clear the files at once
 //   - Clustering: [WithCluster], [WithApp], [Scheduler.Nodes], [Linearizable],
 //     [Relaxed]
 //   - Backups: [WithBackups], [WithSelfContainedBackups], [Scheduler.Backup], [Restore], [RestoreAt],

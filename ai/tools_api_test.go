@@ -34,6 +34,7 @@ var otherRoutes = map[string]struct{ tool, omitted string }{
 	"openapi.json":           {omitted: "it exceeds the context window"},
 	"schedules/bulk/preview": {omitted: "agents cannot change schedules in bulk"},
 	"settings":               {omitted: "it describes one process and its console, not the cluster"},
+	"tenants/{name}/erasure": {omitted: "agents cannot erase a tenant"},
 }
 
 func TestTools_CoverEveryReadRoute(t *testing.T) {

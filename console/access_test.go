@@ -24,7 +24,7 @@ func exampleRequest(r console.Route, run scheduler.RunID) (call, body string) {
 	path := strings.NewReplacer(
 		"runs/{id}", "runs/"+run.String(), "schedules/{id}", "schedules/daily", "queues/{name}", "queues/billing",
 		"calendars/{name}", "calendars/holidays", "operations/{id}", "operations/"+run.String(), "nodes/{id}", "nodes/a", "sites/{name}", "sites/berlin",
-		"workflows/{name}", "workflows/greet", "tasks/{name}", "tasks/greet", "{name}", "x",
+		"workflows/{name}", "workflows/greet", "tasks/{name}", "tasks/greet", "tenants/{name}/erase", "tenants/leaver/erase", "{name}", "x",
 	).Replace(r.Path)
 	if r.Method != http.MethodGet {
 		body = "{}"

@@ -45,6 +45,7 @@ type Problem struct {
 	By         string           `json:"by,omitempty"`          // changed: its author
 	Changes    []Change         `json:"changes,omitempty"`     // changed: differences from the version in If-Match
 	In         string           `json:"in,omitempty"`          // the invalid body field, such as "timeout" or "steps[1].task"
+	Erasure    *Erasure         `json:"erasure,omitempty"`     // conflict: what an incomplete erasure deleted and left
 
 	ErrorPayloads json.RawMessage `json:"error_payloads,omitempty"` // rejected: the payloads of its typed errors, by name
 }

@@ -130,6 +130,8 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("PUT tenants/{name}", ChangeQueue, "Replace a tenant's limits. Supports If-Match.", h.tenants.set),
 		newRoute("POST tenants/{name}/pause", ChangeQueue, "Pause a tenant.", h.tenants.pause),
 		newRoute("POST tenants/{name}/resume", ChangeQueue, "Resume a paused tenant.", h.tenants.resume),
+		newRoute("GET tenants/{name}/erasure", Read, "Preview the erasure of a tenant.", h.bulk.previewErasure),
+		newRoute("POST tenants/{name}/erase", Delete, "Permanently delete a tenant's schedules, runs, logs and settings. The status is 409 if anything remains. Requires --console-allow-delete (in Go, Config.AllowDelete).", h.bulk.eraseTenant),
 
 		newRoute("GET calendars", Read, "List exclusion calendars.", h.calendars.list),
 		newRoute("GET calendars/{name}", Read, "Get a calendar.", h.calendars.get),

@@ -89,7 +89,6 @@ func (g *customersGuide) follow(call func(function string, c customer)) {
 	want("digest-c42", "v2 00:00 UTC true")
 
 	apitest.NoError(g.T, apitest.ErrOf(schedules.RunNow(ctx, "digest-c42")))
-	call("close_account", leaver)
 	apitest.WantEqual(g.T, "on disk before the purge", g.onDisk(leaver.Email), true)
 	for line := range strings.Lines(g.blocks("sh")[1]) {
 		g.run(g.command(line))
@@ -101,7 +100,7 @@ func (g *customersGuide) follow(call func(function string, c customer)) {
 
 func (g *customersGuide) callGo(function string, c customer) {
 	functions := map[string]func(context.Context, scheduler.Client, customer) error{
-		"save_digest": saveDigest, "pause_digest": pauseDigest, "close_account": closeAccount,
+		"save_digest": saveDigest, "pause_digest": pauseDigest,
 		"sync_digests": func(ctx context.Context, client scheduler.Client, c customer) error {
 			return syncDigests(ctx, client, []customer{c})
 		},

@@ -57,22 +57,6 @@ func syncDigests(ctx context.Context, client scheduler.Client, customers []custo
 	return err
 }
 
-func closeAccount(ctx context.Context, client scheduler.Client, c customer) error {
-	if c.ID == "" { // it would select every schedule without a tenant
-		return errors.New("customer has no ID")
-	}
-	schedules := scheduler.SchedulesOf(client)
-	for sc, err := range schedules.List(ctx, scheduler.ScheduleFilter{Tenants: []string{c.ID}}) {
-		if err == nil {
-			err = schedules.Delete(ctx, sc.ID)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func TestCustomers_SignUpWithoutNode(t *testing.T) {
 	client := schedulertest.NewClient(t)
 	err := saveDigest(t.Context(), client, customer{ID: "c42", Cron: "0 8 * * *", Zone: "Europe/Berlin"})

@@ -16,9 +16,14 @@ var _ = func() {
 }
 
 var _ = func(ctx context.Context, s *scheduler.Scheduler) (int, error) {
-	n, err := s.DeleteMany(ctx, scheduler.RunFilter{Tenants: []string{"acme"}})
+	n, err := s.DeleteMany(ctx, scheduler.RunFilter{Tasks: []string{"ping"}})
 	if err == nil {
 		err = s.Purge(ctx)
 	}
 	return n, err
+}
+
+var _ = func(ctx context.Context, s *scheduler.Scheduler) (scheduler.Erasure, error) {
+	erased, err := s.EraseTenant(ctx, "Acme, Inc.")
+	return erased, err
 }

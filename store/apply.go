@@ -228,6 +228,10 @@ func (s *State) prune(p *Prune) Result {
 		}
 	}
 
+	for i := range p.Versions {
+		s.scheduleHandler.eraseVersions(&p.Versions[i])
+	}
+
 	if p.RedactThrough != 0 {
 		s.redactAudit(p)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -53,6 +54,7 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 			signaled[d.ID] = s.meta.Index
 		}
 	}
+	s.addSiteDeletions(c.AtSites)
 	if len(signaled) > 0 {
 		s.audit.redact(signaled)
 	}
@@ -113,4 +115,34 @@ func (s *State) purge(p *Purge) Result {
 	}
 	s.emit(Event{Kind: EventPruned})
 	return Result{N: s.meta.Index}
+}
+
+// eraseVersions deletes versions of a live or deleted schedule.
+func (h *scheduleCommandHandler) eraseVersions(e *ErasedVersions) {
+	sc := cmp.Or(h.schedules.Schedule(e.Schedule), h.schedules.deleted[e.Schedule])
+	if sc == nil || sc.Number != e.Number {
+		return
+	}
+	h.noteDeletion()
+	for _, v := range e.Versions {
+		inForce := sc.Deleted == 0 && (v == sc.Version || sc.Canary != nil && v == sc.Canary.Version)
+		if !inForce {
+			h.dirty.Versions[VersionKey{sc.Number, v}] = nil
+		}
+	}
+
+	saved := sc.Pruned
+	if sc.DeletedBy != nil {
+		saved = &sc.DeletedBy.Saved
+	}
+	if saved == nil {
+		return
+	}
+	if slices.Contains(e.Versions, sc.Version) || saved.Canary != nil && slices.Contains(e.Versions, saved.Canary.Version) {
+		n := *sc
+		n.Pruned, n.DeletedBy, n.PausedBy, n.Succeeded = nil, nil, nil, nil
+		n.Declared = 0 // a pruned ID stays free for clients
+		h.schedules.forgetDeleted(n.ID)
+		h.schedules.setDeleted(&n)
+	}
 }

@@ -111,6 +111,7 @@ func (s *State) removeSite(name string, offline bool) Result {
 		removal.Data = mustEncode(ses.Site.MarshalMsg(nil))
 	}
 	s.documentTable.store(removal)
+	s.dropSiteDeletions(name)
 	delete(s.sessionTable.sites, name)
 	s.sessionTable.remove(ses)
 	return Result{}

@@ -88,6 +88,10 @@ func (s *State) claimRuns(c *ClaimRuns) Result {
 		return Result{Code: CodeSessionGone}
 	}
 
+	if c.Deleted != nil {
+		s.confirmSiteDeletions(ses.Node, c.Deleted)
+	}
+
 	var res Result
 	for i, l := range c.Leases {
 		res.setItem(i, len(c.Leases), s.claimLease(ses.ID, l))

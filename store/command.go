@@ -615,6 +615,16 @@ type Prune struct {
 	// requires format level 4.
 	RedactThrough uint64  `msg:"at,omitempty"`
 	Gone          []RunID `msg:"ag,omitempty"`
+
+	Versions []ErasedVersions `msg:"v,omitempty" json:",omitempty"` // level 7
+}
+
+// ErasedVersions names versions of a schedule to delete. Those in force are kept. A tombstone
+// also loses the definition that it has saved, if that is among them.
+type ErasedVersions struct {
+	Schedule string   `msg:"i"`
+	Number   uint64   `msg:"#"` // [Schedule].Number
+	Versions []uint64 `msg:"v"`
 }
 
 // DeleteRuns atomically deletes finished runs. [State.Apply] never reads the history, so
@@ -623,6 +633,8 @@ type Prune struct {
 type DeleteRuns struct {
 	Runs []DeletedRun `msg:"r"`
 	AsOf uint64       `msg:"a"`
+
+	AtSites []SiteDeletion `msg:"s,omitempty" json:",omitempty"` // level 7
 }
 
 //msgp:tuple DeletedRun

@@ -1277,20 +1277,11 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.DeleteRuns == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// map header, size 2
-				// string "r"
-				o = append(o, 0x82, 0xa1, 0x72)
-				o = msgp.AppendArrayHeader(o, uint32(len(z.DeleteRuns.Runs)))
-				for za0004 := range z.DeleteRuns.Runs {
-					o, err = z.DeleteRuns.Runs[za0004].MarshalMsg(o)
-					if err != nil {
-						err = msgp.WrapError(err, "DeleteRuns", "Runs", za0004)
-						return
-					}
+				o, err = z.DeleteRuns.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "DeleteRuns")
+					return
 				}
-				// string "a"
-				o = append(o, 0xa1, 0x61)
-				o = msgp.AppendUint64(o, z.DeleteRuns.AsOf)
 			}
 		}
 		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
@@ -1300,28 +1291,28 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0014Len := uint32(2)
-				var zb0014Mask uint8 /* 2 bits */
-				_ = zb0014Mask
+				zb0013Len := uint32(2)
+				var zb0013Mask uint8 /* 2 bits */
+				_ = zb0013Mask
 				if z.Purge.Delay == 0 {
-					zb0014Len--
-					zb0014Mask |= 0x1
+					zb0013Len--
+					zb0013Mask |= 0x1
 				}
 				if z.Purge.Schedules == false {
-					zb0014Len--
-					zb0014Mask |= 0x2
+					zb0013Len--
+					zb0013Mask |= 0x2
 				}
-				// variable map header, size zb0014Len
-				o = append(o, 0x80|uint8(zb0014Len))
+				// variable map header, size zb0013Len
+				o = append(o, 0x80|uint8(zb0013Len))
 
 				// skip if no fields are to be emitted
-				if zb0014Len != 0 {
-					if (zb0014Mask & 0x1) == 0 { // if not omitted
+				if zb0013Len != 0 {
+					if (zb0013Mask & 0x1) == 0 { // if not omitted
 						// string "d"
 						o = append(o, 0xa1, 0x64)
 						o = msgp.AppendInt64(o, z.Purge.Delay)
 					}
-					if (zb0014Mask & 0x2) == 0 { // if not omitted
+					if (zb0013Mask & 0x2) == 0 { // if not omitted
 						// string "s"
 						o = append(o, 0xa1, 0x73)
 						o = msgp.AppendBool(o, z.Purge.Schedules)
@@ -1468,18 +1459,18 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0016Len := uint32(3)
-				var zb0016Mask uint8 /* 3 bits */
-				_ = zb0016Mask
+				zb0015Len := uint32(3)
+				var zb0015Mask uint8 /* 3 bits */
+				_ = zb0015Mask
 				if z.Undo.Next == 0 {
-					zb0016Len--
-					zb0016Mask |= 0x4
+					zb0015Len--
+					zb0015Mask |= 0x4
 				}
-				// variable map header, size zb0016Len
-				o = append(o, 0x80|uint8(zb0016Len))
+				// variable map header, size zb0015Len
+				o = append(o, 0x80|uint8(zb0015Len))
 
 				// skip if no fields are to be emitted
-				if zb0016Len != 0 {
+				if zb0015Len != 0 {
 					// string "i"
 					o = append(o, 0xa1, 0x69)
 					o = msgp.AppendString(o, z.Undo.ID)
@@ -1490,7 +1481,7 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Undo", "Operation")
 						return
 					}
-					if (zb0016Mask & 0x4) == 0 { // if not omitted
+					if (zb0015Mask & 0x4) == 0 { // if not omitted
 						// string "x"
 						o = append(o, 0xa1, 0x78)
 						o = msgp.AppendInt64(o, z.Undo.Next)
@@ -2466,52 +2457,10 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.DeleteRuns == nil {
 					z.DeleteRuns = new(DeleteRuns)
 				}
-				var zb0018 uint32
-				zb0018, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.DeleteRuns.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "DeleteRuns")
 					return
-				}
-				for zb0018 > 0 {
-					zb0018--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "DeleteRuns")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "r":
-						var zb0019 uint32
-						zb0019, bts, err = msgp.ReadArrayHeaderBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "DeleteRuns", "Runs")
-							return
-						}
-						if cap(z.DeleteRuns.Runs) >= int(zb0019) {
-							z.DeleteRuns.Runs = (z.DeleteRuns.Runs)[:zb0019]
-						} else {
-							z.DeleteRuns.Runs = make([]DeletedRun, zb0019)
-						}
-						for za0004 := range z.DeleteRuns.Runs {
-							bts, err = z.DeleteRuns.Runs[za0004].UnmarshalMsg(bts)
-							if err != nil {
-								err = msgp.WrapError(err, "DeleteRuns", "Runs", za0004)
-								return
-							}
-						}
-					case "a":
-						z.DeleteRuns.AsOf, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "DeleteRuns", "AsOf")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "DeleteRuns")
-							return
-						}
-					}
 				}
 			}
 		case "pg":
@@ -2525,14 +2474,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Purge == nil {
 					z.Purge = new(Purge)
 				}
-				var zb0020 uint32
-				zb0020, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0018 uint32
+				zb0018, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Purge")
 					return
 				}
-				for zb0020 > 0 {
-					zb0020--
+				for zb0018 > 0 {
+					zb0018--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Purge")
@@ -2656,14 +2605,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Move == nil {
 					z.Move = new(MoveRun)
 				}
-				var zb0021 uint32
-				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0019 uint32
+				zb0019, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Move")
 					return
 				}
-				for zb0021 > 0 {
-					zb0021--
+				for zb0019 > 0 {
+					zb0019--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Move")
@@ -2759,14 +2708,14 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Undo == nil {
 					z.Undo = new(UndoSchedule)
 				}
-				var zb0022 uint32
-				zb0022, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0020 uint32
+				zb0020, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Undo")
 					return
 				}
-				for zb0022 > 0 {
-					zb0022--
+				for zb0020 > 0 {
+					zb0020--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Undo")
@@ -3013,11 +2962,7 @@ func (z *Command) Msgsize() (s int) {
 	if z.DeleteRuns == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.ArrayHeaderSize
-		for za0004 := range z.DeleteRuns.Runs {
-			s += z.DeleteRuns.Runs[za0004].Msgsize()
-		}
-		s += 2 + msgp.Uint64Size
+		s += z.DeleteRuns.Msgsize()
 	}
 	s += 3
 	if z.Purge == nil {
@@ -3425,20 +3370,45 @@ func (z *DecidedSpan) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *DeleteRuns) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 2
-	// string "r"
-	o = append(o, 0x82, 0xa1, 0x72)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
-	for za0001 := range z.Runs {
-		o, err = z.Runs[za0001].MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Runs", za0001)
-			return
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.AtSites == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+		for za0001 := range z.Runs {
+			o, err = z.Runs[za0001].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs", za0001)
+				return
+			}
+		}
+		// string "a"
+		o = append(o, 0xa1, 0x61)
+		o = msgp.AppendUint64(o, z.AsOf)
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.AtSites)))
+			for za0002 := range z.AtSites {
+				o, err = z.AtSites[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "AtSites", za0002)
+					return
+				}
+			}
 		}
 	}
-	// string "a"
-	o = append(o, 0xa1, 0x61)
-	o = msgp.AppendUint64(o, z.AsOf)
 	return
 }
 
@@ -3485,6 +3455,25 @@ func (z *DeleteRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "AsOf")
 				return
 			}
+		case "s":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AtSites")
+				return
+			}
+			if cap(z.AtSites) >= int(zb0003) {
+				z.AtSites = (z.AtSites)[:zb0003]
+			} else {
+				z.AtSites = make([]SiteDeletion, zb0003)
+			}
+			for za0002 := range z.AtSites {
+				bts, err = z.AtSites[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "AtSites", za0002)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3503,7 +3492,10 @@ func (z *DeleteRuns) Msgsize() (s int) {
 	for za0001 := range z.Runs {
 		s += z.Runs[za0001].Msgsize()
 	}
-	s += 2 + msgp.Uint64Size
+	s += 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.AtSites {
+		s += z.AtSites[za0002].Msgsize()
+	}
 	return
 }
 
@@ -4221,6 +4213,92 @@ func (z *Enqueue) Msgsize() (s int) {
 		s += z.Signal.Msgsize()
 	}
 	s += 3 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *ErasedVersions) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 3
+	// string "i"
+	o = append(o, 0x83, 0xa1, 0x69)
+	o = msgp.AppendString(o, z.Schedule)
+	// string "#"
+	o = append(o, 0xa1, 0x23)
+	o = msgp.AppendUint64(o, z.Number)
+	// string "v"
+	o = append(o, 0xa1, 0x76)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Versions)))
+	for za0001 := range z.Versions {
+		o = msgp.AppendUint64(o, z.Versions[za0001])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ErasedVersions) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			z.Schedule, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Schedule")
+				return
+			}
+		case "#":
+			z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Number")
+				return
+			}
+		case "v":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Versions")
+				return
+			}
+			if cap(z.Versions) >= int(zb0002) {
+				z.Versions = (z.Versions)[:zb0002]
+			} else {
+				z.Versions = make([]uint64, zb0002)
+			}
+			for za0001 := range z.Versions {
+				z.Versions[za0001], bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Versions", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ErasedVersions) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Schedule) + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize + (len(z.Versions) * (msgp.Uint64Size))
 	return
 }
 
@@ -5548,8 +5626,8 @@ func (z PauseSchedule) Msgsize() (s int) {
 func (z *Prune) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.Segments == nil {
 		zb0001Len--
@@ -5566,6 +5644,10 @@ func (z *Prune) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Gone == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Versions == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -5605,6 +5687,18 @@ func (z *Prune) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Gone[za0003].MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Gone", za0003)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Versions)))
+			for za0004 := range z.Versions {
+				o, err = z.Versions[za0004].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Versions", za0004)
 					return
 				}
 			}
@@ -5694,6 +5788,25 @@ func (z *Prune) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "v":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Versions")
+				return
+			}
+			if cap(z.Versions) >= int(zb0005) {
+				z.Versions = (z.Versions)[:zb0005]
+			} else {
+				z.Versions = make([]ErasedVersions, zb0005)
+			}
+			for za0004 := range z.Versions {
+				bts, err = z.Versions[za0004].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Versions", za0004)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5719,6 +5832,10 @@ func (z *Prune) Msgsize() (s int) {
 	s += 3 + msgp.Uint64Size + 3 + msgp.ArrayHeaderSize
 	for za0003 := range z.Gone {
 		s += z.Gone[za0003].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0004 := range z.Versions {
+		s += z.Versions[za0004].Msgsize()
 	}
 	return
 }

@@ -120,6 +120,10 @@ var features = append([]versionGatedFeature{
 		return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.Site != nil })
 	}},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
+	{"deleting runs at sites", format.SiteDeletions.Level(), func(c *Command) bool {
+		return c.DeleteRuns != nil && len(c.DeleteRuns.AtSites) > 0 || c.Claim != nil && c.Claim.Deleted != nil
+	}},
+	{"erasing versions of a schedule", format.VersionErasure.Level(), func(c *Command) bool { return c.Prune != nil && len(c.Prune.Versions) > 0 }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
 	{"purging deleted schedules", format.ManagedSchedules.Level(), func(c *Command) bool { return c.Purge != nil && c.Purge.Schedules }},
 	{"managing schedules through a client", format.ManagedSchedules.Level(), func(c *Command) bool { return c.Guard != nil }},

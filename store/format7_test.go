@@ -30,6 +30,10 @@ func format7Records() map[string]record {
 		All:     []store.TaskVersion{{ID: 2, Defaults: described, OnNode: true, OnWorker: true}},
 		Earlier: []store.TaskVersion{{ID: 1, Defaults: described}},
 	}
+	deletion := store.SiteDeletion{Number: 1, Site: "berlin", Tenant: "acme", Runs: []store.SiteRunRef{{ID: store.RunID{15: 1}, Created: 2}}, Before: 3, Confirmed: true, Purge: 4}
+	records["site-deletion"] = &store.DeleteRuns{AtSites: []store.SiteDeletion{deletion}}
+	records["deletion-report"] = &store.ClaimRuns{Session: 1, Deleted: &store.DeletionReport{Numbers: []uint64{1}, Purge: 4, Purged: 2}}
+	records["erased-versions"] = &store.Prune{Versions: []store.ErasedVersions{{Schedule: "nightly", Number: 1, Versions: []uint64{2}}}}
 
 	operation := store.RunID{15: 7}
 	records["bulk-delete"] = &store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "nightly"}, Operation: operation}

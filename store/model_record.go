@@ -30,7 +30,7 @@ func (r *Record) ID() string { return r.Space + "\x00" + r.Key }
 // chargedSize returns the bytes that r counts toward [MaxRecords]. The state machine's own
 // records take none of the application's room.
 func (r *Record) chargedSize() int {
-	if r.Space == hubLeaseSpace || r.Space == removedSiteSpace {
+	if r.Space == hubLeaseSpace || r.Space == removedSiteSpace || r.Space == siteDeletionSpace {
 		return 0
 	}
 	return len(r.Space) + len(r.Key) + len(r.Data)

@@ -72,6 +72,39 @@ type ClaimRuns struct {
 	Leases  []HubLease `msg:"l,omitempty"` // the site may start these once the command has succeeded
 	Copies  []RunID    `msg:"c,omitempty"` // those of [State.HeldRuns] that the site has
 	Checked bool       `msg:"k,omitempty"` // the site has no other held run
+
+	Deleted *DeletionReport `msg:"d,omitempty" json:",omitempty"` // level 7
+}
+
+// A SiteDeletion asks a site to delete its copies of a tenant's runs. The hub keeps it until
+// the site has deleted and purged them, or is removed. It is immutable, and requires level 7.
+type SiteDeletion struct {
+	Number uint64       `msg:"n,omitempty"` // assigned by [State.Apply]
+	Site   string       `msg:"s"`
+	Tenant string       `msg:"t,omitempty"`
+	Runs   []SiteRunRef `msg:"r,omitempty"` // nil once confirmed
+
+	// Before, if set, makes it a sweep, which reaches the copies of runs that the hub's
+	// retention has removed. It covers all finished runs of Tenant that were created until
+	// that time, in ns on the hub's wall clock.
+	Before int64 `msg:"b,omitempty"`
+
+	Confirmed bool   `msg:"c,omitempty"` // the site has deleted the copies
+	Purge     uint64 `msg:"p,omitempty"` // see [DeletionReport]; 0 once the site has purged
+}
+
+// A SiteRunRef identifies a hub's run, even if its ID is used again.
+type SiteRunRef struct {
+	ID      RunID `msg:"i"`
+	Created int64 `msg:"c"`
+}
+
+// A DeletionReport is a site's progress with its [SiteDeletion] values. Purge and Purged are
+// indexes in the site's log.
+type DeletionReport struct {
+	Numbers []uint64 `msg:"n,omitempty"` // those that it has performed
+	Purge   uint64   `msg:"p,omitempty"` // their data is in its files until Purged reaches this
+	Purged  uint64   `msg:"d,omitempty"` // the last purge that all of its nodes have completed
 }
 
 // An UncheckedSite has not reported which of [State.HeldRuns] it has. It requires level 6.

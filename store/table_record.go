@@ -15,10 +15,12 @@ type documentTable struct {
 	*stateMachineContext
 	byID  map[string]*Record // by [Record.ID]
 	bytes int                // total charged size of byID
+
+	siteDeletions siteDeletionIndex
 }
 
 func newDocumentTable(shared *stateMachineContext) *documentTable {
-	return &documentTable{stateMachineContext: shared, byID: make(map[string]*Record)}
+	return &documentTable{stateMachineContext: shared, byID: make(map[string]*Record), siteDeletions: make(siteDeletionIndex)}
 }
 
 func (t *documentTable) put(p *PutRecord) Result {
@@ -64,6 +66,7 @@ func (t *documentTable) remove(space, key string) {
 	id := (&Record{Space: space, Key: key}).ID()
 	if old := t.byID[id]; old != nil {
 		t.bytes -= old.chargedSize()
+		t.siteDeletions.remove(old)
 	}
 	delete(t.byID, id)
 	t.dirty.Records[id] = nil
@@ -72,6 +75,7 @@ func (t *documentTable) remove(space, key string) {
 func (t *documentTable) load(r *Record) {
 	t.byID[r.ID()] = r
 	t.bytes += r.chargedSize()
+	t.siteDeletions.add(r)
 }
 
 // sortedRecords returns every [Record], sorted by ID. Unlike s.Records, it includes

@@ -118,16 +118,34 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 		return err
 	}
 	defer a.noteUndo(&op) // also if it is interrupted
+	defer a.noteSkipped(&preview, &op, noun)
 	if err := a.waitForOperation(ctx, &op, noun); err != nil {
 		return err
-	}
-	if op.Declared > 0 && !a.json {
-		defer a.notef("Declared schedules skipped: %d. Change them by ID or in their declaration.", op.Declared)
 	}
 	if err := a.print(op, table("", "action", "state", "done", "expected")); err != nil || op.State == "done" {
 		return err
 	}
 	return fmt.Errorf("operation %s: %s", op.State, op.Reason)
+}
+
+// noteSkipped lists the matches that an operation left alone. It writes to standard
+// error, so JSON output has the notes too.
+func (a *app) noteSkipped(preview *console.Preview, op *console.Operation, noun string) {
+	if op.Declared > 0 {
+		a.notef("Declared schedules skipped: %d. Change them by ID or in their declaration.", op.Declared)
+	}
+	for _, left := range preview.Left {
+		switch {
+		case left.Reason == "declared" && op.Declared > 0:
+		case left.Reason == "step":
+			a.notef("Skipped %d of the matching %s: steps, which change only with their workflow.", left.N, noun)
+		default:
+			a.notef("Skipped %d of the matching %s: %s.", left.N, noun, left.Reason)
+		}
+	}
+	if missed := op.Expected - op.Done; missed > 0 && op.State == "done" {
+		a.notef("Skipped %d of the expected %s, which changed meanwhile or have unfinished steps.", missed, noun)
+	}
 }
 
 // waitForOperation polls a bulk operation until it ends, updating op.

@@ -17,7 +17,7 @@ import (
 
 func (a *app) tenantsCommand() *cobra.Command {
 	columns := []string{"name", "paused", "like", "weight", "limit", "leased", "waiting"}
-	return parentCommand("tenants", "List, configure and pause tenants",
+	return parentCommand("tenants", "List, configure, pause and erase tenants",
 		a.buildCommand(apiCommand{
 			use: "list", route: "GET queues", short: "List the tenants that are configured or have unfinished runs", hidden: []string{"omit_tenants"},
 			renderer: table("tenants", columns...),
@@ -31,6 +31,7 @@ func (a *app) tenantsCommand() *cobra.Command {
 		a.updateTenantCommand(),
 		a.buildCommand(apiCommand{use: "pause TENANT", route: "POST tenants/{name}/pause", renderer: table("", columns...)}),
 		a.buildCommand(apiCommand{use: "resume TENANT", route: "POST tenants/{name}/resume", renderer: table("", columns...)}),
+		a.eraseTenantCommand(),
 	)
 }
 

@@ -534,8 +534,7 @@ func (r *leaseTracker) release(run store.RunID, l leaseState) {
 func (r *leaseTracker) dropLatePayloads(st *store.State, c *store.Complete) {
 	cloned := false
 	for i := range c.Reports {
-		id, fence := c.Reports[i].Run, c.Reports[i].Fence
-		if _, leased := r.leases[id]; leased || fence > st.Meta().Fence || st.LiveRun(id) != nil {
+		if !r.isLate(st, c.Reports[i].Run, c.Reports[i].Fence) {
 			continue
 		}
 		if !cloned { // the caller may still keep the report as a late result
@@ -544,6 +543,31 @@ func (r *leaseTracker) dropLatePayloads(st *store.State, c *store.Complete) {
 		rep := &c.Reports[i]
 		rep.Result, rep.Error, rep.Typed = nil, "", nil
 	}
+}
+
+// dropLateWrites is like [leaseTracker.dropLatePayloads] for a checkpoint or stream items.
+// It replaces the body of c, which the caller may still read.
+func (r *leaseTracker) dropLateWrites(st *store.State, c *store.Command) {
+	if p := c.Checkpoint; p != nil && r.isLate(st, p.Run, p.Fence) {
+		c.Checkpoint = &store.Checkpoint{Run: p.Run, Fence: p.Fence}
+	}
+
+	late := func(a store.Append) bool { return r.isLate(st, a.Run, a.Fence) }
+	if c.Append == nil || !slices.ContainsFunc(c.Append.Appends, late) {
+		return
+	}
+	c.Append = &store.AppendItems{Session: c.Append.Session, Appends: slices.Clone(c.Append.Appends)}
+	for i, a := range c.Append.Appends {
+		if late(a) {
+			c.Append.Appends[i].Items = nil
+		}
+	}
+}
+
+// isLate reports whether an attempt's run has finished or no longer exists.
+func (r *leaseTracker) isLate(st *store.State, id store.RunID, fence uint64) bool {
+	_, leased := r.leases[id]
+	return !leased && fence <= st.Meta().Fence && st.LiveRun(id) == nil
 }
 
 // settle processes c, a worker's report of finished attempts, before Raft commits it.

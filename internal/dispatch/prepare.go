@@ -87,6 +87,8 @@ func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	case c.Complete != nil:
 		d.tracker.dropLatePayloads(e.st, c.Complete)
 		d.tracker.settle(e.st, c.Complete)
+	case c.Checkpoint != nil, c.Append != nil:
+		d.tracker.dropLateWrites(e.st, c)
 	case c.Schedule != nil:
 		d.timers.triggers.stamp(e, c.Schedule)
 	case c.RunNow != nil:

@@ -287,6 +287,14 @@ const OptionTable Gate = 6
 // replacing defaults that others use. Before, the last edit applied to every site.
 const SiteDefaults Gate = 6
 
+// SiteDeletions makes a hub remember the delegated runs that it deletes until their sites
+// have deleted them too. Before, a site kept its copies until they expired.
+const SiteDeletions Gate = 7
+
+// VersionErasure lets a command delete single versions of a schedule. Before, only a deleted
+// schedule could lose its versions, and only all of them.
+const VersionErasure Gate = 7
+
 // SiteBroadcasts lets a node coordinate a broadcast to sites. Before, that was rejected.
 const SiteBroadcasts Gate = 6
 

@@ -65,6 +65,7 @@ func (r *RunService) deleteAll(ctx context.Context, ids []store.RunID, skip func
 	for attempts := 0; len(ids) > 0; {
 		p, err := r.planDeletion(ctx, ids)
 		if err == nil && len(p.Runs) > 0 {
+			p.AtSites = groupCopies(p.copies)
 			err = r.replica.Call(ctx, store.Command{Kind: store.KindDeleteRuns, DeleteRuns: &p.DeleteRuns})
 		}
 		switch {
@@ -96,13 +97,14 @@ type deletionPlan struct {
 	store.DeleteRuns
 	deleted int     // runs of the list that it deletes
 	skipped []error // why it leaves the others
+	copies  []siteCopy
 }
 
 // planDeletion reads runs from storage. It returns ErrOutdated if one is not stored yet.
 func (r *RunService) planDeletion(ctx context.Context, ids []store.RunID) (*deletionPlan, error) {
 	p := &deletionPlan{DeleteRuns: store.DeleteRuns{AsOf: r.replica.Raft().Status().Flushed}}
 	for _, id := range ids {
-		rows, err := r.rowsToDelete(ctx, id)
+		rows, copies, err := r.rowsToDelete(ctx, id)
 		switch {
 		case errors.Is(err, nodeerr.ErrOutdated):
 			return nil, err
@@ -115,32 +117,35 @@ func (r *RunService) planDeletion(ctx context.Context, ids []store.RunID) (*dele
 			return p, nil
 		}
 		p.Runs = append(p.Runs, rows...)
+		p.copies = append(p.copies, copies...)
 		p.deleted++
 	}
 	return p, nil
 }
 
-// rowsToDelete returns a finished run followed by its stream pages and its steps, at any depth.
-func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []store.DeletedRun, _ error) {
+// rowsToDelete returns a finished run followed by its stream pages and its steps, at any depth,
+// and the copies that sites may have of them.
+func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []store.DeletedRun, copies []siteCopy, _ error) {
 	run, err := r.Find(id)
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, nil, err
 	case !run.State.Final():
-		return nil, fmt.Errorf("run has not finished; cancel it first: %w", store.ErrConflict)
+		return nil, nil, fmt.Errorf("run has not finished; cancel it first: %w", store.ErrConflict)
 	case r.belongsToWorkflow(run):
-		return nil, fmt.Errorf("run is a step; delete its workflow %v instead: %w", run.Step.Parent, store.ErrConflict)
+		return nil, nil, fmt.Errorf("run is a step; delete its workflow %v instead: %w", run.Step.Parent, store.ErrConflict)
 	}
 
 	for pending := []store.RunID{id}; len(pending) > 0; pending = pending[1:] {
 		stored, at, err := r.replica.Storage().FinalRun(pending[0])
 		if err != nil {
-			return nil, nodeerr.StorageError(err)
+			return nil, nil, nodeerr.StorageError(err)
 		}
 		if stored == nil {
-			return nil, nodeerr.ErrOutdated
+			return nil, nil, nodeerr.ErrOutdated
 		}
 		rows = append(rows, stored.AsDeleted(at))
+		copies = append(copies, r.siteCopies(stored)...)
 		for _, page := range stored.StreamPages() {
 			if r.mayExist(page) { // retention may have pruned it
 				pending = append(pending, page)
@@ -152,15 +157,15 @@ func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []s
 
 		for step, err := range r.AllSteps(ctx, stored.ID) {
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			if !step.State.Final() {
-				return nil, fmt.Errorf("its step %q has not finished: %w", step.Step.Name, store.ErrConflict)
+				return nil, nil, fmt.Errorf("its step %q has not finished: %w", step.Step.Name, store.ErrConflict)
 			}
 			pending = append(pending, step.ID)
 		}
 	}
-	return rows, nil
+	return rows, copies, nil
 }
 
 // deleteOrphanedPages deletes the stream pages of expired runs. Like steps, pages can

@@ -38,6 +38,8 @@ type connection struct {
 
 	logBacklog atomic.Int64 // finished copies whose log the hub lacks
 
+	deleted store.DeletionReport // owned by sync
+
 	tasks sync.WaitGroup
 	fail  context.CancelCauseFunc // set by serve
 }

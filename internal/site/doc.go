@@ -24,6 +24,8 @@
 //     leased, so its keys, limits and workflow cleanup wait without further machinery.
 //   - A lease that the hub does not list is not canceled, since the hub may have been
 //     restored. Only the record of a removal stops a site's work.
+//   - The hub stores a deletion with the removal of its own run, and repeats it in each status
+//     exchange until the site confirms it. It reaches only copies of the hub's runs.
 //   - Clocks affect only the times in reports.
 //
 // The link uses the frames of package session, but not its client, whose purpose is to

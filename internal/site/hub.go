@@ -120,7 +120,7 @@ func (h *Hub) Open(ctx context.Context, q *OpenRequest) (uint64, error) {
 }
 
 // Sync passes the status of the named site to the leader, and returns this node's copy of
-// its schedule file. It writes nothing to the log.
+// its schedule file and deletions. It writes to the log only for progress with those.
 func (h *Hub) Sync(ctx context.Context, site string, q *SyncRequest) (SyncResponse, error) {
 	status, err := sitestatus.Decode(q.Status)
 	if err != nil {
@@ -132,12 +132,20 @@ func (h *Hub) Sync(ctx context.Context, site string, q *SyncRequest) (SyncRespon
 		return SyncResponse{}, err
 	}
 
+	var deletions []*store.SiteDeletion
+	if q.Deleted != nil {
+		deletions, err = h.exchangeDeletions(ctx, site, q.Session.ID, q.Deleted)
+		if err != nil {
+			return SyncResponse{}, err
+		}
+	}
+
 	h.unused.refresh()
 	file, err := h.files.fetch(ctx, site, q.FileVersion)
 	if err != nil {
 		file = File{Error: err.Error()}
 	}
-	return SyncResponse{Resend: interval == 0, PollInterval: interval, File: file}, ctx.Err()
+	return SyncResponse{Resend: interval == 0, PollInterval: interval, File: file, Deletions: deletions}, ctx.Err()
 }
 
 // keepDefaultLabels replaces the labels in a site's task defaults, which select among its

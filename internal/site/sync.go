@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/store"
 )
 
 const (
@@ -17,12 +18,13 @@ const (
 	statusCostFactor = 20
 )
 
-// A SyncRequest delivers a site's status, and requests its schedule file.
+// A SyncRequest delivers a site's status, and requests its schedule file and the hub's deletions.
 type SyncRequest struct {
 	Session     Session
 	Status      []byte // see package sitestatus; nil if unchanged
 	ClockOffset time.Duration
 	FileVersion string
+	Deleted     *store.DeletionReport // nil if the site predates deletions
 }
 
 // A SyncResponse is the result of a [SyncRequest].
@@ -30,6 +32,7 @@ type SyncResponse struct {
 	Resend       bool          // the hub's leader lacks the status
 	PollInterval time.Duration // until the next request, unless the status changes
 	File         File
+	Deletions    []*store.SiteDeletion
 }
 
 // sync exchanges the status and schedule file until ctx is done. Its errors become health
@@ -86,6 +89,7 @@ func (c *connection) encodeStatus(ctx context.Context) ([]byte, error) {
 // unknown, and the poll interval.
 func (c *connection) exchange(ctx context.Context, status, acknowledged []byte) ([]byte, time.Duration, error) {
 	q := &SyncRequest{Session: c.session, ClockOffset: -time.Duration(c.offset.Load()), FileVersion: c.files.received.Version}
+	q.Deleted = c.deletionReport(ctx)
 	if !bytes.Equal(status, acknowledged) {
 		q.Status = status
 	}
@@ -99,8 +103,13 @@ func (c *connection) exchange(ctx context.Context, status, acknowledged []byte) 
 	if changed && err != nil {
 		c.Node.Logger().Error("cannot apply the hub's schedule file", keySite, c.Node.Site(), keyError, err)
 	}
-	if res.Resend {
-		return nil, 0, nil
+
+	err = c.deleteCopies(ctx, res.Deletions)
+	switch {
+	case res.Resend:
+		return nil, 0, err
+	case len(c.deleted.Numbers) > 0: // an erasure may be waiting for the confirmation
+		return status, 0, err
 	}
-	return status, res.PollInterval, nil
+	return status, res.PollInterval, err
 }

@@ -95,9 +95,12 @@ func (t hubTransport) SendLogs(ctx context.Context, chunks []runlog.Chunk) error
 // Sync implements [site.Transport].
 func (t hubTransport) Sync(ctx context.Context, q *site.SyncRequest) (site.SyncResponse, error) {
 	req := &pb.SyncSiteRequest{Session: q.Session.ID, Cluster: q.Session.Hub, Status: q.Status, ClockOffset: int64(q.ClockOffset), FileVersion: q.FileVersion}
+	if d := q.Deleted; d != nil {
+		req.TakesDeletions, req.Deleted, req.PurgeIndex, req.PurgedIndex = true, d.Numbers, d.Purge, d.Purged
+	}
 	res := new(pb.SyncSiteResponse)
 	timeout := uploadTimeout(req) + transferTime(schedfile.MaxBytes) // a broken link cancels ctx sooner
 	_, err := t.worker.client.nodes.invoke(ctx, timeout, pb.Sites_SyncSite_FullMethodName, req, res)
 	file := site.File{Name: res.FileName, Version: res.FileVersion, Data: res.FileData, Error: res.FileError}
-	return site.SyncResponse{Resend: res.Resend, PollInterval: time.Duration(res.PollInterval), File: file}, err
+	return site.SyncResponse{Resend: res.Resend, PollInterval: time.Duration(res.PollInterval), File: file, Deletions: decodeSiteDeletions(res.Deletions)}, err
 }

@@ -123,13 +123,14 @@ func (s sitesServer) SyncSite(ctx context.Context, q *pb.SyncSiteRequest) (*pb.S
 
 	res, err := s.hub.Sync(ctx, ses.Node, &site.SyncRequest{
 		Session: site.Session{ID: ses.ID}, Status: q.Status, ClockOffset: time.Duration(q.ClockOffset), FileVersion: q.FileVersion,
+		Deleted: decodeDeletionReport(q),
 	})
 	if err != nil {
 		return nil, statusOf(err)
 	}
 	f := res.File
 	return &pb.SyncSiteResponse{
-		Resend: res.Resend, PollInterval: int64(res.PollInterval),
+		Resend: res.Resend, PollInterval: int64(res.PollInterval), Deletions: encodeSiteDeletions(res.Deletions),
 		FileName: f.Name, FileVersion: f.Version, FileData: f.Data, FileError: f.Error,
 	}, nil
 }

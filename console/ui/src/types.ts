@@ -168,6 +168,21 @@ export type EnqueueResult = {
   outcome: string;
 };
 
+export type EraseOptions = {
+  note?: string;
+};
+
+export type Erasure = {
+  canceled: number;
+  refused?: string;
+  remaining?: Array<Leftover>;
+  runs: number;
+  schedules: number;
+  settings: boolean;
+  unpurged_sites?: Array<string>;
+  versions: number;
+};
+
 export type Explanation = {
   ahead?: number;
   gates?: Array<Gate>;
@@ -405,6 +420,14 @@ export type LeftAlone = {
   reason: string;
 };
 
+export type Leftover = {
+  count: number;
+  examples?: Array<string>;
+  kind: string;
+  pending?: boolean;
+  reason: string;
+};
+
 export type Load = {
   n: number;
   schedules: number;
@@ -596,6 +619,7 @@ export type Problem = {
   by?: string;
   changes?: Array<Change>;
   detail?: string;
+  erasure?: Erasure;
   error_payloads?: unknown;
   expr?: string;
   field?: string;

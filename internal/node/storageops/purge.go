@@ -160,6 +160,20 @@ func (s *Service) PurgeProblems() []health.Problem {
 // PurgeStatus returns this node's progress with purges.
 func (s *Service) PurgeStatus() *PurgeStatus { return s.purger.status() }
 
+// PurgedEverywhere returns the log index of the last purge that all members have completed,
+// or 0 if one does not respond.
+func (s *Service) PurgedEverywhere(ctx context.Context) uint64 {
+	purged := s.replica.Raft().Purged()
+	for _, node := range s.replica.OtherNodes() {
+		status := s.purger.statusOf(ctx, node)
+		if status == nil {
+			return 0
+		}
+		purged = min(purged, status.Purged)
+	}
+	return purged
+}
+
 func (p *purger) status() *PurgeStatus {
 	return &PurgeStatus{Applied: p.replica.Raft().Applied(), Purged: p.replica.Raft().Purged(), Failure: p.failure.Load()}
 }

@@ -44,7 +44,10 @@ func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 	if sc == nil {
 		return nil, store.ErrNotFound
 	}
+	return r.versionsOf(sc)
+}
 
+func (r *Reconciler) versionsOf(sc *store.Schedule) ([]*store.ScheduleVersion, error) {
 	// Unflushed versions override stored ones; nil marks a deletion.
 	recent := make(map[uint64]*store.ScheduleVersion)
 	for v := range node.Walk(r.node, (*store.State).UnflushedVersions) {

@@ -38,7 +38,7 @@ var Escapement = ImportPolicy{
 	Rows: []ImportRule{
 		// The public API.
 		{Path: ".", May: []string{
-			"internal/backup", "internal/backup/crypt", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/backup", "internal/backup/crypt", "internal/erasure", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/jsonerr", "internal/trailer", "internal/runlog", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
 			"internal/breakage", "internal/inputfields", "internal/workflowcheck",
 		}},
@@ -65,6 +65,8 @@ var Escapement = ImportPolicy{
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "cluster/seglog", "store", "store/boltstore", "store/memstore",
 			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/throttle",
 		}},
+
+		{Path: "internal/erasure", May: []string{"store", "internal/node", "internal/node/replica", "internal/runspec", "internal/schedule/reconcile"}},
 
 		// Gives other public packages access to the root's internals.
 		{Path: "internal/bridge", May: []string{"internal/site/sitestatus", "internal/dispatch", "internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},

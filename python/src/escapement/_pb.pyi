@@ -75,7 +75,18 @@ class SyncSiteRequest(_Message):
     status: _b.bytes
     clock_offset: _b.int
     file_version: _b.str
-    def __init__(self, *, session: _b.int = ..., cluster: _b.str = ..., status: _b.bytes = ..., clock_offset: _b.int = ..., file_version: _b.str = ...) -> None: ...
+    takes_deletions: _b.bool
+    deleted: _abc.MutableSequence[_b.int]
+    purge_index: _b.int
+    purged_index: _b.int
+    def __init__(self, *, session: _b.int = ..., cluster: _b.str = ..., status: _b.bytes = ..., clock_offset: _b.int = ..., file_version: _b.str = ..., takes_deletions: _b.bool = ..., deleted: _abc.Iterable[_b.int] = ..., purge_index: _b.int = ..., purged_index: _b.int = ...) -> None: ...
+
+class SiteDeletion(_Message):
+    number: _b.int
+    runs: _abc.MutableSequence[HeldRun]
+    tenant: _b.str
+    before: _b.int
+    def __init__(self, *, number: _b.int = ..., runs: _abc.Iterable[HeldRun] = ..., tenant: _b.str = ..., before: _b.int = ...) -> None: ...
 
 class SyncSiteResponse(_Message):
     resend: _b.bool
@@ -84,7 +95,8 @@ class SyncSiteResponse(_Message):
     file_data: _b.bytes
     file_error: _b.str
     poll_interval: _b.int
-    def __init__(self, *, resend: _b.bool = ..., file_name: _b.str = ..., file_version: _b.str = ..., file_data: _b.bytes = ..., file_error: _b.str = ..., poll_interval: _b.int = ...) -> None: ...
+    deletions: _abc.MutableSequence[SiteDeletion]
+    def __init__(self, *, resend: _b.bool = ..., file_name: _b.str = ..., file_version: _b.str = ..., file_data: _b.bytes = ..., file_error: _b.str = ..., poll_interval: _b.int = ..., deletions: _abc.Iterable[SiteDeletion] = ...) -> None: ...
 
 class OpenSiteRequest(_Message):
     worker: OpenRequest

@@ -119,7 +119,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{33, 0}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Ended_Why int32
@@ -174,7 +174,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{40, 0}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{41, 0}
 }
 
 type Report_Outcome int32
@@ -250,7 +250,7 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{41, 0}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{42, 0}
 }
 
 type AppendItemsRequest struct {
@@ -901,14 +901,18 @@ func (x *HeldRun) GetRetries() uint32 {
 }
 
 type SyncSiteRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`                             // the hub's cluster ID
-	Status        []byte                 `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`                               // JSON, at most 64 KiB; empty if unchanged
-	ClockOffset   int64                  `protobuf:"varint,4,opt,name=clock_offset,json=clockOffset,proto3" json:"clock_offset,omitempty"` // ns by which the site's clock is ahead
-	FileVersion   string                 `protobuf:"bytes,5,opt,name=file_version,json=fileVersion,proto3" json:"file_version,omitempty"`  // of the file that the site last received
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Session        uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Cluster        string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`                                      // the hub's cluster ID
+	Status         []byte                 `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`                                        // JSON, at most 64 KiB; empty if unchanged
+	ClockOffset    int64                  `protobuf:"varint,4,opt,name=clock_offset,json=clockOffset,proto3" json:"clock_offset,omitempty"`          // ns by which the site's clock is ahead
+	FileVersion    string                 `protobuf:"bytes,5,opt,name=file_version,json=fileVersion,proto3" json:"file_version,omitempty"`           // of the file that the site last received
+	TakesDeletions bool                   `protobuf:"varint,6,opt,name=takes_deletions,json=takesDeletions,proto3" json:"takes_deletions,omitempty"` // the site performs SyncSiteResponse.deletions
+	Deleted        []uint64               `protobuf:"varint,7,rep,packed,name=deleted,proto3" json:"deleted,omitempty"`                              // the numbers of those that it has performed
+	PurgeIndex     uint64                 `protobuf:"varint,8,opt,name=purge_index,json=purgeIndex,proto3" json:"purge_index,omitempty"`             // their data is in its files until purged_index reaches this
+	PurgedIndex    uint64                 `protobuf:"varint,9,opt,name=purged_index,json=purgedIndex,proto3" json:"purged_index,omitempty"`          // log index of the last purge that all of its nodes completed
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SyncSiteRequest) Reset() {
@@ -976,6 +980,104 @@ func (x *SyncSiteRequest) GetFileVersion() string {
 	return ""
 }
 
+func (x *SyncSiteRequest) GetTakesDeletions() bool {
+	if x != nil {
+		return x.TakesDeletions
+	}
+	return false
+}
+
+func (x *SyncSiteRequest) GetDeleted() []uint64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return nil
+}
+
+func (x *SyncSiteRequest) GetPurgeIndex() uint64 {
+	if x != nil {
+		return x.PurgeIndex
+	}
+	return 0
+}
+
+func (x *SyncSiteRequest) GetPurgedIndex() uint64 {
+	if x != nil {
+		return x.PurgedIndex
+	}
+	return 0
+}
+
+// A SiteDeletion asks a site to delete its copies of the hub's runs. It is repeated until
+// the site confirms it.
+type SiteDeletion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Runs          []*HeldRun             `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"` // without retries
+	Tenant        string                 `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Before        int64                  `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // if set: all finished runs of the tenant that were created until then, in ns
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SiteDeletion) Reset() {
+	*x = SiteDeletion{}
+	mi := &file_escapement_v1_workers_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SiteDeletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SiteDeletion) ProtoMessage() {}
+
+func (x *SiteDeletion) ProtoReflect() protoreflect.Message {
+	mi := &file_escapement_v1_workers_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SiteDeletion.ProtoReflect.Descriptor instead.
+func (*SiteDeletion) Descriptor() ([]byte, []int) {
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SiteDeletion) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *SiteDeletion) GetRuns() []*HeldRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+func (x *SiteDeletion) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *SiteDeletion) GetBefore() int64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
 type SyncSiteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Resend        bool                   `protobuf:"varint,1,opt,name=resend,proto3" json:"resend,omitempty"`                    // the leader has no status of the site
@@ -984,13 +1086,14 @@ type SyncSiteResponse struct {
 	FileData      []byte                 `protobuf:"bytes,4,opt,name=file_data,json=fileData,proto3" json:"file_data,omitempty"`              // empty if the site has this version
 	FileError     string                 `protobuf:"bytes,5,opt,name=file_error,json=fileError,proto3" json:"file_error,omitempty"`           // why the file cannot be served
 	PollInterval  int64                  `protobuf:"varint,6,opt,name=poll_interval,json=pollInterval,proto3" json:"poll_interval,omitempty"` // ns until the next call, unless the status changes
+	Deletions     []*SiteDeletion        `protobuf:"bytes,7,rep,name=deletions,proto3" json:"deletions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncSiteResponse) Reset() {
 	*x = SyncSiteResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[12]
+	mi := &file_escapement_v1_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1105,7 @@ func (x *SyncSiteResponse) String() string {
 func (*SyncSiteResponse) ProtoMessage() {}
 
 func (x *SyncSiteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[12]
+	mi := &file_escapement_v1_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1118,7 @@ func (x *SyncSiteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSiteResponse.ProtoReflect.Descriptor instead.
 func (*SyncSiteResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{12}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SyncSiteResponse) GetResend() bool {
@@ -1060,6 +1163,13 @@ func (x *SyncSiteResponse) GetPollInterval() int64 {
 	return 0
 }
 
+func (x *SyncSiteResponse) GetDeletions() []*SiteDeletion {
+	if x != nil {
+		return x.Deletions
+	}
+	return nil
+}
+
 type OpenSiteRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Worker        *OpenRequest           `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`   // process is the epoch's random token
@@ -1073,7 +1183,7 @@ type OpenSiteRequest struct {
 
 func (x *OpenSiteRequest) Reset() {
 	*x = OpenSiteRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[13]
+	mi := &file_escapement_v1_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1085,7 +1195,7 @@ func (x *OpenSiteRequest) String() string {
 func (*OpenSiteRequest) ProtoMessage() {}
 
 func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[13]
+	mi := &file_escapement_v1_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1098,7 +1208,7 @@ func (x *OpenSiteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSiteRequest.ProtoReflect.Descriptor instead.
 func (*OpenSiteRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{13}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenSiteRequest) GetWorker() *OpenRequest {
@@ -1147,7 +1257,7 @@ type OpenSiteResponse struct {
 
 func (x *OpenSiteResponse) Reset() {
 	*x = OpenSiteResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[14]
+	mi := &file_escapement_v1_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1269,7 @@ func (x *OpenSiteResponse) String() string {
 func (*OpenSiteResponse) ProtoMessage() {}
 
 func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[14]
+	mi := &file_escapement_v1_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1282,7 @@ func (x *OpenSiteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSiteResponse.ProtoReflect.Descriptor instead.
 func (*OpenSiteResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{14}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenSiteResponse) GetSession() uint64 {
@@ -1231,7 +1341,7 @@ type OpenRequest struct {
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[15]
+	mi := &file_escapement_v1_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1353,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[15]
+	mi := &file_escapement_v1_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1366,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{15}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenRequest) GetName() string {
@@ -1391,7 +1501,7 @@ type ProcessExit struct {
 
 func (x *ProcessExit) Reset() {
 	*x = ProcessExit{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[16]
+	mi := &file_escapement_v1_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1513,7 @@ func (x *ProcessExit) String() string {
 func (*ProcessExit) ProtoMessage() {}
 
 func (x *ProcessExit) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[16]
+	mi := &file_escapement_v1_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1526,7 @@ func (x *ProcessExit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessExit.ProtoReflect.Descriptor instead.
 func (*ProcessExit) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{16}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProcessExit) GetCluster() string {
@@ -1504,7 +1614,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[17]
+	mi := &file_escapement_v1_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +1626,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[17]
+	mi := &file_escapement_v1_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +1639,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{17}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OpenResponse) GetSession() uint64 {
@@ -1571,7 +1681,7 @@ type SetDefaultsRequest struct {
 
 func (x *SetDefaultsRequest) Reset() {
 	*x = SetDefaultsRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[18]
+	mi := &file_escapement_v1_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1693,7 @@ func (x *SetDefaultsRequest) String() string {
 func (*SetDefaultsRequest) ProtoMessage() {}
 
 func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[18]
+	mi := &file_escapement_v1_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1706,7 @@ func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{18}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetDefaultsRequest) GetSession() uint64 {
@@ -1628,7 +1738,7 @@ type SetDefaultsResponse struct {
 
 func (x *SetDefaultsResponse) Reset() {
 	*x = SetDefaultsResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[19]
+	mi := &file_escapement_v1_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1750,7 @@ func (x *SetDefaultsResponse) String() string {
 func (*SetDefaultsResponse) ProtoMessage() {}
 
 func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[19]
+	mi := &file_escapement_v1_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1763,7 @@ func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{19}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{20}
 }
 
 // DeclareRequest lists everything that an application declares.
@@ -1672,7 +1782,7 @@ type DeclareRequest struct {
 
 func (x *DeclareRequest) Reset() {
 	*x = DeclareRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[20]
+	mi := &file_escapement_v1_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1684,7 +1794,7 @@ func (x *DeclareRequest) String() string {
 func (*DeclareRequest) ProtoMessage() {}
 
 func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[20]
+	mi := &file_escapement_v1_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1697,7 +1807,7 @@ func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
 func (*DeclareRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{20}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeclareRequest) GetSession() uint64 {
@@ -1761,7 +1871,7 @@ type ScheduleFile struct {
 
 func (x *ScheduleFile) Reset() {
 	*x = ScheduleFile{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[21]
+	mi := &file_escapement_v1_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1883,7 @@ func (x *ScheduleFile) String() string {
 func (*ScheduleFile) ProtoMessage() {}
 
 func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[21]
+	mi := &file_escapement_v1_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1896,7 @@ func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
 func (*ScheduleFile) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{21}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ScheduleFile) GetName() string {
@@ -1813,7 +1923,7 @@ type ScheduleRecord struct {
 
 func (x *ScheduleRecord) Reset() {
 	*x = ScheduleRecord{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[22]
+	mi := &file_escapement_v1_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1935,7 @@ func (x *ScheduleRecord) String() string {
 func (*ScheduleRecord) ProtoMessage() {}
 
 func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[22]
+	mi := &file_escapement_v1_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1948,7 @@ func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
 func (*ScheduleRecord) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{22}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ScheduleRecord) GetCommand() []byte {
@@ -1865,7 +1975,7 @@ type DeclareResponse struct {
 
 func (x *DeclareResponse) Reset() {
 	*x = DeclareResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[23]
+	mi := &file_escapement_v1_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1877,7 +1987,7 @@ func (x *DeclareResponse) String() string {
 func (*DeclareResponse) ProtoMessage() {}
 
 func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[23]
+	mi := &file_escapement_v1_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1890,7 +2000,7 @@ func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
 func (*DeclareResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{23}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeclareResponse) GetWarnings() []string {
@@ -1922,7 +2032,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[24]
+	mi := &file_escapement_v1_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2044,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[24]
+	mi := &file_escapement_v1_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2057,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{24}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -2040,7 +2150,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[25]
+	mi := &file_escapement_v1_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2162,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[25]
+	mi := &file_escapement_v1_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2175,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{25}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -2211,7 +2321,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[26]
+	mi := &file_escapement_v1_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2333,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[26]
+	mi := &file_escapement_v1_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2346,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{26}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -2273,7 +2383,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[27]
+	mi := &file_escapement_v1_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2395,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[27]
+	mi := &file_escapement_v1_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2408,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{27}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -2390,7 +2500,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[28]
+	mi := &file_escapement_v1_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2512,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[28]
+	mi := &file_escapement_v1_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2525,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{28}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -2456,7 +2566,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[29]
+	mi := &file_escapement_v1_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2468,7 +2578,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[29]
+	mi := &file_escapement_v1_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2481,7 +2591,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{29}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -2559,7 +2669,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[30]
+	mi := &file_escapement_v1_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2571,7 +2681,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[30]
+	mi := &file_escapement_v1_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2584,7 +2694,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{30}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -2617,7 +2727,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[31]
+	mi := &file_escapement_v1_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +2739,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[31]
+	mi := &file_escapement_v1_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +2752,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{31}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{32}
 }
 
 type Attached struct {
@@ -2655,7 +2765,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[32]
+	mi := &file_escapement_v1_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2777,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[32]
+	mi := &file_escapement_v1_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2790,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{32}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -2707,7 +2817,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[33]
+	mi := &file_escapement_v1_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2719,7 +2829,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[33]
+	mi := &file_escapement_v1_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2732,7 +2842,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{33}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -2753,7 +2863,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[34]
+	mi := &file_escapement_v1_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2875,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[34]
+	mi := &file_escapement_v1_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2888,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{34}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -2838,7 +2948,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[35]
+	mi := &file_escapement_v1_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2960,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[35]
+	mi := &file_escapement_v1_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2973,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{35}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -3016,7 +3126,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[36]
+	mi := &file_escapement_v1_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3028,7 +3138,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[36]
+	mi := &file_escapement_v1_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3041,7 +3151,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{36}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -3065,7 +3175,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[37]
+	mi := &file_escapement_v1_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3077,7 +3187,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[37]
+	mi := &file_escapement_v1_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3090,7 +3200,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{37}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -3144,7 +3254,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[38]
+	mi := &file_escapement_v1_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3266,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[38]
+	mi := &file_escapement_v1_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3279,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{38}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{39}
 }
 
 type Lease struct {
@@ -3182,7 +3292,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[39]
+	mi := &file_escapement_v1_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3304,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[39]
+	mi := &file_escapement_v1_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3317,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{39}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -3235,7 +3345,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[40]
+	mi := &file_escapement_v1_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3247,7 +3357,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[40]
+	mi := &file_escapement_v1_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3260,7 +3370,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{40}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -3302,7 +3412,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[41]
+	mi := &file_escapement_v1_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3424,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[41]
+	mi := &file_escapement_v1_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3437,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{41}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Report) GetRun() []byte {
@@ -3411,7 +3521,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[42]
+	mi := &file_escapement_v1_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3423,7 +3533,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[42]
+	mi := &file_escapement_v1_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3546,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{42}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -3469,7 +3579,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[43]
+	mi := &file_escapement_v1_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3481,7 +3591,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[43]
+	mi := &file_escapement_v1_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3494,7 +3604,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{43}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -3516,7 +3626,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[44]
+	mi := &file_escapement_v1_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3528,7 +3638,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[44]
+	mi := &file_escapement_v1_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3651,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{44}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -3580,7 +3690,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[45]
+	mi := &file_escapement_v1_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3592,7 +3702,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[45]
+	mi := &file_escapement_v1_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3605,7 +3715,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{45}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{46}
 }
 
 type SayRequest struct {
@@ -3618,7 +3728,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[46]
+	mi := &file_escapement_v1_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +3740,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[46]
+	mi := &file_escapement_v1_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +3753,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{46}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -3674,7 +3784,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[47]
+	mi := &file_escapement_v1_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +3796,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[47]
+	mi := &file_escapement_v1_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +3809,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{47}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -3750,7 +3860,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[48]
+	mi := &file_escapement_v1_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +3872,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[48]
+	mi := &file_escapement_v1_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +3885,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{48}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -3821,7 +3931,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[49]
+	mi := &file_escapement_v1_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +3943,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[49]
+	mi := &file_escapement_v1_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +3956,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{49}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{50}
 }
 
 type WaitRequest struct {
@@ -3862,7 +3972,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[50]
+	mi := &file_escapement_v1_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +3984,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[50]
+	mi := &file_escapement_v1_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +3997,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{50}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -3934,7 +4044,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[51]
+	mi := &file_escapement_v1_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4056,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[51]
+	mi := &file_escapement_v1_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4069,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{51}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -3993,7 +4103,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[52]
+	mi := &file_escapement_v1_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4005,7 +4115,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[52]
+	mi := &file_escapement_v1_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4018,7 +4128,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{52}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -4205,7 +4315,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[53]
+	mi := &file_escapement_v1_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4327,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[53]
+	mi := &file_escapement_v1_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4340,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{53}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -4305,7 +4415,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[54]
+	mi := &file_escapement_v1_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4317,7 +4427,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[54]
+	mi := &file_escapement_v1_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4330,7 +4440,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{54}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -4348,7 +4458,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[55]
+	mi := &file_escapement_v1_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4360,7 +4470,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[55]
+	mi := &file_escapement_v1_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4373,7 +4483,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{55}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{56}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -4392,7 +4502,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[56]
+	mi := &file_escapement_v1_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4404,7 +4514,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[56]
+	mi := &file_escapement_v1_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4417,7 +4527,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{56}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -4464,7 +4574,7 @@ type NamedRun struct {
 
 func (x *NamedRun) Reset() {
 	*x = NamedRun{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[57]
+	mi := &file_escapement_v1_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4476,7 +4586,7 @@ func (x *NamedRun) String() string {
 func (*NamedRun) ProtoMessage() {}
 
 func (x *NamedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[57]
+	mi := &file_escapement_v1_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4489,7 +4599,7 @@ func (x *NamedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
 func (*NamedRun) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{57}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *NamedRun) GetId() []byte {
@@ -4551,7 +4661,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[58]
+	mi := &file_escapement_v1_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4563,7 +4673,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[58]
+	mi := &file_escapement_v1_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4576,7 +4686,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{58}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
@@ -4604,7 +4714,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[59]
+	mi := &file_escapement_v1_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4616,7 +4726,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[59]
+	mi := &file_escapement_v1_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4739,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{59}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -4662,7 +4772,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[60]
+	mi := &file_escapement_v1_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4674,7 +4784,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[60]
+	mi := &file_escapement_v1_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4687,7 +4797,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{60}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -4708,7 +4818,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[61]
+	mi := &file_escapement_v1_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4720,7 +4830,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[61]
+	mi := &file_escapement_v1_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4733,7 +4843,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{61}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FindRequest) GetTask() string {
@@ -4766,7 +4876,7 @@ type FindResponse struct {
 
 func (x *FindResponse) Reset() {
 	*x = FindResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[62]
+	mi := &file_escapement_v1_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4778,7 +4888,7 @@ func (x *FindResponse) String() string {
 func (*FindResponse) ProtoMessage() {}
 
 func (x *FindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[62]
+	mi := &file_escapement_v1_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4791,7 +4901,7 @@ func (x *FindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
 func (*FindResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{62}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FindResponse) GetRun() []byte {
@@ -4813,7 +4923,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[63]
+	mi := &file_escapement_v1_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4825,7 +4935,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[63]
+	mi := &file_escapement_v1_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4838,7 +4948,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{63}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *WatchRequest) GetRun() []byte {
@@ -4873,7 +4983,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[64]
+	mi := &file_escapement_v1_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4885,7 +4995,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[64]
+	mi := &file_escapement_v1_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4898,7 +5008,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{64}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *WatchResponse) GetNext() *WatchRequest {
@@ -4931,7 +5041,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[65]
+	mi := &file_escapement_v1_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4943,7 +5053,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[65]
+	mi := &file_escapement_v1_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4956,7 +5066,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{65}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -4976,7 +5086,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[66]
+	mi := &file_escapement_v1_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4988,7 +5098,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[66]
+	mi := &file_escapement_v1_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5001,7 +5111,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{66}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -5026,7 +5136,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[67]
+	mi := &file_escapement_v1_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5038,7 +5148,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[67]
+	mi := &file_escapement_v1_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5051,7 +5161,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{67}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{68}
 }
 
 type SignalRequest struct {
@@ -5066,7 +5176,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[68]
+	mi := &file_escapement_v1_workers_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5078,7 +5188,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[68]
+	mi := &file_escapement_v1_workers_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5091,7 +5201,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{68}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -5135,7 +5245,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[69]
+	mi := &file_escapement_v1_workers_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5147,7 +5257,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[69]
+	mi := &file_escapement_v1_workers_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5160,7 +5270,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{69}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -5201,7 +5311,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[70]
+	mi := &file_escapement_v1_workers_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5213,7 +5323,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[70]
+	mi := &file_escapement_v1_workers_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5226,7 +5336,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{70}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -5252,7 +5362,7 @@ type UpdateResponse struct {
 
 func (x *UpdateResponse) Reset() {
 	*x = UpdateResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[71]
+	mi := &file_escapement_v1_workers_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5264,7 +5374,7 @@ func (x *UpdateResponse) String() string {
 func (*UpdateResponse) ProtoMessage() {}
 
 func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[71]
+	mi := &file_escapement_v1_workers_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5277,7 +5387,7 @@ func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
 func (*UpdateResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{71}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *UpdateResponse) GetRun() []byte {
@@ -5298,7 +5408,7 @@ type AwaitReplyRequest struct {
 
 func (x *AwaitReplyRequest) Reset() {
 	*x = AwaitReplyRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[72]
+	mi := &file_escapement_v1_workers_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5310,7 +5420,7 @@ func (x *AwaitReplyRequest) String() string {
 func (*AwaitReplyRequest) ProtoMessage() {}
 
 func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[72]
+	mi := &file_escapement_v1_workers_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5323,7 +5433,7 @@ func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{72}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *AwaitReplyRequest) GetRun() []byte {
@@ -5356,7 +5466,7 @@ type AwaitReplyResponse struct {
 
 func (x *AwaitReplyResponse) Reset() {
 	*x = AwaitReplyResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[73]
+	mi := &file_escapement_v1_workers_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5478,7 @@ func (x *AwaitReplyResponse) String() string {
 func (*AwaitReplyResponse) ProtoMessage() {}
 
 func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[73]
+	mi := &file_escapement_v1_workers_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5491,7 @@ func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{73}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AwaitReplyResponse) GetReply() []byte {
@@ -5403,7 +5513,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[74]
+	mi := &file_escapement_v1_workers_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5415,7 +5525,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[74]
+	mi := &file_escapement_v1_workers_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5428,7 +5538,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{74}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -5469,7 +5579,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[75]
+	mi := &file_escapement_v1_workers_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5481,7 +5591,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[75]
+	mi := &file_escapement_v1_workers_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5494,7 +5604,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{75}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -5518,7 +5628,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[76]
+	mi := &file_escapement_v1_workers_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5530,7 +5640,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[76]
+	mi := &file_escapement_v1_workers_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5543,7 +5653,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{76}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Fault) GetName() string {
@@ -5593,7 +5703,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[77]
+	mi := &file_escapement_v1_workers_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5605,7 +5715,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[77]
+	mi := &file_escapement_v1_workers_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5618,7 +5728,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{77}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -5651,7 +5761,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[78]
+	mi := &file_escapement_v1_workers_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5663,7 +5773,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[78]
+	mi := &file_escapement_v1_workers_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5676,7 +5786,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{78}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -5694,7 +5804,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[79]
+	mi := &file_escapement_v1_workers_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5706,7 +5816,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[79]
+	mi := &file_escapement_v1_workers_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5719,7 +5829,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{79}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{80}
 }
 
 type EditSchedulesRequest struct {
@@ -5732,7 +5842,7 @@ type EditSchedulesRequest struct {
 
 func (x *EditSchedulesRequest) Reset() {
 	*x = EditSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	mi := &file_escapement_v1_workers_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5744,7 +5854,7 @@ func (x *EditSchedulesRequest) String() string {
 func (*EditSchedulesRequest) ProtoMessage() {}
 
 func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	mi := &file_escapement_v1_workers_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5757,7 +5867,7 @@ func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*EditSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{80}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *EditSchedulesRequest) GetAction() string {
@@ -5791,7 +5901,7 @@ type ScheduleEdit struct {
 
 func (x *ScheduleEdit) Reset() {
 	*x = ScheduleEdit{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[81]
+	mi := &file_escapement_v1_workers_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5803,7 +5913,7 @@ func (x *ScheduleEdit) String() string {
 func (*ScheduleEdit) ProtoMessage() {}
 
 func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[81]
+	mi := &file_escapement_v1_workers_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5816,7 +5926,7 @@ func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleEdit.ProtoReflect.Descriptor instead.
 func (*ScheduleEdit) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{81}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ScheduleEdit) GetId() string {
@@ -5877,7 +5987,7 @@ type EditSchedulesResponse struct {
 
 func (x *EditSchedulesResponse) Reset() {
 	*x = EditSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[82]
+	mi := &file_escapement_v1_workers_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5889,7 +5999,7 @@ func (x *EditSchedulesResponse) String() string {
 func (*EditSchedulesResponse) ProtoMessage() {}
 
 func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[82]
+	mi := &file_escapement_v1_workers_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5902,7 +6012,7 @@ func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*EditSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{82}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
@@ -5927,7 +6037,7 @@ type ScheduleResult struct {
 
 func (x *ScheduleResult) Reset() {
 	*x = ScheduleResult{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[83]
+	mi := &file_escapement_v1_workers_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5939,7 +6049,7 @@ func (x *ScheduleResult) String() string {
 func (*ScheduleResult) ProtoMessage() {}
 
 func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[83]
+	mi := &file_escapement_v1_workers_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5952,7 +6062,7 @@ func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleResult.ProtoReflect.Descriptor instead.
 func (*ScheduleResult) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{83}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ScheduleResult) GetOutcome() string {
@@ -6025,7 +6135,7 @@ type ReadSchedulesRequest struct {
 
 func (x *ReadSchedulesRequest) Reset() {
 	*x = ReadSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[84]
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6037,7 +6147,7 @@ func (x *ReadSchedulesRequest) String() string {
 func (*ReadSchedulesRequest) ProtoMessage() {}
 
 func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[84]
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6050,7 +6160,7 @@ func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{84}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ReadSchedulesRequest) GetId() string {
@@ -6147,7 +6257,7 @@ type ReadSchedulesResponse struct {
 
 func (x *ReadSchedulesResponse) Reset() {
 	*x = ReadSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6159,7 +6269,7 @@ func (x *ReadSchedulesResponse) String() string {
 func (*ReadSchedulesResponse) ProtoMessage() {}
 
 func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6172,7 +6282,7 @@ func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ReadSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -6208,7 +6318,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6220,7 +6330,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6233,7 +6343,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ScheduleInfo) GetId() string {
@@ -6362,13 +6472,23 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\aHeldRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\x03R\acreated\x12\x18\n" +
-	"\aretries\x18\x03 \x01(\rR\aretries\"\xa3\x01\n" +
+	"\aretries\x18\x03 \x01(\rR\aretries\"\xaa\x02\n" +
 	"\x0fSyncSiteRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x16\n" +
 	"\x06status\x18\x03 \x01(\fR\x06status\x12!\n" +
 	"\fclock_offset\x18\x04 \x01(\x03R\vclockOffset\x12!\n" +
-	"\ffile_version\x18\x05 \x01(\tR\vfileVersion\"\xcb\x01\n" +
+	"\ffile_version\x18\x05 \x01(\tR\vfileVersion\x12'\n" +
+	"\x0ftakes_deletions\x18\x06 \x01(\bR\x0etakesDeletions\x12\x18\n" +
+	"\adeleted\x18\a \x03(\x04R\adeleted\x12\x1f\n" +
+	"\vpurge_index\x18\b \x01(\x04R\n" +
+	"purgeIndex\x12!\n" +
+	"\fpurged_index\x18\t \x01(\x04R\vpurgedIndex\"\x82\x01\n" +
+	"\fSiteDeletion\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12*\n" +
+	"\x04runs\x18\x02 \x03(\v2\x16.escapement.v1.HeldRunR\x04runs\x12\x16\n" +
+	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x16\n" +
+	"\x06before\x18\x04 \x01(\x03R\x06before\"\x86\x02\n" +
 	"\x10SyncSiteResponse\x12\x16\n" +
 	"\x06resend\x18\x01 \x01(\bR\x06resend\x12\x1b\n" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12!\n" +
@@ -6376,7 +6496,8 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\tfile_data\x18\x04 \x01(\fR\bfileData\x12\x1d\n" +
 	"\n" +
 	"file_error\x18\x05 \x01(\tR\tfileError\x12#\n" +
-	"\rpoll_interval\x18\x06 \x01(\x03R\fpollInterval\"\xab\x01\n" +
+	"\rpoll_interval\x18\x06 \x01(\x03R\fpollInterval\x129\n" +
+	"\tdeletions\x18\a \x03(\v2\x1b.escapement.v1.SiteDeletionR\tdeletions\"\xab\x01\n" +
 	"\x0fOpenSiteRequest\x122\n" +
 	"\x06worker\x18\x01 \x01(\v2\x1a.escapement.v1.OpenRequestR\x06worker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x14\n" +
@@ -6880,7 +7001,7 @@ func file_escapement_v1_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_escapement_v1_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
 var file_escapement_v1_workers_proto_goTypes = []any{
 	(Refused_Why)(0),              // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),                // 1: escapement.v1.Ended.Why
@@ -6897,205 +7018,208 @@ var file_escapement_v1_workers_proto_goTypes = []any{
 	(*ClaimRunsResponse)(nil),     // 12: escapement.v1.ClaimRunsResponse
 	(*HeldRun)(nil),               // 13: escapement.v1.HeldRun
 	(*SyncSiteRequest)(nil),       // 14: escapement.v1.SyncSiteRequest
-	(*SyncSiteResponse)(nil),      // 15: escapement.v1.SyncSiteResponse
-	(*OpenSiteRequest)(nil),       // 16: escapement.v1.OpenSiteRequest
-	(*OpenSiteResponse)(nil),      // 17: escapement.v1.OpenSiteResponse
-	(*OpenRequest)(nil),           // 18: escapement.v1.OpenRequest
-	(*ProcessExit)(nil),           // 19: escapement.v1.ProcessExit
-	(*OpenResponse)(nil),          // 20: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),    // 21: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil),   // 22: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),        // 23: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),          // 24: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),        // 25: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),       // 26: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),            // 27: escapement.v1.FromWorker
-	(*FromLeader)(nil),            // 28: escapement.v1.FromLeader
-	(*Fragment)(nil),              // 29: escapement.v1.Fragment
-	(*Attach)(nil),                // 30: escapement.v1.Attach
-	(*Credit)(nil),                // 31: escapement.v1.Credit
-	(*Ping)(nil),                  // 32: escapement.v1.Ping
-	(*Said)(nil),                  // 33: escapement.v1.Said
-	(*Retire)(nil),                // 34: escapement.v1.Retire
-	(*Attached)(nil),              // 35: escapement.v1.Attached
-	(*Refused)(nil),               // 36: escapement.v1.Refused
-	(*Assign)(nil),                // 37: escapement.v1.Assign
-	(*Assignment)(nil),            // 38: escapement.v1.Assignment
-	(*Cancel)(nil),                // 39: escapement.v1.Cancel
-	(*Pong)(nil),                  // 40: escapement.v1.Pong
-	(*Retired)(nil),               // 41: escapement.v1.Retired
-	(*Lease)(nil),                 // 42: escapement.v1.Lease
-	(*Ended)(nil),                 // 43: escapement.v1.Ended
-	(*Report)(nil),                // 44: escapement.v1.Report
-	(*ReportRequest)(nil),         // 45: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),        // 46: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),     // 47: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),    // 48: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),            // 49: escapement.v1.SayRequest
-	(*Speech)(nil),                // 50: escapement.v1.Speech
-	(*Line)(nil),                  // 51: escapement.v1.Line
-	(*SayResponse)(nil),           // 52: escapement.v1.SayResponse
-	(*WaitRequest)(nil),           // 53: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),          // 54: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),          // 55: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),         // 56: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),          // 57: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),         // 58: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),        // 59: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),              // 60: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),       // 61: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),            // 62: escapement.v1.RunRequest
-	(*RunResponse)(nil),           // 63: escapement.v1.RunResponse
-	(*FindRequest)(nil),           // 64: escapement.v1.FindRequest
-	(*FindResponse)(nil),          // 65: escapement.v1.FindResponse
-	(*WatchRequest)(nil),          // 66: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),         // 67: escapement.v1.WatchResponse
-	(*ListRequest)(nil),           // 68: escapement.v1.ListRequest
-	(*ListResponse)(nil),          // 69: escapement.v1.ListResponse
-	(*CancelResponse)(nil),        // 70: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),         // 71: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),        // 72: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),        // 73: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),        // 74: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),     // 75: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),    // 76: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),           // 77: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),          // 78: escapement.v1.LogsResponse
-	(*Fault)(nil),                 // 79: escapement.v1.Fault
-	(*ExistingRun)(nil),           // 80: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),     // 81: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),    // 82: escapement.v1.RescheduleResponse
-	(*EditSchedulesRequest)(nil),  // 83: escapement.v1.EditSchedulesRequest
-	(*ScheduleEdit)(nil),          // 84: escapement.v1.ScheduleEdit
-	(*EditSchedulesResponse)(nil), // 85: escapement.v1.EditSchedulesResponse
-	(*ScheduleResult)(nil),        // 86: escapement.v1.ScheduleResult
-	(*ReadSchedulesRequest)(nil),  // 87: escapement.v1.ReadSchedulesRequest
-	(*ReadSchedulesResponse)(nil), // 88: escapement.v1.ReadSchedulesResponse
-	(*ScheduleInfo)(nil),          // 89: escapement.v1.ScheduleInfo
-	nil,                           // 90: escapement.v1.OpenRequest.LabelsEntry
-	nil,                           // 91: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                           // 92: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                           // 93: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                           // 94: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                           // 95: escapement.v1.Assignment.MetaEntry
-	nil,                           // 96: escapement.v1.Assignment.UsesEntry
+	(*SiteDeletion)(nil),          // 15: escapement.v1.SiteDeletion
+	(*SyncSiteResponse)(nil),      // 16: escapement.v1.SyncSiteResponse
+	(*OpenSiteRequest)(nil),       // 17: escapement.v1.OpenSiteRequest
+	(*OpenSiteResponse)(nil),      // 18: escapement.v1.OpenSiteResponse
+	(*OpenRequest)(nil),           // 19: escapement.v1.OpenRequest
+	(*ProcessExit)(nil),           // 20: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),          // 21: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),    // 22: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil),   // 23: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),        // 24: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),          // 25: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),        // 26: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),       // 27: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),            // 28: escapement.v1.FromWorker
+	(*FromLeader)(nil),            // 29: escapement.v1.FromLeader
+	(*Fragment)(nil),              // 30: escapement.v1.Fragment
+	(*Attach)(nil),                // 31: escapement.v1.Attach
+	(*Credit)(nil),                // 32: escapement.v1.Credit
+	(*Ping)(nil),                  // 33: escapement.v1.Ping
+	(*Said)(nil),                  // 34: escapement.v1.Said
+	(*Retire)(nil),                // 35: escapement.v1.Retire
+	(*Attached)(nil),              // 36: escapement.v1.Attached
+	(*Refused)(nil),               // 37: escapement.v1.Refused
+	(*Assign)(nil),                // 38: escapement.v1.Assign
+	(*Assignment)(nil),            // 39: escapement.v1.Assignment
+	(*Cancel)(nil),                // 40: escapement.v1.Cancel
+	(*Pong)(nil),                  // 41: escapement.v1.Pong
+	(*Retired)(nil),               // 42: escapement.v1.Retired
+	(*Lease)(nil),                 // 43: escapement.v1.Lease
+	(*Ended)(nil),                 // 44: escapement.v1.Ended
+	(*Report)(nil),                // 45: escapement.v1.Report
+	(*ReportRequest)(nil),         // 46: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),        // 47: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),     // 48: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),    // 49: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),            // 50: escapement.v1.SayRequest
+	(*Speech)(nil),                // 51: escapement.v1.Speech
+	(*Line)(nil),                  // 52: escapement.v1.Line
+	(*SayResponse)(nil),           // 53: escapement.v1.SayResponse
+	(*WaitRequest)(nil),           // 54: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),          // 55: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),          // 56: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),         // 57: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),          // 58: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),         // 59: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),        // 60: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),              // 61: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),       // 62: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),            // 63: escapement.v1.RunRequest
+	(*RunResponse)(nil),           // 64: escapement.v1.RunResponse
+	(*FindRequest)(nil),           // 65: escapement.v1.FindRequest
+	(*FindResponse)(nil),          // 66: escapement.v1.FindResponse
+	(*WatchRequest)(nil),          // 67: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),         // 68: escapement.v1.WatchResponse
+	(*ListRequest)(nil),           // 69: escapement.v1.ListRequest
+	(*ListResponse)(nil),          // 70: escapement.v1.ListResponse
+	(*CancelResponse)(nil),        // 71: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),         // 72: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),        // 73: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),        // 74: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),        // 75: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),     // 76: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),    // 77: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),           // 78: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),          // 79: escapement.v1.LogsResponse
+	(*Fault)(nil),                 // 80: escapement.v1.Fault
+	(*ExistingRun)(nil),           // 81: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),     // 82: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),    // 83: escapement.v1.RescheduleResponse
+	(*EditSchedulesRequest)(nil),  // 84: escapement.v1.EditSchedulesRequest
+	(*ScheduleEdit)(nil),          // 85: escapement.v1.ScheduleEdit
+	(*EditSchedulesResponse)(nil), // 86: escapement.v1.EditSchedulesResponse
+	(*ScheduleResult)(nil),        // 87: escapement.v1.ScheduleResult
+	(*ReadSchedulesRequest)(nil),  // 88: escapement.v1.ReadSchedulesRequest
+	(*ReadSchedulesResponse)(nil), // 89: escapement.v1.ReadSchedulesResponse
+	(*ScheduleInfo)(nil),          // 90: escapement.v1.ScheduleInfo
+	nil,                           // 91: escapement.v1.OpenRequest.LabelsEntry
+	nil,                           // 92: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                           // 93: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                           // 94: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                           // 95: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                           // 96: escapement.v1.Assignment.MetaEntry
+	nil,                           // 97: escapement.v1.Assignment.UsesEntry
 }
 var file_escapement_v1_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
 	8,  // 1: escapement.v1.ExchangeRequest.call:type_name -> escapement.v1.SiteCall
-	42, // 2: escapement.v1.ClaimRunsRequest.leases:type_name -> escapement.v1.Lease
-	42, // 3: escapement.v1.ClaimRunsResponse.ended:type_name -> escapement.v1.Lease
+	43, // 2: escapement.v1.ClaimRunsRequest.leases:type_name -> escapement.v1.Lease
+	43, // 3: escapement.v1.ClaimRunsResponse.ended:type_name -> escapement.v1.Lease
 	13, // 4: escapement.v1.ClaimRunsResponse.held:type_name -> escapement.v1.HeldRun
-	18, // 5: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	90, // 6: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	91, // 7: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	92, // 8: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	19, // 9: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	93, // 10: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	24, // 11: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	25, // 12: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	94, // 13: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	30, // 14: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	31, // 15: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	32, // 16: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	34, // 17: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	35, // 18: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	36, // 19: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	37, // 20: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	39, // 21: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	40, // 22: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	41, // 23: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	29, // 24: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	8,  // 25: escapement.v1.FromLeader.site_call:type_name -> escapement.v1.SiteCall
-	31, // 26: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	42, // 27: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	33, // 28: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	43, // 29: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 30: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	38, // 31: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	95, // 32: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	96, // 33: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	43, // 34: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 35: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 36: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	44, // 37: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	50, // 38: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	51, // 39: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	60, // 40: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	80, // 41: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	66, // 42: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
-	72, // 43: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	50, // 44: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	84, // 45: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
-	25, // 46: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
-	86, // 47: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
-	79, // 48: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
-	89, // 49: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
-	18, // 50: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	27, // 51: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	45, // 52: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	47, // 53: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	49, // 54: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	53, // 55: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	55, // 56: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	57, // 57: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	21, // 58: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	23, // 59: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	59, // 60: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	62, // 61: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	62, // 62: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	68, // 63: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	62, // 64: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	71, // 65: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	77, // 66: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	83, // 67: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
-	87, // 68: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
-	81, // 69: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 70: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 71: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	64, // 72: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	66, // 73: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	71, // 74: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	75, // 75: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	16, // 76: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	14, // 77: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
-	11, // 78: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
-	9,  // 79: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
-	20, // 80: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	28, // 81: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	46, // 82: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	48, // 83: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	52, // 84: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	54, // 85: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	56, // 86: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	58, // 87: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	22, // 88: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	26, // 89: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	61, // 90: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	63, // 91: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	63, // 92: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	69, // 93: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	70, // 94: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	73, // 95: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	78, // 96: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	85, // 97: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
-	88, // 98: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
-	82, // 99: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 100: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 101: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	65, // 102: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	67, // 103: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	74, // 104: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	76, // 105: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	17, // 106: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	15, // 107: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
-	12, // 108: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
-	10, // 109: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
-	80, // [80:110] is the sub-list for method output_type
-	50, // [50:80] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	13, // 5: escapement.v1.SiteDeletion.runs:type_name -> escapement.v1.HeldRun
+	15, // 6: escapement.v1.SyncSiteResponse.deletions:type_name -> escapement.v1.SiteDeletion
+	19, // 7: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
+	91, // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	92, // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	93, // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	20, // 11: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
+	94, // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	25, // 13: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	26, // 14: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	95, // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	31, // 16: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	32, // 17: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	33, // 18: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	35, // 19: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	36, // 20: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	37, // 21: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	38, // 22: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	40, // 23: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	41, // 24: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	42, // 25: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	30, // 26: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	8,  // 27: escapement.v1.FromLeader.site_call:type_name -> escapement.v1.SiteCall
+	32, // 28: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	43, // 29: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	34, // 30: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	44, // 31: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 32: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	39, // 33: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	96, // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	97, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	44, // 36: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 37: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 38: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	45, // 39: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	51, // 40: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	52, // 41: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	61, // 42: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	81, // 43: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	67, // 44: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	73, // 45: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	51, // 46: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	85, // 47: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
+	26, // 48: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
+	87, // 49: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
+	80, // 50: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
+	90, // 51: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
+	19, // 52: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	28, // 53: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	46, // 54: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	48, // 55: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	50, // 56: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	54, // 57: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	56, // 58: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	58, // 59: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	22, // 60: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	24, // 61: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	60, // 62: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	63, // 63: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	63, // 64: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	69, // 65: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	63, // 66: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	72, // 67: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	78, // 68: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	84, // 69: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
+	88, // 70: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
+	82, // 71: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 72: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 73: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	65, // 74: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	67, // 75: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	72, // 76: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	76, // 77: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	17, // 78: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	14, // 79: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	11, // 80: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
+	9,  // 81: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
+	21, // 82: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	29, // 83: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	47, // 84: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	49, // 85: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	53, // 86: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	55, // 87: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	57, // 88: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	59, // 89: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	23, // 90: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	27, // 91: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	62, // 92: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	64, // 93: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	64, // 94: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	70, // 95: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	71, // 96: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	74, // 97: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	79, // 98: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	86, // 99: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
+	89, // 100: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
+	83, // 101: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 102: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 103: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	66, // 104: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	68, // 105: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	75, // 106: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	77, // 107: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	18, // 108: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	16, // 109: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	12, // 110: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
+	10, // 111: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
+	82, // [82:112] is the sub-list for method output_type
+	52, // [52:82] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_escapement_v1_workers_proto_init() }
@@ -7103,13 +7227,13 @@ func file_escapement_v1_workers_proto_init() {
 	if File_escapement_v1_workers_proto != nil {
 		return
 	}
-	file_escapement_v1_workers_proto_msgTypes[24].OneofWrappers = []any{
+	file_escapement_v1_workers_proto_msgTypes[25].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_escapement_v1_workers_proto_msgTypes[25].OneofWrappers = []any{
+	file_escapement_v1_workers_proto_msgTypes[26].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -7119,7 +7243,7 @@ func file_escapement_v1_workers_proto_init() {
 		(*FromLeader_Fragment)(nil),
 		(*FromLeader_SiteCall)(nil),
 	}
-	file_escapement_v1_workers_proto_msgTypes[52].OneofWrappers = []any{
+	file_escapement_v1_workers_proto_msgTypes[53].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -7136,7 +7260,7 @@ func file_escapement_v1_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_escapement_v1_workers_proto_rawDesc), len(file_escapement_v1_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   94,
+			NumMessages:   95,
 			NumExtensions: 0,
 			NumServices:   11,
 		},

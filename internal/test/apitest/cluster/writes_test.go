@@ -144,6 +144,10 @@ var writes = map[string]write{
 	}},
 	"POST schedules/undo":   {(*fx).bulkPausedSchedule, func(c ctx, f *fx) error { return bulk("POST schedules/undo", "operation="+f.run.String())(c, f) }},
 	"ScheduleClient.Delete": {(*fx).schedule, func(c ctx, f *fx) error { return scheduler.SchedulesOf(f.follower).Delete(c, f.name) }},
+	"Scheduler.EraseTenant": {(*fx).pendingRun, func(c ctx, f *fx) error {
+		erased, err := f.follower.EraseTenant(c, f.name)
+		return wantOne(erased.Runs, err)
+	}},
 	"Scheduler.UpdateTenant": {(*fx).tenant, func(c ctx, f *fx) error {
 		return f.follower.UpdateTenant(c, f.name, func(t *scheduler.Tenant) error {
 			t.Weight = 2
@@ -240,6 +244,7 @@ func allWrites() map[string]write {
 		"PUT tenants/{name}":            {(*fx).tenant, `{"limit": 2}`},
 		"POST tenants/{name}/pause":     {(*fx).pendingRun, ""},
 		"POST tenants/{name}/resume":    {(*fx).pendingRun, ""},
+		"POST tenants/{name}/erase":     {(*fx).pendingRun, "{}"},
 		"PUT calendars/{name}":          {(*fx).calendar, `{"except": [{"days": ["2002-02-02"]}]}`},
 		"DELETE calendars/{name}":       {(*fx).calendar, ""},
 		"DELETE sites/{name}":           {(*fx).site, ""},
@@ -255,7 +260,7 @@ Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Schedule
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LintSchedules Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
 Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
-Scheduler.FindSchedules Scheduler.StatsFor Scheduler.Tenant
+Scheduler.FindSchedules Scheduler.PreviewErasure Scheduler.StatsFor Scheduler.Tenant
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestLongWrites_AreClassified(t *testing.T) {
