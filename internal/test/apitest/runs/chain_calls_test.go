@@ -148,7 +148,8 @@ func TestContinueAsNew_EveryMethodWithARunIDIsCovered(t *testing.T) {
 	calls := chainCalls(t.Context(), nil, nil, scheduler.RunID{}, scheduler.RunID{})
 	for m := range reflect.TypeFor[*scheduler.Scheduler]().Methods() {
 		takesID := slices.Contains(slices.Collect(m.Type.Ins()), reflect.TypeFor[scheduler.RunID]())
-		if takesID && calls[m.Name] == nil && m.Name != "DeleteRun" { // it deletes only the named run
+		exempt := m.Name == "DeleteRun" || m.Name == "UndoSchedules" // only the named run; the ID of an operation
+		if takesID && calls[m.Name] == nil && !exempt {
 			t.Errorf("chainCalls lacks %s", m.Name)
 		}
 	}
