@@ -59,6 +59,7 @@ type Node struct {
 	events       *eventTelemetryReporter
 	diagnostics  *diagnosticsCollector
 	trouble      *troubleMonitor
+	stepTasks    stepTaskCounter
 	fileLimits   *fileLimits
 	background   backgroundTaskGroup
 

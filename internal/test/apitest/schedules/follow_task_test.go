@@ -322,6 +322,33 @@ func TestHealth_ReportsSchedulesOfDroppedTask(t *testing.T) {
 	})
 }
 
+func TestHealth_ReportsStepsOfDroppedTask(t *testing.T) {
+	const steps = `{"cron": "@yearly", "steps": [{"name": "one", "task": %[1]q}, {"name": "two", "task": %[1]q}, {"name": "three", "task": "mail"}]}`
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		d.release(withIdleTask("invoice"), withIdleTask("mail"), withIdleTask("retired"))
+		define(t, d.Scheduler, "plain", `{"cron": "@yearly", "task": "invoice"}`)
+		for _, id := range []string{"a", "paused"} {
+			define(t, d.Scheduler, id, fmt.Sprintf(steps, "invoice"))
+		}
+		apitest.NoError(t, d.PauseSchedule(t.Context(), "paused"))
+		d.release(withIdleTask("bill"), withIdleTask("mail"))
+		apitest.WantLines(t, "during the deploy", unhandledTasks(t, d.Scheduler))
+
+		wantSchedules := func(n int) {
+			t.Helper()
+			if got := unhandledTasks(t, d.Scheduler); len(got) != 1 || !strings.Contains(got[0], fmt.Sprintf(`"invoice" has schedules (%d)`, n)) {
+				t.Errorf("got %q, want a problem about %d schedules of invoice", got, n)
+			}
+		}
+		time.Sleep(11 * time.Minute)
+		wantSchedules(2)
+		define(t, d.Scheduler, "plain", `{"task": "bill"}`)
+		wantSchedules(1)
+		define(t, d.Scheduler, "a", fmt.Sprintf(steps, "bill"))
+		apitest.WantLines(t, "corrected", unhandledTasks(t, d.Scheduler))
+	})
+}
+
 func TestHealth_TellsDroppedTaskFromAbsentWorkers(t *testing.T) {
 	type pool = []scheduler.Option
 	v1, v2 := scheduler.WithApp("shop", 1), scheduler.WithApp("shop", 2)
