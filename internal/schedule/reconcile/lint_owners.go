@@ -145,7 +145,7 @@ func (o *taskOwners) ofVersion(v *store.TaskVersion) ownership {
 	mayDiffer := !hasName || v.Defaults.Command != nil
 
 	switch {
-	case !o.apps[v.App] && inGo && o.hasTasks && !o.registered:
+	case !o.apps[v.App] && (inGo || !hasRoles) && o.hasTasks && !o.registered:
 		return perhapsOwn // nothing in the data matches the build, so its name may be wrong
 	case !o.apps[v.App]:
 		return foreign

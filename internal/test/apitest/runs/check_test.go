@@ -128,6 +128,8 @@ func TestLongCheck_OnlyWarnsOfFieldsBelowLevel7(t *testing.T) {
 		deploy(t, dir, storeFees(t), app, handles[feeV1]("fee"), apitest.WithMaxLevel(store.Level6))
 		wantCheck(t, dir, build(app, handles[feeRenamed]("fee")), "warning fee 3 run ~ Cents, Trace", "warning fee 1 schedule ~ Cents, Trace")
 		wantCheck(t, dir, build(app, handles[feeV1]("charge")), "fault fee 3 run ~ no longer", "fault fee 1 schedule ~ no longer")
+		wantCheck(t, dir, build(handles[feeV1]("charge"), scheduler.WithApp("other", 1)),
+			"warning fee 3 run ~ may have lost", "warning fee 1 schedule ~ may have lost")
 
 		deploy(t, dir, func(*scheduler.Scheduler) {}, app, handles[feeV1]("fee"))
 		wantCheck(t, dir, build(app, handles[feeRenamed]("fee")), "fault fee 3 run ~ read: Cents", "fault fee 1 schedule ~ read: Cents")
