@@ -243,7 +243,7 @@ func (s *shop) serve(release string) (lint string) {
 		s.t.Fatalf("release %s exited: %s", release, p.Log())
 	}
 	await(s.t, func() error { // the first periodic backup
-		return apitest.ErrOf(recovery.Inspect(s.t.Context(), filepath.Join(s.dir, "backups"), recovery.Options{Keys: []string{s.env["BACKUP_KEYS"]}}))
+		return apitest.ErrOf(recovery.Inspect(s.t.Context(), filepath.Join(s.dir, "backups"), recovery.Options{Keys: []string{s.env["ESCAPEMENT_BACKUP_KEYS"]}}))
 	})
 	p.Signal(syscall.SIGTERM)
 	must(s.t, p.Err())
@@ -286,7 +286,7 @@ func TestLongCheck_TwoReleases(t *testing.T) {
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
 	s := &shop{t, t.TempDir(), map[string]string{
-		"WORKER_TOKEN": "token", "GRPC_ADDR": harness.FreeAddress(), "HTTP_ADDR": harness.FreeAddress(), "BACKUP_KEYS": key.String(),
+		"WORKER_TOKEN": "token", "GRPC_ADDR": harness.FreeAddress(), "HTTP_ADDR": harness.FreeAddress(), "ESCAPEMENT_BACKUP_KEYS": key.String(),
 		"CHECK": "nowhere", "ESCAPEMENT_CHECK": "nowhere", "ESCAPEMENT_CHECK_WORKFLOWS": "true", // these mean nothing
 	}}
 	s.serve("first")

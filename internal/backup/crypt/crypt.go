@@ -21,7 +21,7 @@ type keyError struct{}
 func (keyError) Error() string        { return "missing or wrong backup key" }
 func (keyError) Is(target error) bool { return target == fs.ErrPermission }
 
-var errNoKey = fmt.Errorf("%w: the backup is encrypted; pass its key with --key-file, recovery.Options.Keys or encryption.WithBackupKeys", ErrKey)
+var errNoKey = fmt.Errorf("%w: the backup is encrypted; pass its key with ESCAPEMENT_BACKUP_KEYS, --key-file, recovery.Options.Keys or encryption.WithBackupKeys", ErrKey)
 
 // A Cipher encrypts with one key, and decrypts with that key or earlier ones. It is safe
 // for concurrent use.
