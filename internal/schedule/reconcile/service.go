@@ -79,7 +79,9 @@ func (r *Reconciler) noteMove(result *EditResult, old *store.Schedule, d *Schedu
 		return
 	}
 	result.Moved, result.PreviousTenant = true, from
-	r.log.Warn("schedule moved to another tenant", keyScheduleID, old.ID, "previous_tenant", from, "tenant", to)
+
+	const keyFrom, keyTo = "previous_tenant", "tenant"
+	r.log.Warn("schedule moved to another tenant", keyScheduleID, old.ID, keyFrom, from, keyTo, to)
 }
 
 // Cause returns the invalid field, if there is one, and r.Err without a position in
