@@ -46,11 +46,11 @@ func (a *app) previewErasure(ctx context.Context, r *apiRequest, dryRun bool) (p
 		return false, a.printErasure(&p)
 	}
 
-	question := fmt.Sprintf("Permanently delete %d schedules, %d of their versions, %d runs (%d unfinished) and the tenant's settings?", p.Schedules, p.Versions, p.Runs, p.Canceled)
+	question := []string{fmt.Sprintf("Permanently delete %d schedules, %d of their versions, %d runs (%d unfinished) and the tenant's settings?", p.Schedules, p.Versions, p.Runs, p.Canceled)}
 	for _, l := range p.Remaining {
-		question += fmt.Sprintf(" Will remain: %s (%d).", l.Reason, l.Count)
+		question = append(question, fmt.Sprintf("Will remain: %s (%d).", l.Reason, l.Count))
 	}
-	err := a.confirm(ctx, question)
+	err := a.confirm(ctx, strings.Join(question, " "))
 	return err == nil, err
 }
 
