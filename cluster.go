@@ -124,19 +124,27 @@ type Worker struct {
 }
 
 // Workers returns the workers, sorted by name. Nodes without handlers are omitted.
-// A lost worker is listed until its leases expire.
+// A lost worker is listed until its leases expire. It returns [ErrNoLeader] if there is a
+// leader that does not answer within five seconds.
 func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	defer annotate(&err, "workers")
 	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
 
-	return s.describeWorkers(ctx, componentsOf(s).node.Peers.Workers(ctx)), nil
+	workers, err := componentsOf(s).node.Peers.Workers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.describeWorkers(ctx, workers)
 }
 
 // describeWorkers converts workers, and fetches the status of those that are sites.
-func (s *Scheduler) describeWorkers(ctx context.Context, workers []node.WorkerInfo) (list []Worker) {
-	reports := componentsOf(s).node.Sites.Reports(ctx, workers)
+func (s *Scheduler) describeWorkers(ctx context.Context, workers []node.WorkerInfo) (list []Worker, _ error) {
+	reports, err := componentsOf(s).node.Sites.Reports(ctx, workers)
+	if err != nil {
+		return nil, err
+	}
 	for _, w := range workers {
 		info := s.publicWorker(&w)
 		if report, ok := reports[w.ID]; ok {
@@ -144,7 +152,7 @@ func (s *Scheduler) describeWorkers(ctx context.Context, workers []node.WorkerIn
 		}
 		list = append(list, info)
 	}
-	return list
+	return list, nil
 }
 
 func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {

@@ -82,10 +82,13 @@ func (s *Scheduler) DemandAhead(ctx context.Context, lead time.Duration) (list [
 	var ahead map[string]upcoming.Work
 	if lead > 0 {
 		if ahead, err = componentsOf(s).node.Peers.Upcoming(ctx, lead); err != nil {
-			return nil, ErrNoLeader
+			return nil, err
 		}
 	}
-	ready := componentsOf(s).node.Peers.Backlog(ctx)
+	ready, err := componentsOf(s).node.Peers.Backlog(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if ready == nil {
 		return nil, ErrNoLeader
 	}

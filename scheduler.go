@@ -374,7 +374,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		annotate(&err, format, args...)
 		return err
 	},
-	Workers:  func(ctx context.Context, s *Scheduler, w []node.WorkerInfo) any { return s.describeWorkers(ctx, w) },
+	Workers: func(ctx context.Context, s *Scheduler, w []node.WorkerInfo) (any, error) {
+		return s.describeWorkers(ctx, w)
+	},
 	Lookup:   func(s *Scheduler) bridge.RunLookup[Run] { return localLookup{s} },
 	Replay:   replay,
 	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
@@ -186,8 +187,10 @@ func (q *apiRequest) waitingAtMost(d time.Duration) *apiRequest {
 	return &brief
 }
 
+// allowPartial marks the response as partial, instead of failing, if err means that a
+// statistic is late.
 func (q *apiRequest) allowPartial(err error) error {
-	if errors.Is(err, errCacheLoading) {
+	if errors.Is(err, errCacheLoading) || errors.Is(err, node.ErrLeaderSilent) {
 		q.partial = true
 		return nil
 	}

@@ -41,7 +41,9 @@ func (h *clusterHTTPHandler) get(q *apiRequest, in clusterQuery) (out Cluster, e
 	if err != nil {
 		return out, err
 	}
-	out.Workers = h.describeWorkers(q, workers)
+	if out.Workers, err = h.describeWorkers(q, workers); err != nil {
+		return out, err
+	}
 	if out.Health.OK { // a hung disk must not block this page
 		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Storage.Disk()
 	}

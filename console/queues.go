@@ -145,7 +145,11 @@ func (h *queueHTTPHandler) loadOldestReady(ctx context.Context) (oldestReadyRuns
 		return r, err == nil && r.State == scheduler.Ready // it may have started since the query
 	}
 
-	for queue, ready := range internals.Node(h.sched).Peers.Backlog(ctx) {
+	backlog, err := internals.Node(h.sched).Peers.Backlog(ctx)
+	if err != nil {
+		return runs, internals.Error(err, "list waiting runs")
+	}
+	for queue, ready := range backlog {
 		runs.gates[queue] = ready.Gates
 		if r, ok := loadIfReady(scheduler.RunID(ready.First)); ok {
 			runs.oldest[queue] = r

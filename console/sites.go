@@ -33,6 +33,7 @@ func (h *clusterHTTPHandler) listSites(q *apiRequest, in sitesQuery) (Sites, err
 	if !q.scope.unrestricted() {
 		return Sites{}, errClusterScope
 	}
+	in.Text = strings.ToLower(in.Text)
 	sites, err := h.findWorkers(q, in.matches)
 	if err != nil {
 		return Sites{}, err
@@ -51,12 +52,13 @@ func (h *clusterHTTPHandler) listSites(q *apiRequest, in sitesQuery) (Sites, err
 		sites = sites[:in.Limit]
 		page.Next = sites[in.Limit-1].Node
 	}
-	page.Sites = h.describeWorkers(q, sites)
-	return page, nil
+	page.Sites, err = h.describeWorkers(q, sites)
+	return page, err
 }
 
+// matches requires in.Text to be in lower case.
 func (in *sitesQuery) matches(w *node.WorkerInfo) bool {
-	hasText := func(s string) bool { return strings.Contains(strings.ToLower(s), strings.ToLower(in.Text)) }
+	hasText := func(s string) bool { return strings.Contains(strings.ToLower(s), in.Text) }
 	inLabel := func(l store.Pair) bool {
 		return l.Key != store.SiteLabel && l.Key != runspec.BroadcastLabel && hasText(l.Key+"="+l.Value)
 	}
@@ -69,13 +71,21 @@ func (h *clusterHTTPHandler) findWorkers(q *apiRequest, matches func(*node.Worke
 	if err := n.Replica.Read(q.ctx()); err != nil {
 		return nil, internals.Error(err, "workers")
 	}
-	return slices.DeleteFunc(n.Peers.Workers(q.ctx()), func(w node.WorkerInfo) bool { return !matches(&w) }), nil
+	workers, err := n.Peers.Workers(q.ctx())
+	if err != nil {
+		return nil, internals.Error(err, "workers")
+	}
+	return slices.DeleteFunc(workers, func(w node.WorkerInfo) bool { return !matches(&w) }), nil
 }
 
-func (h *clusterHTTPHandler) describeWorkers(q *apiRequest, found []node.WorkerInfo) []scheduler.Worker {
-	workers := internals.Workers(q.ctx(), h.sched, found).([]scheduler.Worker)
+func (h *clusterHTTPHandler) describeWorkers(q *apiRequest, found []node.WorkerInfo) ([]scheduler.Worker, error) {
+	described, err := internals.Workers(q.ctx(), h.sched, found)
+	if err != nil {
+		return nil, internals.Error(err, "workers")
+	}
+	workers := described.([]scheduler.Worker)
 	maskSiteErrors(workers)
-	return workers
+	return workers, nil
 }
 
 func hasSites(s *scheduler.Scheduler) (found bool) {

@@ -116,7 +116,7 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Run   func(Scheduler, *store.Run) Run
 
 	// Workers returns a []scheduler.Worker, with the status of those that are sites.
-	Workers func(context.Context, Scheduler, []node.WorkerInfo) any
+	Workers func(context.Context, Scheduler, []node.WorkerInfo) (any, error)
 
 	Lookup func(Scheduler) RunLookup[Run]
 

@@ -60,7 +60,7 @@ type ReadyRunStats struct {
 	Held   int           `json:"held,omitempty"` // blocked by a limit or pause, so more workers would not help
 	Work   time.Duration `json:"work,omitempty"` // estimated total run time, excluding runs blocked by a rate or key
 	Oldest time.Duration `json:"oldest"`         // wait of the oldest run
-	First  store.RunID   `json:"first"`          // the oldest run
+	First  store.RunID   `json:"first,omitzero"` // the oldest run; zero if all wait for their key or are at sites
 
 	// AtSites counts the queue's leased runs that sites hold. Runs that wait for a site are Held.
 	AtSites int `json:"at_sites,omitempty"`

@@ -110,7 +110,10 @@ func (d *deadlockDetector) needsPermit(w runWaitEdge) (needs bool) {
 // same handler, and only the node that tracks its wait fails it.
 func (d *deadlockDetector) check(ctx context.Context, waits []runWaitEdge) {
 	for _, node := range d.replica.OtherNodes() {
-		waits = append(waits, d.peers.tryRequest(ctx, node, peerRequest{HandlerWaits: true}).HandlerWaits...)
+		// Missing waits can only hide a deadlock until the next check.
+		if res, err := d.peers.requestBriefly(ctx, node, peerRequest{HandlerWaits: true}); err == nil {
+			waits = append(waits, res.HandlerWaits...)
+		}
 	}
 
 	// A lagging replica may show a limit that was raised, or a holder that has finished.

@@ -28,8 +28,9 @@ func (r *RunService) silentWorkerNote(ctx context.Context, run *store.Run) strin
 		return ""
 	}
 
-	silence := r.peers.silence(ctx, holder.ID).Round(time.Second)
-	if silence == 0 {
+	silence, err := r.peers.silence(ctx, holder.ID)
+	silence = silence.Round(time.Second)
+	if err != nil || silence == 0 {
 		return ""
 	}
 	return "; " + fmt.Sprintf(message.RunOnSilentWorker, holder.Node, silence, max(timeout-silence, 0))

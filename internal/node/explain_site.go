@@ -44,8 +44,12 @@ func (r *RunService) silentSitesReason(ctx context.Context, run *store.Run) stri
 		return ""
 	}
 
+	workers, err := r.peers.Workers(ctx)
+	if err != nil { // it is unknown which sites are connected
+		return ""
+	}
 	var names []string
-	for _, w := range r.peers.Workers(ctx) {
+	for _, w := range workers {
 		matches := w.Site != nil && w.Labeled(run.Spec.Labels) && slices.Contains(w.Tasks, run.Spec.Task)
 		if matches && !w.Attached {
 			names = append(names, w.Node)

@@ -43,8 +43,8 @@ func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
 		wg.Go(func() {
 			if m.ID == n.Replica.ID() {
 				all[i] = n.LocalHealth()
-			} else {
-				all[i] = n.Peers.tryRequest(ctx, m.ID, peerRequest{Health: true}).Health
+			} else if res, err := n.Peers.requestBriefly(ctx, m.ID, peerRequest{Health: true}); err == nil {
+				all[i] = res.Health
 			}
 			all[i].Node = m.ID
 			all[i].addReleasedProblems()

@@ -100,7 +100,7 @@ func New(cfg Config) (*Node, error) {
 		return storing.Try(func() error { return logStore.Put(chunks) })
 	})
 	n.worker = &localWorker{replica: r, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
-	n.Peers = &PeerClient{replica: r, worker: n.worker}
+	n.Peers = &PeerClient{replica: r, worker: n.worker, log: n.log}
 	n.Sites = &SiteMonitor{replica: r, peers: n.Peers}
 	n.SiteCalls = &SiteCalls{peers: n.Peers}
 	n.trouble = &troubleMonitor{replica: r, sites: n.Sites, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}

@@ -3,8 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -20,9 +19,6 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// peerTimeout limits best-effort requests to other nodes.
-const peerTimeout = time.Second
-
 // PeerClient fetches unreplicated information, such as handler progress and dispatcher
 // state, from the node that has it.
 type PeerClient struct {
@@ -31,79 +27,53 @@ type PeerClient struct {
 	upcoming *upcomingEstimator
 	worker   *localWorker
 	sessions *session.Server
+	log      *slog.Logger
 }
 
 // remoteProgress returns the progress that a remote worker reported to the leader.
-func (p *PeerClient) remoteProgress(ctx context.Context, session uint64) (list []worker.Running) {
+func (p *PeerClient) remoteProgress(ctx context.Context, session uint64) (list []worker.Running, _ error) {
 	all := p.sessions.Progress(session)
 	if !p.replica.Raft().Leading() {
-		all = p.tryRequest(ctx, "", peerRequest{RemoteProgress: session}).RemoteProgress
+		res, err := p.requestBriefly(ctx, "", peerRequest{RemoteProgress: session})
+		if err != nil {
+			return nil, err
+		}
+		all = res.RemoteProgress
 	}
 	for _, s := range all {
 		list = append(list, worker.Running{Fence: s.Fence, Progress: s.Progress, Note: s.Note})
 	}
-	return list
+	return list, nil
 }
 
-// silence returns the leader's [dispatch.Dispatcher.Silence], or 0 if it does not respond.
-func (p *PeerClient) silence(ctx context.Context, session uint64) time.Duration {
+// silence returns the leader's [dispatch.Dispatcher.Silence].
+func (p *PeerClient) silence(ctx context.Context, session uint64) (time.Duration, error) {
 	if p.replica.Raft().Leading() {
-		return p.dispatch.Silence(session)
+		return p.dispatch.Silence(session), nil
 	}
-	return p.tryRequest(ctx, "", peerRequest{Silence: session}).Silence
+	res, err := p.requestBriefly(ctx, "", peerRequest{Silence: session})
+	return res.Silence, err
 }
 
-// request sends q to a node, or to the leader if node is empty.
-func (p *PeerClient) request(ctx context.Context, node string, q peerRequest) (a peerResponse, err error) {
-	encoded, err := json.Marshal(q)
-	if err != nil {
-		return a, err
-	}
-	var received []byte
-	if node == "" {
-		received, err = p.replica.Raft().Ask(ctx, encoded)
-	} else {
-		received, err = p.replica.Raft().AskNode(ctx, node, encoded)
-	}
-	if err != nil {
-		return a, err
-	}
-	if err := json.Unmarshal(received, &a); err != nil {
-		return a, fmt.Errorf("decode peer response: %w", err)
-	}
-	return a, nil
-}
-
-// tryRequest is a best-effort request. It returns a zero response on error or after
-// peerTimeout.
-func (p *PeerClient) tryRequest(ctx context.Context, node string, q peerRequest) peerResponse {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-	defer cancel()
-	a, err := p.request(ctx, node, q)
-	if err != nil {
-		return peerResponse{}
-	}
-	return a
-}
-
-// progress returns the progress of the handlers on the worker with the given session ID,
-// or nil if unavailable. A nonzero id selects one run, but remote workers report all.
-func (p *PeerClient) progress(ctx context.Context, session uint64, id store.RunID) []worker.Running {
+// progress returns the progress of the handlers on the worker with the given session ID.
+// A nonzero id selects one run, but remote workers report all.
+func (p *PeerClient) progress(ctx context.Context, session uint64, id store.RunID) ([]worker.Running, error) {
 	if p.replica.Historical() || p.replica.Check() != nil { // progress is not stored
-		return nil
+		return nil, nil
 	}
 	if session == p.worker.session {
-		return p.worker.progress(id)
+		return p.worker.progress(id), nil
 	}
 	var owner store.Session
 	p.replica.View(func(st *store.State) { owner, _ = st.Session(session) })
 	if owner.Node == "" || owner.Ended {
-		return nil
+		return nil, nil
 	}
 	if owner.Worker {
 		return p.remoteProgress(ctx, session)
 	}
-	return p.tryRequest(ctx, owner.Node, peerRequest{Running: &runProgressRequest{id}}).Running
+	res, err := p.requestBriefly(ctx, owner.Node, peerRequest{Running: &runProgressRequest{id}})
+	return res.Running, err
 }
 
 // startConditions queries the leader for the conditions that r must meet to start,
@@ -120,32 +90,35 @@ func (p *PeerClient) startConditions(ctx context.Context, r *store.Run) (all []d
 	return a.Gates, a.Ahead, nil
 }
 
-// Backlog returns the runs waiting for a worker, by queue, or nil without a leader.
-func (p *PeerClient) Backlog(ctx context.Context) map[string]dispatch.ReadyRunStats {
+// Backlog returns the runs waiting for a worker, by queue. It returns nil if there is no
+// leader. Errors: those of requestLeader.
+func (p *PeerClient) Backlog(ctx context.Context) (map[string]dispatch.ReadyRunStats, error) {
 	if p.replica.Raft().Leading() {
-		return p.dispatch.Ready()
+		return p.dispatch.Ready(), nil
 	}
-	return p.tryRequest(ctx, "", peerRequest{Ready: true}).Ready
+	res, _, err := p.requestLeader(ctx, peerRequest{Ready: true})
+	return res.Ready, err
 }
 
 // A WorkerInfo describes a node's worker pool or a remote worker.
 type WorkerInfo struct {
 	store.Session
-	Attached bool // to the leader; false if the leader is unreachable
+	Attached bool // to the leader; false if there is none
 	Runs     int  // leases held
 	Health   int  // percent; 0 if unknown
 
 	HealthCause string
 }
 
-// Workers returns all workers, sorted by name.
-func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
+// Workers returns all workers, sorted by name. Errors: those of requestLeader.
+func (p *PeerClient) Workers(ctx context.Context) (all []WorkerInfo, err error) {
 	leader := peerResponse{Workers: p.dispatch.Attached(), SiteRuns: p.dispatch.OfflineSiteRuns()}
 	if !p.replica.Raft().Leading() {
-		leader = p.tryRequest(ctx, "", peerRequest{Workers: true})
+		if leader, _, err = p.requestLeader(ctx, peerRequest{Workers: true}); err != nil {
+			return nil, err
+		}
 	}
 
-	var all []WorkerInfo
 	for ses := range cluster.Walk(p.replica.Raft(), (*store.State).Sessions) {
 		if !ses.Ended && (len(ses.Tasks) > 0 || ses.Site != nil) {
 			at, ok := leader.Workers[ses.ID]
@@ -153,7 +126,7 @@ func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 		}
 	}
 	slices.SortFunc(all, func(a, b WorkerInfo) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID, b.ID)) })
-	return all
+	return all, nil
 }
 
 func stallReason(d *dispatch.Dispatcher, id string) string {
@@ -175,7 +148,11 @@ func (p *PeerClient) StallReason(ctx context.Context, id string) string {
 	if p.replica.Raft().Leading() {
 		return stallReason(p.dispatch, id)
 	}
-	return p.tryRequest(ctx, "", peerRequest{Stalled: id}).Stalled
+	res, err := p.requestBriefly(ctx, "", peerRequest{Stalled: id})
+	if err != nil { // the tick's outcome is known without its reason
+		return ""
+	}
+	return res.Stalled
 }
 
 // FetchRuns requests each run from another node and passes its encoded record to
@@ -183,9 +160,7 @@ func (p *PeerClient) StallReason(ctx context.Context, id string) string {
 // first error, so that an unreachable node costs only one timeout.
 func (p *PeerClient) FetchRuns(ctx context.Context, node string, runs []*store.Run, found func(data []byte) (done bool)) bool {
 	for _, r := range runs {
-		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-		response, err := p.request(ctx, node, peerRequest{Run: &r.ID})
-		cancel()
+		response, err := p.requestBriefly(ctx, node, peerRequest{Run: &r.ID})
 		if err != nil {
 			return false
 		}
@@ -198,7 +173,11 @@ func (p *PeerClient) FetchRuns(ctx context.Context, node string, runs []*store.R
 
 // PurgeStatus returns a node's progress with purges, or nil if it does not respond.
 func (p *PeerClient) PurgeStatus(ctx context.Context, node string) *storageops.PurgeStatus {
-	return p.tryRequest(ctx, node, peerRequest{Purge: true}).Purge
+	res, err := p.requestBriefly(ctx, node, peerRequest{Purge: true})
+	if err != nil {
+		return nil
+	}
+	return res.Purge
 }
 
 // HistoryPage requests finished runs from a node. The page is nil if its release cannot serve them.

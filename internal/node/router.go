@@ -83,8 +83,12 @@ func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]Candida
 	if !l.peers.replica.Raft().Leading() {
 		return nil
 	}
+	workers, err := l.peers.Workers(ctx)
+	if err != nil { // this node has just lost leadership
+		return nil
+	}
 	tasks := make(map[string][]CandidateWorker)
-	for _, w := range l.peers.Workers(ctx) {
+	for _, w := range workers {
 		if !w.Attached || w.Stops {
 			continue
 		}

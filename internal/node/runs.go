@@ -109,7 +109,7 @@ func (r *RunService) ProgressLookup(ctx context.Context) func(*store.Run) (worke
 	return func(run *store.Run) (worker.Running, bool) {
 		all, cached := cache[run.Session]
 		if !cached {
-			all = r.peers.progress(ctx, run.Session, store.RunID{})
+			all, _ = r.peers.progress(ctx, run.Session, store.RunID{}) // a run is readable while its node is down
 			cache[run.Session] = all
 		}
 		return findCurrentHandler(run, all)
@@ -118,7 +118,11 @@ func (r *RunService) ProgressLookup(ctx context.Context) func(*store.Run) (worke
 
 // Progress returns the progress of a run's handler, if its node responds.
 func (r *RunService) Progress(ctx context.Context, run *store.Run) (worker.Running, bool) {
-	return findCurrentHandler(run, r.peers.progress(ctx, run.Session, run.ID))
+	all, err := r.peers.progress(ctx, run.Session, run.ID)
+	if err != nil {
+		return worker.Running{}, false
+	}
+	return findCurrentHandler(run, all)
 }
 
 func findCurrentHandler(run *store.Run, all []worker.Running) (worker.Running, bool) {

@@ -53,7 +53,10 @@ func (s *SiteCalls) announce(ctx context.Context, t forward.Ticket) forward.Link
 	others := s.peers.replica.OtherNodes()
 	states := make(chan forward.LinkState, len(others)) // so that no request blocks
 	for _, node := range others {
-		requests.Go(func() { states <- s.peers.tryRequest(ctx, node, peerRequest{SiteTicket: &t}).SiteLink })
+		requests.Go(func() {
+			res, _ := s.peers.requestBriefly(ctx, node, peerRequest{SiteTicket: &t}) // an unreachable node offers no link
+			states <- res.SiteLink
+		})
 	}
 	for i := 0; i < len(others) && state != forward.Online; i++ {
 		state = max(state, <-states)

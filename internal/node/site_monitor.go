@@ -63,8 +63,8 @@ func (m *SiteMonitor) apply(u *SiteUpdate) time.Duration {
 }
 
 // Reports returns the reports of the sites among workers, by session. It omits those that
-// the leader does not return in time.
-func (m *SiteMonitor) Reports(ctx context.Context, workers []WorkerInfo) map[uint64]sitestatus.Report {
+// it has not received when there is no leader. Errors: those of [PeerClient.Workers].
+func (m *SiteMonitor) Reports(ctx context.Context, workers []WorkerInfo) (map[uint64]sitestatus.Report, error) {
 	var sessions []uint64
 	for i := range workers {
 		if workers[i].Site != nil {
@@ -73,15 +73,17 @@ func (m *SiteMonitor) Reports(ctx context.Context, workers []WorkerInfo) map[uin
 	}
 
 	const pageSize = 12 // at most 2 MiB
-	ctx, cancel := context.WithTimeout(ctx, 2*peerTimeout)
-	defer cancel()
 	reports := make(map[uint64]sitestatus.Report)
 	for page := range slices.Chunk(sessions, pageSize) {
-		for _, r := range m.leaderReports(ctx, page) {
+		received, hasLeader, err := m.leaderReports(ctx, page)
+		if err != nil || !hasLeader {
+			return reports, err
+		}
+		for _, r := range received {
 			reports[r.Session] = r
 		}
 	}
-	return reports
+	return reports, nil
 }
 
 // AttemptLookup returns a function that finds what a site last reported of a run's retries,
@@ -93,7 +95,9 @@ func (m *SiteMonitor) AttemptLookup(ctx context.Context) func(*store.Run) sitest
 			return sitestatus.Attempt{}
 		}
 		if _, ok := cache[run.Session]; !ok {
-			cache[run.Session] = m.leaderReports(ctx, []uint64{run.Session})
+			brief, cancel := context.WithTimeout(ctx, peerTimeout)
+			defer cancel()
+			cache[run.Session], _, _ = m.leaderReports(brief, []uint64{run.Session}) // a run is readable without the leader
 		}
 		for _, report := range cache[run.Session] {
 			for _, a := range report.Status.Attempts {
@@ -114,7 +118,11 @@ func (m *SiteMonitor) Alerts(ctx context.Context) []sitestatus.Group {
 	if m.replica.Historical() || m.replica.Raft().Leading() {
 		return m.localAlerts()
 	}
-	return m.peers.tryRequest(ctx, "", peerRequest{SiteAlerts: true}).SiteAlerts
+	res, err := m.peers.requestBriefly(ctx, "", peerRequest{SiteAlerts: true})
+	if err != nil {
+		return nil
+	}
+	return res.SiteAlerts
 }
 
 func (m *SiteMonitor) localAlerts() []sitestatus.Group {
@@ -122,11 +130,12 @@ func (m *SiteMonitor) localAlerts() []sitestatus.Group {
 	return append([]sitestatus.Group{}, sitestatus.Limit(summary.Groups(false))...) // never nil
 }
 
-func (m *SiteMonitor) leaderReports(ctx context.Context, sessions []uint64) []sitestatus.Report {
+func (m *SiteMonitor) leaderReports(ctx context.Context, sessions []uint64) (_ []sitestatus.Report, hasLeader bool, _ error) {
 	if m.replica.Raft().Leading() {
-		return m.localReports(sessions)
+		return m.localReports(sessions), true, nil
 	}
-	return m.peers.tryRequest(ctx, "", peerRequest{SiteReports: sessions}).SiteReports
+	res, hasLeader, err := m.peers.requestLeader(ctx, peerRequest{SiteReports: sessions})
+	return res.SiteReports, hasLeader, err
 }
 
 func (m *SiteMonitor) localReports(sessions []uint64) []sitestatus.Report {

@@ -93,7 +93,11 @@ func (n *Node) LocateLogs(ctx context.Context, runs []store.RunID) map[store.Run
 
 	var requests sync.WaitGroup
 	for _, node := range n.Replica.OtherNodes() {
-		requests.Go(func() { add(node, n.Peers.tryRequest(ctx, node, peerRequest{Logged: runs}).Logged) })
+		requests.Go(func() {
+			if res, err := n.Peers.requestBriefly(ctx, node, peerRequest{Logged: runs}); err == nil {
+				add(node, res.Logged)
+			}
+		})
 	}
 	add(n.Replica.ID(), n.logs.logged(ctx, runs))
 	requests.Wait()

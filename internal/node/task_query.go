@@ -22,7 +22,11 @@ func (n *Node) QueryLeader(ctx context.Context, q TaskQuery) *TaskReport {
 	if n.Replica.Historical() || n.Replica.Check() != nil || n.Replica.Raft().Leading() {
 		return nil
 	}
-	return n.Peers.tryRequest(ctx, "", peerRequest{Task: &q}).Task
+	res, _, err := n.Peers.requestLeader(ctx, peerRequest{Task: &q})
+	if err != nil { // callers fall back on what this node has
+		return nil
+	}
+	return res.Task
 }
 
 func (n *Node) reportTask(q *TaskQuery) *TaskReport {

@@ -3,6 +3,8 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
@@ -41,6 +43,9 @@ func (p *PeerClient) Upcoming(ctx context.Context, lead time.Duration) (map[stri
 	bounded, cancel := context.WithTimeout(ctx, upcomingTimeout)
 	defer cancel()
 	res, err := p.request(bounded, "", peerRequest{Upcoming: lead})
+	if err != nil && !errors.Is(err, errPeerResponse) && !errors.Is(err, cluster.ErrNotLeader) {
+		err = fmt.Errorf("%w: %w", cluster.ErrNotLeader, err)
+	}
 	return res.Upcoming, err
 }
 

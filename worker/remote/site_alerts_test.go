@@ -226,7 +226,9 @@ func TestLongSiteAlerts_OneSiteCannotHideOthers(t *testing.T) {
 			alerts["a"] = append(alerts["a"], sitestatus.Alert{Problem: health.Problem{Kind: "queue", Subject: strconv.Itoa(i)}})
 		}
 		hub := apitest.Root.Node(f.hub)
-		for _, w := range hub.Peers.Workers(f.Context()) {
+		workers, err := hub.Peers.Workers(f.Context())
+		apitest.NoError(f.T, err)
+		for _, w := range workers {
 			report := &sitestatus.Report{Session: w.ID, ClockOffset: -time.Minute, Status: &sitestatus.Status{Alerts: alerts[w.Node]}}
 			_, err := hub.Sites.Update(f.Context(), &node.SiteUpdate{Site: w.Node, Report: report})
 			apitest.NoError(f.T, err)
