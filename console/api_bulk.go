@@ -37,7 +37,7 @@ type scheduleBulkInput struct {
 type scheduleBulkOptions struct {
 	Rate  int    `json:"rate,omitempty"`  // maximum schedules per second; 0 is unlimited
 	Count int    `json:"count,omitempty"` // expected number of schedules, from the preview; required for more than 100, or without a filter
-	Note  string `json:"note,omitempty"`
+	Note  string `json:"note,omitempty"`  // for the audit log; at most 1,024 bytes
 }
 
 // A Preview is the result of a dry run of a bulk action.
@@ -78,7 +78,7 @@ type bulkOptions struct {
 	First int    `json:"first,omitempty"` // retry this many first, and the rest only if they succeed; 0 retries all
 	Rate  int    `json:"rate,omitempty"`  // maximum runs per second; 0 is unlimited
 	Count int    `json:"count,omitempty"` // expected number of runs, from the preview; required to cancel or delete more than 100
-	Note  string `json:"note,omitempty"`
+	Note  string `json:"note,omitempty"`  // for the audit log; at most 1,024 bytes
 }
 
 type bulkOperationPathParams struct {

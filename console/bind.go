@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -23,6 +24,9 @@ func bind(r *http.Request, in any) error {
 		if _, err := httpbind.Single(name, r.Header.Values(name)); err != nil {
 			return invalid("header %w", err)
 		}
+	}
+	if err := checkBodyLimits(r, reflect.TypeOf(in).Elem()); err != nil {
+		return err
 	}
 
 	return bodyError(httpbind.Request(r, in))

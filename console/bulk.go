@@ -264,6 +264,10 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 
 // launch registers op and calls apply in the background, unless a duplicate request came first.
 func (h *bulkActionHTTPHandler) launch(q *apiRequest, op *bulkOperation, apply func() error) (Operation, error) {
+	if err := (&store.Author{Note: op.state.Note}).Check(); err != nil { // every change would fail
+		return Operation{}, err
+	}
+
 	id, action := op.state.ID, op.state.Action
 	filter, _ := url.ParseQuery(op.state.Filter) // like URL.Query, skips malformed pairs
 	op.ctx = internals.Node(h.sched).Replica.BulkOperation(op.ctx, filter)
@@ -282,7 +286,7 @@ func (h *bulkActionHTTPHandler) launch(q *apiRequest, op *bulkOperation, apply f
 // idempotency key.
 func (h *bulkActionHTTPHandler) findExisting(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
 	op, err := h.runner.status(q, bulkOperationPathParams{ID: id})
-	if err == nil && (op.Action != action || op.Filter != recordedFilter(q, action) && op.Filter != redactQuery(q.http.URL.RawQuery)) {
+	if err == nil && (op.Action != action || op.Filter != recordedFilter(q, action) && op.Filter != storedFilter(q.http.URL.RawQuery)) {
 		return Operation{}, errKeyReused
 	}
 	return op, err

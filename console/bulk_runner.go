@@ -77,7 +77,7 @@ func (b *bulkOperationRunner) publish(ctx context.Context, op *bulkOperation) {
 	op.published = time.Now()
 	for range 2 {
 		stored := op.snapshot()
-		stored.Filter = redactQuery(stored.Filter)
+		stored.Filter = storedFilter(stored.Filter)
 		version, err := b.records.Put(ctx, op.state.ID.String(), stored, op.version)
 		if err == nil {
 			op.version = version

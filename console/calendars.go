@@ -34,6 +34,15 @@ func (h *calendarHTTPHandler) set(q *apiRequest, in setCalendarInput) (noContent
 	if !q.scope.unrestricted() {
 		return noContent{}, errCalendarScope
 	}
+	stored := func() []byte {
+		old, _ := h.get(q, calendarPathParams{Name: in.Name}) // without one, the limits apply
+		data, _ := encodeJSON(old)
+		return data
+	}
+	if err := checkReplacementLimits(in.Body, stored); err != nil {
+		return noContent{}, err
+	}
+
 	parts := make([]scheduler.Calendar, len(in.Body.Except))
 	for i := range in.Body.Except {
 		var err error

@@ -82,7 +82,7 @@ func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	inner := r.Clone(context.WithValue(r.Context(), mountPathContextKey{}, mount))
 	inner.URL.Path, inner.URL.RawPath = rest, escapedSuffix(r.URL.EscapedPath(), rest)
 	inner.Pattern = ""
-	rt.mux.ServeHTTP(w, inner)
+	rt.mux.ServeHTTP(w, hideSlashNames(inner))
 }
 
 // routeHandler returns the HTTP handler for entry i of the route table.
@@ -90,6 +90,7 @@ func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 //nolint:contextcheck // q carries the context
 func (rt *router) routeHandler(i int) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		restoreSlashNames(r, &rt.live.routes[i])
 		q, end := rt.admission.begin(rt.live.routes[i], w, r)
 		defer end()
 
@@ -102,6 +103,9 @@ func (rt *router) routeHandler(i int) http.HandlerFunc {
 
 // serve responds to q, unless it returns an error.
 func (rt *router) serve(q *apiRequest, i int) error {
+	if err := checkParameterLimits(q.http, &q.route); err != nil {
+		return err
+	}
 	if q.http.URL.Query().Has(siteParam) {
 		return rt.forward(q)
 	}

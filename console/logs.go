@@ -72,6 +72,7 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 		}
 
 		var readErr error
+		wanted := strings.ToLower(in.Text)
 		for line, err := range h.sched.Logs(ctx, in.ID, scheduler.LogFilter{Attempt: in.Attempt, Last: in.Last, Follow: follow}) {
 			if ctx.Err() != nil {
 				return ctx.Err()
@@ -83,7 +84,7 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 				continue
 			}
 			line.Text = maskText(line.Text)
-			if !strings.Contains(strings.ToLower(line.Text), strings.ToLower(in.Text)) {
+			if !strings.Contains(strings.ToLower(line.Text), wanted) {
 				continue
 			}
 			if err := format.write(w, &line); err != nil {

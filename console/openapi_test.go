@@ -171,11 +171,12 @@ func (d *document) build() object {
 		}
 		paths[path].(object)[strings.ToLower(r.method)] = d.operation(&r)
 	}
-	return object{
+	return withLimits(object{
 		"openapi": "3.1.0",
 		"info": object{
 			"title": "Escapement", "version": "1", "license": object{"name": "Apache 2.0", "identifier": "Apache-2.0"},
-			"description": "The scheduler's HTTP API. Paths are relative to api/v1 under the console's mount path. Changes to version 1 are additive.",
+			"description": "The scheduler's HTTP API. Paths are relative to api/v1 under the console's mount path. Changes to version 1 are additive. " +
+				"In a request, x-max-bytes limits a string or any JSON value, and x-max-items a list or an object. Responses may exceed them.",
 		},
 		"servers": []object{{"url": ".", "description": "The directory from which this document is served"}},
 		"paths":   paths,
@@ -184,7 +185,7 @@ func (d *document) build() object {
 			"token":    object{"type": "http", "scheme": "bearer"},
 		}},
 		"security": []object{{"password": []any{}}, {"token": []any{}}, {}},
-	}
+	})
 }
 
 func (d *document) operation(r *apiRoute) object {

@@ -42,7 +42,7 @@ func (h *scheduleWriteHTTPHandler) setEach(q *apiRequest, in scheduleBatchInput)
 		item.ID, item.Outcome = edits[i].ID, string(r.Outcome)
 		item.Moved, item.PreviousTenant = r.Moved, r.PreviousTenant
 		if r.Err != nil {
-			item.Problem = toProblem(locateFieldError(internals.Error(r.Err, "schedule %q", item.ID), edits[i].Fields))
+			item.Problem = toProblem(locateFieldError(internals.Error(limitError(r.Err), "schedule %q", item.ID), edits[i].Fields))
 			out.Failed++
 		}
 	}

@@ -46,7 +46,7 @@ func (h *scheduleWriteHTTPHandler) upsert(q *apiRequest, in upsertScheduleInput)
 	}
 
 	out, err := h.setFields(q, &prev, in.Body)
-	if prev.Version == 0 && errors.Is(err, scheduler.ErrInvalid) && in.Body.text("id") != "" && !in.Body.hasTrigger() {
+	if prev.Version == 0 && errors.Is(err, scheduler.ErrInvalid) && in.Body.text("id") != "" && isValidName(in.id) && !in.Body.hasTrigger() {
 		err = h.missingScheduleError(q, in.id)
 	}
 	return out, err
@@ -81,6 +81,15 @@ func (h *scheduleWriteHTTPHandler) update(q *apiRequest, in updateScheduleInput)
 func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
 	if fields == nil {
 		fields = make(Fields) // the body was empty
+	}
+	stored := func() []byte {
+		if prev.Version == 0 {
+			return nil
+		}
+		return prev.Definition()
+	}
+	if err := checkReplacementLimits(fields, stored); err != nil {
+		return Schedule{}, err
 	}
 
 	// Authorize the resulting task, queue and tenant as well as the current ones.

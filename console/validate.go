@@ -46,10 +46,10 @@ func (req *enqueueRequest) validate(prefix string) error {
 
 func (in *signalInput) validate() error { return checkUnmasked("value", in.Value) }
 
-// checkNewNames rejects surrounding whitespace in the name of a queue or tenant
+// checkNewNames applies checkNewName to the name of a queue or tenant
 // that the request would create. Existing names stay valid.
 func (req *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
-	queue, tenant := checkTrimmed(prefix+"queue", req.Queue), checkTrimmed(prefix+"tenant", req.Tenant)
+	queue, tenant := checkNewName(prefix+"queue", req.Queue), checkNewName(prefix+"tenant", req.Tenant)
 	if queue == nil && tenant == nil {
 		return nil
 	}
@@ -109,24 +109,28 @@ func (in *setCalendarInput) validate() error {
 	return nil
 }
 
-// checkNewNames rejects surrounding whitespace in the names that a schedule change
+// checkNewNames applies checkNewName to the names that a schedule change
 // introduces. Existing names stay valid.
 func checkNewNames(before, after Target) error {
 	for _, name := range []struct{ field, before, after string }{
 		{"id", before.Schedule, after.Schedule}, {"queue", before.Queue, after.Queue}, {"tenant", before.Tenant, after.Tenant},
 	} {
-		if err := checkTrimmed(name.field, name.after); err != nil && name.after != name.before {
+		if err := checkNewName(name.field, name.after); err != nil && name.after != name.before {
 			return err
 		}
 	}
 	return nil
 }
 
-// checkTrimmed rejects a name with surrounding whitespace. "default " would create
-// a look-alike queue without the original's limits.
-func checkTrimmed(field, name string) error {
+// checkNewName rejects a name with surrounding whitespace. "default " would create
+// a look-alike queue without the original's limits. It also rejects the names that
+// browsers and proxies remove from a URL's path, even if they are escaped.
+func checkNewName(field, name string) error {
 	if name != strings.TrimSpace(name) {
 		return invalidField(field, "must not start or end with whitespace, got %.80q", name)
+	}
+	if name == "/" || name == "." || name == ".." {
+		return invalidField(field, "must not be %q, which no link can address", name)
 	}
 	return nil
 }

@@ -82,8 +82,13 @@ func ReplaceLabel(labels []store.Pair, key string, values ...string) (out []stor
 	for _, value := range values {
 		out = append(out, store.Pair{Key: key, Value: value})
 	}
-	slices.SortFunc(out, func(a, b store.Pair) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value)) })
-	return slices.Compact(out)
+	return sortLabels(out)
+}
+
+// sortLabels sorts labels in place, and removes duplicates.
+func sortLabels(labels []store.Pair) []store.Pair {
+	slices.SortFunc(labels, func(a, b store.Pair) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value)) })
+	return slices.Compact(labels)
 }
 
 // CheckLabel validates the name of an application's worker label.

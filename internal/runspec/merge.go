@@ -96,13 +96,15 @@ func rebaseEntries[T comparable](entries, from, to []T, key func(T) string) []T 
 
 // mergeSorted returns own and the elements of defaults whose key own lacks, sorted by key.
 func mergeSorted[T any](own, defaults []T, key func(T) string) []T {
+	byKey := func(a, b T) int { return cmp.Compare(key(a), key(b)) }
 	all := slices.Clone(own)
+	slices.SortStableFunc(all, byKey)
 	for _, d := range defaults {
-		if !slices.ContainsFunc(own, func(o T) bool { return key(o) == key(d) }) {
+		if _, found := slices.BinarySearchFunc(all[:len(own)], d, byKey); !found {
 			all = append(all, d)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(key(a), key(b)) })
+	slices.SortStableFunc(all, byKey)
 	return all
 }
 

@@ -3,6 +3,7 @@ package runspec
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -80,9 +81,7 @@ func (v OptionValues) ApplyOwn(t RunTemplate) RunTemplate {
 	}
 
 	amounts, _ := v["uses"].(map[string]int)
-	for resource := range amounts { // order does not matter
-		t.removeUnlessUsed(resource)
-	}
+	t.removeUnlessUsed(slices.Collect(maps.Keys(amounts))...)
 	return t
 }
 
@@ -95,9 +94,16 @@ func (f *RunOptionField) setOwn(t, from *RunTemplate, value any) {
 	}
 }
 
-// removeUnlessUsed keeps the own form t from inheriting a resource.
-func (t RunTemplate) removeUnlessUsed(resource string) {
-	t.Uses = mergeSorted(t.Uses, []store.Use{{Name: resource}}, useKey)
+// removeUnlessUsed keeps the own form t from inheriting the resources, which must be distinct.
+func (t RunTemplate) removeUnlessUsed(resources ...string) {
+	if len(resources) == 0 {
+		return
+	}
+	removed := make([]store.Use, len(resources))
+	for i, name := range resources {
+		removed[i].Name = name
+	}
+	t.Uses = mergeSorted(t.Uses, removed, useKey)
 }
 
 // Entry names one entry of the option meta, requires or uses in a list of options.

@@ -32,14 +32,33 @@ func (v OptionValues) Placement() (name string, own store.ByName) {
 
 // SetRequires replaces the requirement for a worker label. Without values, any is accepted.
 func SetRequires(spec *store.Spec, label string, anyOf []string) error {
-	err := CheckLabel(label)
-	for _, value := range anyOf {
-		err = cmp.Or(err, CheckName("value of label "+label, value))
+	return replaceRequirements(spec, map[string][]string{label: anyOf})
+}
+
+// replaceRequirements is [SetRequires] for many labels, and sorts only once.
+func replaceRequirements(spec *store.Spec, requires map[string][]string) (err error) {
+	if len(requires) == 0 {
+		return nil
 	}
-	if len(anyOf) == 0 {
-		anyOf = []string{""}
+	labels := filter(spec.Labels, func(l store.Pair) bool {
+		_, replaced := requires[l.Key]
+		return !replaced
+	})
+	for _, label := range slices.Sorted(maps.Keys(requires)) {
+		if err == nil {
+			err = CheckLabel(label)
+		}
+		for _, value := range requires[label] {
+			if err == nil {
+				err = CheckName("value of label "+label, value)
+			}
+			labels = append(labels, store.Pair{Key: label, Value: value})
+		}
+		if len(requires[label]) == 0 {
+			labels = append(labels, store.Pair{Key: label})
+		}
 	}
-	spec.Labels = ReplaceLabel(spec.Labels, label, anyOf...)
+	spec.Labels = sortLabels(labels)
 	return err
 }
 
@@ -67,7 +86,8 @@ func isInternalLabel(l store.Pair) bool {
 func CheckRequiresWithin(spec, task *store.Spec) error {
 	allowed := requirements(task)
 	for _, l := range spec.Labels {
-		if values := allowed[l.Key]; len(values) > 0 && !slices.Contains(values, l.Value) {
+		values := allowed[l.Key] // sorted, like the labels
+		if _, found := slices.BinarySearch(values, l.Value); len(values) > 0 && !found {
 			return fmt.Errorf("the schedule requires the label %s to be %q, but task %q requires %q: set requires as well, or unset it to take the task's: %w",
 				l.Key, requirements(spec)[l.Key], task.Task, values, store.ErrInvalid)
 		}
@@ -81,14 +101,11 @@ func requiresCodec() runOptionCodec {
 		Kind:   KindLabels,
 		schema: map[string]any{"type": "object", "additionalProperties": values},
 		parse:  func(d OptionValueDecoder) any { return d.ListMap() },
-		apply: func(t, defaults *RunTemplate, value any) (err error) {
+		apply: func(t, defaults *RunTemplate, value any) error {
 			t.Labels = mergeSorted(filter(t.Labels, isInternalLabel), defaults.Labels, pairKey)
 
 			own, _ := value.(map[string][]string)
-			for _, label := range slices.Sorted(maps.Keys(own)) {
-				err = cmp.Or(err, SetRequires(t.Spec, label, own[label]))
-			}
-			return err
+			return replaceRequirements(t.Spec, own)
 		},
 		render: func(t *RunTemplate) (any, bool) {
 			requires := requirements(t.Spec)
@@ -102,16 +119,39 @@ func requiresCodec() runOptionCodec {
 
 // SetUses replaces the amount of a worker resource that a run reserves. 0 removes it.
 func SetUses(spec *store.Spec, resource string, n int) error {
+	return replaceUses(spec, map[string]int{resource: n})
+}
+
+// replaceUses is [SetUses] for many resources, and sorts only once.
+func replaceUses(spec *store.Spec, amounts map[string]int) error {
+	if len(amounts) == 0 {
+		return nil
+	}
+	var added []store.Use
+	for _, resource := range slices.Sorted(maps.Keys(amounts)) {
+		n := amounts[resource]
+		if err := checkUse(resource, n); err != nil {
+			return err
+		}
+		if n > 0 {
+			added = append(added, store.Use{Name: resource, N: uint32(n)})
+		}
+	}
+
+	kept := slices.DeleteFunc(slices.Clone(spec.Uses), func(u store.Use) bool {
+		_, replaced := amounts[u.Name]
+		return replaced
+	})
+	spec.Uses = mergeSorted(kept, added, useKey)
+	return nil
+}
+
+func checkUse(resource string, n int) error {
 	if err := CheckName("resource", resource); err != nil {
 		return err
 	}
 	if n < 0 || n > math.MaxInt32 {
 		return fmt.Errorf("amount %d of resource %s must be between 0 and 2147483647: %w", n, resource, store.ErrInvalid)
-	}
-
-	spec.Uses = slices.DeleteFunc(slices.Clone(spec.Uses), func(u store.Use) bool { return u.Name == resource })
-	if n > 0 {
-		spec.Uses = mergeSorted(spec.Uses, []store.Use{{Name: resource, N: uint32(n)}}, useKey)
 	}
 	return nil
 }
@@ -131,13 +171,10 @@ func usesCodec() runOptionCodec {
 		Kind:   KindAmounts,
 		schema: map[string]any{"type": "object", "additionalProperties": map[string]any{"type": "integer", "minimum": 0}},
 		parse:  func(d OptionValueDecoder) any { return d.CountMap() },
-		apply: func(t, defaults *RunTemplate, value any) (err error) {
+		apply: func(t, defaults *RunTemplate, value any) error {
 			t.Uses = defaults.Uses
 			own, _ := value.(map[string]int)
-			for _, resource := range slices.Sorted(maps.Keys(own)) {
-				err = cmp.Or(err, SetUses(t.Spec, resource, own[resource]))
-			}
-			return err
+			return replaceUses(t.Spec, own)
 		},
 		render:     func(t *RunTemplate) (any, bool) { return renderOver(t, t) },
 		renderOver: renderOver,

@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxName is the maximum length of a name in bytes.
-const maxName = 255
+// MaxName is the maximum length of a name in bytes.
+const MaxName = 255
 
 // CheckName requires 1 to 255 bytes of valid UTF-8 without control characters.
 // what describes the name in the error.
@@ -24,8 +24,8 @@ func CheckName(what, name string) error {
 	switch {
 	case name == "":
 		return fmt.Errorf("%s is empty: %w", what, store.ErrInvalid)
-	case len(name) > maxName:
-		return fmt.Errorf("%s of %d bytes is longer than %d: %w", what, len(name), maxName, store.ErrInvalid)
+	case len(name) > MaxName:
+		return fmt.Errorf("%s of %d bytes is longer than %d: %w", what, len(name), MaxName, store.ErrInvalid)
 	case !utf8.ValidString(name):
 		return fmt.Errorf("%s %q is not valid UTF-8: %w", what, name, store.ErrInvalid)
 	case strings.ContainsFunc(name, unicode.IsControl):
@@ -41,7 +41,7 @@ func isASCIIName(name string) bool {
 			return false
 		}
 	}
-	return name != "" && len(name) <= maxName
+	return name != "" && len(name) <= MaxName
 }
 
 // CheckUnreservedName is like [CheckName], but also rejects internal names.

@@ -104,7 +104,7 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 	files := map[string]string{openAPIFile: `{
 		"paths": {"/runs": {"post": {
 			"operationId": "post-runs", "summary": "Enqueue",
-			"parameters": [{"name": "limit", "in": "query", "schema": {"type": "integer", "maximum": 10}}],
+			"parameters": [{"name": "limit", "in": "query", "schema": {"type": "integer", "maximum": 10, "x-max-bytes": 64}}],
 			"requestBody": {"content": {"application/json": {"schema": {"$ref": "#/components/schemas/Call"}}}},
 			"responses": {"2XX": {"content": {"text/event-stream": {"schema": {"$ref": "#/components/schemas/Run"}}}}}
 		}}},
@@ -136,6 +136,8 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"schema name", "Run", "Job", "schema Run: removed"},
 		{"parameter", "limit", "max", "query parameter limit: removed"},
 		{"parameter type", "integer", "boolean", "type changed"},
+		{"first size limit", `"task": {}`, `"task": {"x-max-items": 5}`, ""},
+		{"lower size limit", "64", "32", "x-max-bytes changed"},
 		{"lower limit", "10", "5", "maximum changed"},
 		{"new required parameter", `[{"name"`, `[{"name": "q", "in": "query", "required": true}, {"name"`, "q: now required"},
 		{"required request field", `["task"]`, `["task", "priority"]`, "Call.priority: now required"},

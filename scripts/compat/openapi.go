@@ -165,6 +165,10 @@ func (d *openAPIDiff) acceptsNoLess(at string, was, now jsonObject) {
 			tighter = !bounded || newBound > oldBound
 		case "maximum", "maxItems", "maxLength":
 			tighter = !bounded || newBound < oldBound
+		case "x-max-bytes", "x-max-items":
+			// Releases before 0.8.0 stated no size limits, so the first one is an exception
+			// that docs/compatibility.md lists. A stated limit never falls.
+			tighter = bounded && newBound < oldBound
 		case "additionalProperties":
 			tighter = limit == false
 		case "$ref", "format", "pattern":

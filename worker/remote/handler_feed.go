@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,10 +57,10 @@ func readUpdate(records []byte) (*store.SessionUpdate, error) {
 
 	u := set.Update
 	for _, task := range u.Tasks {
-		err = errors.Join(err, runspec.CheckUnreservedName("task name", task))
+		err = cmp.Or(err, runspec.CheckUnreservedName("task name", task))
 	}
 	for _, queue := range u.Uses {
-		err = errors.Join(err, runspec.CheckName("queue name", queue))
+		err = cmp.Or(err, runspec.CheckName("queue name", queue))
 	}
 	if len(u.Asks) > 0 {
 		err = errors.Join(err, fmt.Errorf("a worker can register only the tasks that it handles: %w", scheduler.ErrInvalid))

@@ -38,6 +38,8 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	for _, o := range opts {
 		o(svc)
 	}
+
+	to = limitingRegistrar{to}
 	pb.RegisterWorkersServer(to, workersServer{service: svc})
 	pb.RegisterDeclarationsServer(to, declarationsServer{service: svc})
 	pb.RegisterSchedulesServer(to, schedulesServer{service: svc})

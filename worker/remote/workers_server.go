@@ -57,10 +57,10 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 func (s *service) readOpen(q *pb.OpenRequest) (store.OpenSession, error) {
 	err := errors.Join(runspec.CheckName("worker name", q.Name), checkPatience(time.Duration(q.Patience)))
 	for _, task := range q.Tasks {
-		err = errors.Join(err, runspec.CheckUnreservedName("task name", task))
+		err = cmp.Or(err, runspec.CheckUnreservedName("task name", task))
 	}
 	for _, queue := range q.Queues {
-		err = errors.Join(err, runspec.CheckName("queue name", queue))
+		err = cmp.Or(err, runspec.CheckName("queue name", queue))
 	}
 	labels, resources, capErr := capabilitiesOf(q)
 	err = errors.Join(err, capErr)
@@ -90,11 +90,11 @@ func (s *service) readOpen(q *pb.OpenRequest) (store.OpenSession, error) {
 
 func capabilitiesOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
 	for _, key := range slices.Sorted(maps.Keys(q.Labels)) {
-		err = errors.Join(err, runspec.CheckUnreservedName("label", key), runspec.CheckName("value of label "+key, q.Labels[key]))
+		err = cmp.Or(err, runspec.CheckUnreservedName("label", key), runspec.CheckName("value of label "+key, q.Labels[key]))
 		labels = append(labels, store.Pair{Key: key, Value: q.Labels[key]})
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Resources)) {
-		err = errors.Join(err, runspec.CheckName("resource", name))
+		err = cmp.Or(err, runspec.CheckName("resource", name))
 		resources = append(resources, store.Use{Name: name, N: min(q.Resources[name], math.MaxInt32)})
 	}
 	return labels, resources, err

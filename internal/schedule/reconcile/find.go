@@ -5,9 +5,11 @@ import (
 	"iter"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -99,6 +101,10 @@ func prepareQuery(q store.ScheduleQuery, onlyFailing bool) store.ScheduleQuery {
 }
 
 func (r *Reconciler) findPage(q *store.ScheduleQuery, onlyFailing bool) (page []store.ScheduleRef, next string) {
+	if utf8.RuneCountInString(q.Text) > runspec.MaxName { // no name contains it, and each comparison would cost its length
+		return nil, ""
+	}
+
 	wall, elapsed := r.node.Replica.LeaderNow()
 	r.node.Replica.View(func(st *store.State) {
 		page, next = st.SchedulePage(q)

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
@@ -128,6 +129,9 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 		return old, nil, nil
 	}
 
+	if err := m.checkLimits(e, old); err != nil {
+		return nil, nil, err
+	}
 	if d, err = m.define(e); err != nil {
 		return nil, nil, err
 	}
@@ -136,6 +140,19 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 		return nil, nil, fmt.Errorf("task %s is reserved; list the steps instead: %w", StepsTask, store.ErrInvalid)
 	}
 	return old, d, m.authorizeSchedule(&d.Schedule, true)
+}
+
+// checkLimits rejects a string or list of e that is above its limit, unless old has it too.
+func (m Manager) checkLimits(e *Edit, old *store.Schedule) error {
+	if e.Definition != nil {
+		return inputlimit.Of("note").CheckText("note", e.Definition.Note)
+	}
+	return inputlimit.CheckJSON(e.Fields, func() []byte {
+		if old == nil {
+			return nil
+		}
+		return m.view(old).Definition
+	})
 }
 
 // define returns the definition that e sets, as it is stored.

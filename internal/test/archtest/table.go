@@ -96,6 +96,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/version"},
 		{Path: "internal/textparse", Pure: true},
 		{Path: "internal/httpbind"},
+		{Path: "internal/inputlimit", May: []string{"store"}},
 
 		// Components.
 		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts"}},
@@ -138,7 +139,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/node/replica", "internal/jsonerr",
-			"worker", "internal/breakage", "internal/inputfields", "internal/threshold",
+			"worker", "internal/breakage", "internal/inputfields", "internal/inputlimit", "internal/threshold",
 		}},
 
 		// Shared utilities.
@@ -163,6 +164,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
 			".", "console", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/notify", "internal/site", "internal/site/forward", "internal/site/sitestatus", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
+			"internal/inputlimit",
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
@@ -179,7 +181,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
-		{Path: "console", May: []string{"internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "console", May: []string{"internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{

@@ -85,15 +85,17 @@ var queries = map[string]query{
 	"Scheduler.Events": func(c ctx, n *qn) (any, error) {
 		return listed(n.s.Events(c, scheduler.EventFilter{Run: n.runs["pause"]}))
 	},
-	"Scheduler.Demand":      func(c ctx, n *qn) (any, error) { return n.s.Demand(c) },
-	"Scheduler.DemandAhead": func(c ctx, n *qn) (any, error) { return n.s.DemandAhead(c, time.Hour) },
-	"Scheduler.Workers":     func(c ctx, n *qn) (any, error) { return n.s.Workers(c) },
-	"Scheduler.Nodes":       func(c ctx, n *qn) (any, error) { return n.s.Nodes(c) },
-	"Scheduler.Stats":       func(c ctx, n *qn) (any, error) { return n.s.Stats(c) },
-	"Scheduler.StatsFor":    func(c ctx, n *qn) (any, error) { return n.s.StatsFor(c, "acme") },
-	"Scheduler.Tenant":      func(c ctx, n *qn) (any, error) { return n.s.Tenant(c, "acme") },
-	"Scheduler.Calendars":   func(c ctx, n *qn) (any, error) { return n.s.Calendars(c) },
-	"Scheduler.Calendar":    func(c ctx, n *qn) (any, error) { return n.s.Calendar(c, "holidays") },
+	"Scheduler.Demand":         func(c ctx, n *qn) (any, error) { return n.s.Demand(c) },
+	"Scheduler.DemandAhead":    func(c ctx, n *qn) (any, error) { return n.s.DemandAhead(c, time.Hour) },
+	"Scheduler.Workers":        func(c ctx, n *qn) (any, error) { return n.s.Workers(c) },
+	"Scheduler.Nodes":          func(c ctx, n *qn) (any, error) { return n.s.Nodes(c) },
+	"Scheduler.Stats":          func(c ctx, n *qn) (any, error) { return n.s.Stats(c) },
+	"Scheduler.StatsFor":       func(c ctx, n *qn) (any, error) { return n.s.StatsFor(c, "acme") },
+	"Scheduler.Tenant":         func(c ctx, n *qn) (any, error) { return n.s.Tenant(c, "acme") },
+	"Scheduler.PreviewErasure": func(c ctx, n *qn) (any, error) { return n.s.PreviewErasure(c, "acme") },
+
+	"Scheduler.Calendars": func(c ctx, n *qn) (any, error) { return n.s.Calendars(c) },
+	"Scheduler.Calendar":  func(c ctx, n *qn) (any, error) { return n.s.Calendar(c, "holidays") },
 
 	"Scheduler.Schedules": func(c ctx, n *qn) (any, error) { return listed(n.s.Schedules(c)) },
 	"Scheduler.FindSchedules": func(c ctx, n *qn) (any, error) {
