@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // A StepOption configures a workflow step. Every [RunOption] except [Unique] and
@@ -320,6 +321,9 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 		if s.From != "" {
 			call = call.from(declared[s.From].id, o)
 		}
+		if err := keepCorrection(ctx, s.Name, &call, o.repeat); err != nil {
+			return last, err
+		}
 		f := Future[json.RawMessage]{futureRef: declareStep(ctx, "step", s.Name, call, o)}
 		if f.err != nil {
 			return last, workflow.ReadError(f.err)
@@ -327,6 +331,27 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 		declared[s.Name] = f
 	}
 	return declared[steps.Result], nil
+}
+
+// keepCorrection gives call the task and input of the named step's last execution, if any.
+// An edit of the schedule may have corrected them since the workflow got its list of steps.
+func keepCorrection(ctx context.Context, name string, call *Call, policy retryplan.Policy) error {
+	f, err := currentWorkflow(ctx)
+	if err != nil {
+		return err
+	}
+	r, repeats, err := f.Latest(ctx, name, policy)
+	if r == nil || err != nil {
+		return err
+	}
+	if r.Spec.Task != call.settings.spec.Task {
+		call.settings = &runSettings{spec: *r.Spec.Copy(), meta: call.settings.meta}
+		call.settings.spec.Key = r.Key
+	}
+	if _, isReference := workflow.InputSource(r); repeats && !isReference && !r.InputLost() {
+		call.input, err = worker.Open(ctx, f.client.Codec(), codecView(r), r.Input)
+	}
+	return err
 }
 
 // Version lets a workflow's code change while runs are in flight: the handler

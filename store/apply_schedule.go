@@ -21,6 +21,7 @@ type scheduleCommandHandler struct {
 	runs         *runTable
 	schedules    *scheduleTable
 	tickRecorder *tickOutcomeRecorder
+	finalizer    *runFinalizer
 }
 
 func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
@@ -72,6 +73,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		h.create(n, p.Next, p.Before)
 	} else {
 		h.redefine(n, old, p.Next)
+		h.correctStrandedSteps(old, p.Steps)
 	}
 
 	n.ChangedAt = h.meta.Wall
@@ -264,15 +266,20 @@ func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
 	next.Spec, next.More.Meta = h.schedules.defaults.forRun(n.Spec, n.Meta)
 	next.Key = next.Spec.Key
 	next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
-	next.setDeadline(r.Due)
+	next.adoptDeadlines(r)
+}
 
-	from := r.Due
-	if r.More.ExpireAt != 0 { // keep counting from the tick
-		from = r.More.ExpireAt - r.Spec.ExpireAfter
-	} else if r.hasStarted() {
+// adoptDeadlines sets the deadlines of r, a mutable copy of the pending run old with a new spec.
+func (r *Run) adoptDeadlines(old *Run) {
+	r.setDeadline(old.Due)
+
+	from := old.Due
+	if old.More != nil && old.More.ExpireAt != 0 { // keep counting from the tick
+		from = old.More.ExpireAt - old.Spec.ExpireAfter
+	} else if old.hasStarted() {
 		return
 	}
-	next.More.setStartDeadline(next.Spec, from)
+	r.More.setStartDeadline(r.Spec, from)
 }
 
 func sameRequirements(a, b *Spec) bool {

@@ -435,6 +435,24 @@ type PutSchedule struct {
 	// SkipGap makes a pruned schedule return without catching up, because its ticks may
 	// have run under another ID. They are recorded as missed. Level 5.
 	SkipGap bool `msg:"g,omitempty" json:",omitempty"`
+
+	// Steps is set if the definition changes the task or input of a workflow step. Level 7.
+	Steps *StepChanges `msg:"sc,omitempty" json:",omitempty"`
+}
+
+// StepChanges lists the steps of a schedule whose task or input an edit changes. The state
+// machine cannot tell, because the steps are encoded in the schedule's input.
+type StepChanges struct {
+	Version uint64       `msg:"v"` // of the schedule before the edit; for any other, Steps is ignored
+	Steps   []StepChange `msg:"s"`
+}
+
+// A StepChange is the new definition of one step of a schedule.
+type StepChange struct {
+	Name    string `msg:"n"`
+	Spec    *Spec  `msg:"p"` // complete, with the defaults of its task
+	NewTask bool   `msg:"t,omitempty"`
+	Input   []byte `msg:"i,omitempty"` // empty unless it has changed
 }
 
 // A ScheduleGuard rejects its command as a conflict if a schedule is declared, or is no

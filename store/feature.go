@@ -143,6 +143,7 @@ var features = append([]versionGatedFeature{
 	{"auditing a reload", format.CommandInfo.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},
+	{"correcting the steps of a schedule", format.StrandedRuns.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.Steps != nil }},
 	{"restoring a renamed schedule", format.ReturningSchedules.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.SkipGap }},
 	{"adding slots to a running process", format.SessionSlots.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Slots != 0

@@ -34,6 +34,9 @@ func format7Records() map[string]record {
 	records["site-deletion"] = &store.DeleteRuns{AtSites: []store.SiteDeletion{deletion}}
 	records["deletion-report"] = &store.ClaimRuns{Session: 1, Deleted: &store.DeletionReport{Numbers: []uint64{1}, Purge: 4, Purged: 2}}
 	records["erased-versions"] = &store.Prune{Versions: []store.ErasedVersions{{Schedule: "nightly", Number: 1, Versions: []uint64{2}}}}
+	records["step-changes"] = &store.PutSchedule{Steps: &store.StepChanges{
+		Version: 1, Steps: []store.StepChange{{Name: "bill", Spec: &store.Spec{Task: "t"}, NewTask: true, Input: []byte("1")}},
+	}}
 
 	operation := store.RunID{15: 7}
 	records["bulk-delete"] = &store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "nightly"}, Operation: operation}

@@ -62,8 +62,9 @@ func NewState() *State {
 
 	s.audit = &auditLog{stateMachineContext: shared}
 	s.tickRecorder = &tickOutcomeRecorder{shared, s.historySegmentTable, s.scheduleTable.attention}
-	s.scheduleHandler = &scheduleCommandHandler{shared, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.tickRecorder}
+	s.scheduleHandler = &scheduleCommandHandler{shared, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.tickRecorder, nil}
 	s.finalizer = &runFinalizer{stateMachineContext: shared, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleHandler: s.scheduleHandler}
+	s.scheduleHandler.finalizer = s.finalizer
 	s.enqueuer = &enqueueCommandHandler{shared, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleHandler, s.finalizer}
 	s.steps = &workflowStepCommandHandler{shared, s.sessionTable, s.runTable, s.stepIndex, s.finalizer, s.enqueuer}
 	s.attempts = &attemptCommandHandler{shared, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finalizer, s.steps}

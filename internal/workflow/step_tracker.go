@@ -233,6 +233,19 @@ func (t *StepTracker) Recorded(ctx context.Context, name string, policy retrypla
 	return ok, err
 }
 
+// Latest returns the last stored execution of the named step, or nil. repeats tells whether
+// declaring the step would execute it again.
+func (t *StepTracker) Latest(ctx context.Context, name string, policy retryplan.Policy) (r *store.Run, repeats bool, err error) {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
+		found, err := t.history.find(logCtx, t.history.id(name), name, inserted, policy)
+		if r, repeats = found.record, found.previous != nil; repeats {
+			r = found.previous
+		}
+		return err
+	})
+	return r, repeats, err
+}
+
 // Has reports whether this attempt has declared the step.
 func (t *StepTracker) Has(id store.RunID) bool {
 	t.mu.Lock()

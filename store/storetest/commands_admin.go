@@ -88,6 +88,9 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 	}
 	p.Keep = g.oneIn(10)
 	p.SkipGap = format.ReturningSchedules.Open(s) && s.Meta().Index%2 == 0
+	if old := s.Schedule(sc.ID); old != nil && format.StrandedRuns.Open(s) && s.Meta().Index%3 == 0 {
+		p.Steps = &store.StepChanges{Version: old.Version, Steps: []store.StepChange{{Name: "step", Spec: sc.Spec, NewTask: true, Input: []byte("1")}}}
+	}
 	return store.Command{Kind: store.KindPutSchedule, Schedule: p}
 }
 

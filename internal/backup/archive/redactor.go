@@ -40,7 +40,7 @@ const (
 // names, trigger definitions, and messages written by the scheduler.
 var fieldRules = map[string]redactionRule{
 	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
-	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes, "PrunedSchedule.Input": hashBytes,
+	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes, "PrunedSchedule.Input": hashBytes, "StepChange.Input": hashBytes,
 	"Queue.MaxUses": keepField, "Queue.MaxUsesPerRun": keepField,
 	"Reschedule.Queue": keepField, "Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
 

@@ -33,7 +33,9 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	if err := r.checkStepTasks(d); err != nil {
 		return err
 	}
-	put.Schedule = d.scheduleToStore(r.stored(d.Schedule.ID))
+	stored := r.stored(d.Schedule.ID)
+	put.Schedule = d.scheduleToStore(stored)
+	put.Steps = r.stepChanges(stored, &put)
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
 		return r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
