@@ -187,7 +187,7 @@ func (e *Eraser) findVersions(ctx context.Context) (list []store.ErasedVersions,
 		count += len(v.Versions)
 		var sc *store.Schedule
 		e.Node.Replica.View(func(st *store.State) { sc = st.Schedule(v.Schedule) })
-		if sc != nil && sc.Spec.Tenant != e.Tenant && sc.Canary != nil && sc.Canary.Spec.Tenant == e.Tenant {
+		if sc != nil && sc.Canary != nil && e.Schedules.TenantOf(sc.Spec) != e.Tenant && e.Schedules.TenantOf(sc.Canary.Spec) == e.Tenant {
 			e.canaries = append(e.canaries, sc.ID)
 			count--
 		}

@@ -33,6 +33,16 @@ func (l *runLogService) close(ctx context.Context) error {
 	return l.store.Close()
 }
 
+// appendLocal stores the local pool's logs, dropping those of deleted runs. A canceled
+// handler can outlive its run, and no purge may follow to remove what it logs then.
+func (l *runLogService) appendLocal(chunks []runlog.Chunk) error {
+	applied := l.replica.Meta().Fence // a run with a later lease may not have arrived yet
+	deleted := func(c runlog.Chunk) bool {
+		return c.Fence <= applied && l.runs.InMemory(c.Run) == nil && !l.runs.mayExist(c.Run)
+	}
+	return l.store.Put(slices.DeleteFunc(slices.Clone(chunks), deleted)) // the sender retries with chunks
+}
+
 // appendRemote stores a remote worker's logs, dropping those for other workers' attempts.
 func (l *runLogService) appendRemote(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
 	var owned []runlog.Chunk

@@ -16,13 +16,16 @@ var eraseCommandSchedules = threshold.New(1024, 1)
 // TenantVersions finds the versions that a tenant has under any schedule ID, except those
 // of its declared schedules. It reads the versions of every deleted or edited schedule.
 func (r *Reconciler) TenantVersions(ctx context.Context, tenant string) ([]store.ErasedVersions, error) {
+	// The two differ if the schedule follows a task whose tenant has changed since.
+	matches := func(spec *store.Spec) bool { return spec.Tenant == tenant || r.TenantOf(spec) == tenant }
 	return r.findVersions(ctx, func(sc *store.Schedule, rows []*store.ScheduleVersion) (found []uint64) {
-		own := sc.Deleted == 0 && sc.Spec.Tenant == tenant
+		own := sc.Deleted == 0 && r.TenantOf(sc.Spec) == tenant
 		if own && sc.Declared != 0 {
 			return nil
 		}
 		for _, row := range rows {
-			if row.Schedule.Spec.Tenant == tenant {
+			usedByOther := sc.Deleted == 0 && !own && row.Version == sc.Version
+			if !usedByOther && matches(row.Schedule.Spec) {
 				found = append(found, row.Version)
 			}
 		}
@@ -31,11 +34,17 @@ func (r *Reconciler) TenantVersions(ctx context.Context, tenant string) ([]store
 		if sc.DeletedBy != nil {
 			saved = &sc.DeletedBy.Saved
 		}
-		if saved != nil && saved.Spec.Tenant == tenant && !slices.Contains(found, sc.Version) { // a purge has erased that row
+		if saved != nil && matches(saved.Spec) && !slices.Contains(found, sc.Version) { // a purge has erased that row
 			found = append(found, sc.Version)
 		}
 		return found
-	}, func(sc *store.Schedule) bool { return sc.Deleted != 0 || sc.Last > 1 || sc.Spec.Tenant == tenant })
+	}, func(sc *store.Schedule) bool { return sc.Deleted != 0 || sc.Last > 1 || r.TenantOf(sc.Spec) == tenant })
+}
+
+// TenantOf returns the current tenant of a schedule, canary or version with the options own.
+// If it comes from the task, own.Tenant may be outdated. The state must not be locked.
+func (r *Reconciler) TenantOf(own *store.Spec) string {
+	return r.Resolved(&store.Schedule{Spec: own}).Spec.Tenant
 }
 
 // ErasePredecessors erases the versions that undeclared schedules have inherited from

@@ -177,6 +177,34 @@ func TestEraseTenant_ErasesAScheduleOnceItIsNoLongerDeclared(t *testing.T) {
 	})
 }
 
+func TestEraseTenant_ErasesSchedulesThatFollowedTheirTaskToTheTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, dir := t.Context(), t.TempDir()
+		start := func(task scheduler.Task[string, string]) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(task, func(context.Context, string) (string, error) { return "", nil }))
+		}
+		export := scheduler.NewTask[string, string]("export")
+		s := start(export)
+		for _, id := range []string{"live", "bulk"} {
+			apitest.NoError(t, s.Schedule(ctx, id, rarely, export.With(marker)))
+		}
+		apitest.NoError(t, s.Schedule(ctx, "kept", rarely, export.With("other", scheduler.ForTenant("Acme"))))
+		operation := scheduler.NewRunID()
+		apitest.NoError(t, apitest.ErrOf(s.DeleteSchedules(scheduler.AsOperation(ctx, operation), scheduler.ScheduleFilter{Prefix: "bulk"})))
+		apitest.Shutdown(t, s)
+
+		s = start(scheduler.NewTask[string, string]("export", forLeaver))
+		time.Sleep(time.Minute)
+		erased, err := s.EraseTenant(ctx, leaverName)
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "erasure", erased, scheduler.Erasure{Schedules: 1, Versions: 2})
+		apitest.WantErr(t, "UndoSchedules", apitest.ErrOf(s.UndoSchedules(ctx, operation)), scheduler.ErrNotFound)
+		apitest.NoError(t, s.Purge(ctx))
+		wantErased(t, s, dir)
+		apitest.WantEqual(t, "versions of the other tenant", countVersions(t, s, "kept"), 1)
+	})
+}
+
 func TestEraseTenant_RejectsNamesOfNoSingleTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, new(erasureApp).options()...)
@@ -240,11 +268,12 @@ func TestPurge_LateCheckpointIsNotStored(t *testing.T) {
 	})
 }
 
-func TestPurge_LateCheckpointOfLocalHandlerIsNotStored(t *testing.T) {
+func TestPurge_LateWritesOfLocalHandlerAreNotStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, dir, release := t.Context(), t.TempDir(), make(chan struct{})
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(plain, func(ctx context.Context, in string) (string, error) {
 			<-release
+			scheduler.Current(ctx).Logger().Info("stopping", "input", in)
 			return "", scheduler.Current(ctx).Checkpoint(in)
 		}))
 		apitest.Enqueue(t, s, plain, marker, forLeaver)
