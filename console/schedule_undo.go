@@ -98,7 +98,7 @@ func (h *bulkActionHTTPHandler) undoSchedules(q *apiRequest, in scheduleUndoInpu
 		return op, err
 	}
 	if original, err := h.runner.status(q, bulkOperationPathParams{ID: in.Operation}); err == nil && original.Ended.IsZero() {
-		return Operation{}, fmt.Errorf("%w: operation %v is still running; stop it first", scheduler.ErrConflict, in.Operation)
+		return Operation{}, fmt.Errorf("%w: operation %v is still running; stop it first, or wait a minute if its node has failed", scheduler.ErrConflict, in.Operation)
 	}
 
 	query := in.asQuery()

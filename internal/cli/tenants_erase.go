@@ -89,6 +89,9 @@ func (a *app) erase(ctx context.Context, r *apiRequest, wait time.Duration) erro
 	if incomplete != nil {
 		return exit.Errorf(exit.Conflict, "the erasure is incomplete; repeat the command once the causes above are resolved")
 	}
+	if total.Schedules+total.Versions+total.Runs == 0 && !total.Settings {
+		a.notef("Nothing was found for this tenant. Unless it was already erased, check the name, which must match exactly.")
+	}
 	a.notef("Nothing is left. The data leaves the nodes' files within a day, or now with: %s runs purge", a.client.invocation())
 	return nil
 }

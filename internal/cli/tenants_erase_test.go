@@ -20,6 +20,7 @@ func TestTenantsErase_PreviewsAndErasesExactlyOneTenant(t *testing.T) {
 		sh.run("tenants erase 'Acme, Inc.' --dry-run", 0, `0 +0 +1 +1`)
 		sh.run("tenants erase -y 'Acme, Inc.'", 0, `0 +0 +1 +1`, `Nothing is left`)
 		sh.run("tenants erase -y 'Acme, Inc.'", 0, `0 +0 +0 +0`)
+		sh.run("tenants erase -y acme", 0, `Nothing was found`)
 		sh.run("tenants erase -y 'a/b 100%'", 0, `0 +0 +1 +1`)
 		apitest.WantEqual(sh.T, "runs of other tenants", apitest.Live(sh.T, sh.sched), 2)
 
