@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 	"time"
@@ -70,6 +71,22 @@ type ReadyRunStats struct {
 
 	// Unschedulable lists the first run of each partition without an eligible worker.
 	Unschedulable []store.RunID `json:"unmanned,omitempty"`
+}
+
+// UnmarshalJSON also accepts the zero ID in First, which leaders before 0.8.0 send.
+func (s *ReadyRunStats) UnmarshalJSON(data []byte) error {
+	type plain ReadyRunStats
+	form := struct {
+		*plain
+		First string `json:"first"`
+	}{plain: (*plain)(s)}
+	if err := json.Unmarshal(data, &form); err != nil {
+		return err
+	}
+	if form.First == "" || form.First == (store.RunID{}).String() {
+		return nil
+	}
+	return s.First.UnmarshalText([]byte(form.First))
 }
 
 // Ready summarizes the due runs by queue, or returns nil on a follower. It scans
