@@ -72,3 +72,13 @@ func keepLateResult(s *scheduler.Scheduler) {
 	go server.Serve(must(net.Listen("tcp", address)))
 	await(func() bool { return len(must(s.Get(ctx, id)).LateResults) > 0 })
 }
+
+// statementSchedule returns a customer's schedule, which fires on the first of each month.
+func statementSchedule(customer string, opts ...scheduler.ScheduleOption) scheduler.ScheduleSpec {
+	return scheduler.ScheduleSpec{
+		ID:      "statement-" + customer,
+		When:    scheduler.Cron("0 9 1 * *", scheduler.Zone("America/Denver")),
+		Call:    statement.With(customer),
+		Options: append(opts, scheduler.ForTenant(customer)),
+	}
+}
