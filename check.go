@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/workflowcheck"
 )
 
-// A CheckFinding stands for the stored items in which [Check] found the same problem. It has
+// A CheckFinding summarizes the stored items in which [Check] found the same problem. It has
 // the names of fields and steps, but no values.
 type CheckFinding struct {
 	Severity Severity  `json:"severity"` // a [Fault] fails the check, and a [Warning] does not

@@ -50,7 +50,7 @@ func (s *Scheduler) EraseTenant(ctx context.Context, name string) (_ Erasure, er
 	return Erasure(result), err
 }
 
-// PreviewErasure returns what [Scheduler.EraseTenant] would delete, and what would remain
+// PreviewErasure counts the data that [Scheduler.EraseTenant] would delete, and the data that would remain
 // although it waits. It changes nothing. Its errors are the same, except for [ErrConflict].
 func (s *Scheduler) PreviewErasure(ctx context.Context, name string) (_ Erasure, err error) {
 	defer annotate(&err, "preview the erasure of tenant %q", name)

@@ -57,7 +57,7 @@ func (r *streamReader) follow(ctx context.Context, run RunID, offset int64) {
 	}
 }
 
-// readRetained yields the items of run or, if it was deleted, those of the run that its ID
+// readRetained yields the items of run or, if it was deleted, of the run that its ID
 // now addresses. That run's offsets start over, so a reader that is past offset 0 moves on
 // only if follow is set. It returns the run whose stream it read to the end, or zero.
 func (r *streamReader) readRetained(ctx context.Context, run RunID, offset int64, follow bool) RunID {

@@ -51,7 +51,7 @@ func (ts *toolset) visibleTickOutcomes(ctx context.Context, c Caller, id string,
 	})
 }
 
-// explainVisibleTick is like [scheduler.Scheduler.ExplainTick] for what c may see.
+// explainVisibleTick is like [scheduler.Scheduler.ExplainTick] for the history that c may see.
 func (ts *toolset) explainVisibleTick(ctx context.Context, c Caller, id string, at time.Time) (scheduler.Tick, error) {
 	if c.Tenant == "" {
 		return ts.sched.ExplainTick(ctx, id, at)

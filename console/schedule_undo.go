@@ -39,7 +39,7 @@ func undoTargets(ctx context.Context, undo *reconcile.Undo, scope Scope, f *sche
 	}
 }
 
-// undoSkipReason returns why the undo of request r must skip t, or "".
+// undoSkipReason returns the reason that the undo of request r must skip t, or "".
 func (h *bulkActionHTTPHandler) undoSkipReason(r *http.Request, t reconcile.UndoTarget) string {
 	switch {
 	case !t.Undoable && t.Deleted:

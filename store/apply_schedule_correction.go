@@ -66,7 +66,7 @@ func (h *scheduleCommandHandler) correctStrandedSteps(old *Schedule, changes *St
 // needsCorrection reports whether the pending run or step r cannot execute, and an edit can
 // help it. task is the one that its definition names after the edit.
 //
-// A run takes only what has changed. A new input does not help a run whose workers are
+// A run takes only the changed fields. A new input does not help a run whose workers are
 // merely absent, so it keeps the input of its own tick.
 func (h *scheduleCommandHandler) needsCorrection(r *Run, task string, newTask, newInput bool) bool {
 	moves := newTask && r.Spec.Task != task

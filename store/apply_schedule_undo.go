@@ -6,10 +6,10 @@ import "github.com/escapement-go/scheduler/internal/format"
 // pause, deletion or creation replaces the mark, and an edit outdates it. So the marks are
 // exactly what can be undone, and no node has to remember the operation.
 
-// undoWindow is how long a bulk deletion can be undone: a day, in ns. It is part of the format.
+// undoWindow is the time for which a bulk deletion can be undone: a day, in ns. It is part of the format.
 const undoWindow = int64(24 * 3600e9)
 
-// Undoable reports whether a bulk operation has paused sc, which nobody has edited since, or
+// Undoable reports whether a bulk operation has paused sc, which has not been edited since, or
 // has deleted it at most a day before the given time on the elapsed clock.
 func (sc *Schedule) Undoable(elapsed int64) bool {
 	switch {

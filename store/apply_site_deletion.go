@@ -10,7 +10,7 @@ import (
 // siteDeletionSpace is the [Record] namespace of a hub's [SiteDeletion] values, by number.
 const siteDeletionSpace = "\x01site-deletions"
 
-// sweepLifetime is how long a completed sweep is kept, so that a repeated erasure need not
+// sweepLifetime is the retention of a completed sweep, so that a repeated erasure need not
 // wait for every site again: a day, in ns. It is part of the format.
 const sweepLifetime = int64(24 * 3600e9)
 

@@ -12,7 +12,7 @@ import (
 // FollowsTask is set in [Spec].Own if a schedule follows its task.
 const FollowsTask uint64 = 1 << 63
 
-// Other bits of [Spec].Own and [Spec].Assumed. Their positions are those of the run option table.
+// Other bits of [Spec].Own and [Spec].Assumed. Their positions match the run option table.
 const (
 	ownQueue    uint64 = 1 << 0
 	ownTenant   uint64 = 1 << 1
@@ -81,7 +81,7 @@ func (d *TaskDefaults) options() *Spec {
 }
 
 // Complete returns the options and metadata of a run of the task with the defaults d, which
-// may be nil. own and meta are those of a schedule or step; see [Spec].Own. They are
+// may be nil. own and meta belong to a schedule or step; see [Spec].Own. They are
 // returned unchanged unless they follow the task.
 //
 // A conflict cannot be reported at a tick, so AtMostOnce prevails over options that would

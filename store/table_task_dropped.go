@@ -30,7 +30,7 @@ func newLastHandler(ses *Session, task string) *LastHandler {
 	return h
 }
 
-// poolOf returns a hash of what the workers of a pool share across releases.
+// poolOf returns a hash of the attributes that the workers of a pool share across releases.
 func poolOf(ses *Session) uint64 {
 	var b []byte
 	for _, l := range ses.Labels {

@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/format"
 )
 
-// This file keeps what the next release of an application is compared with: which kinds of
+// This file stores the baseline for checking an application's next release: which kinds of
 // processes handle a task, and which input fields its earlier handlers read.
 
 // maxEarlierVersions limits [TaskVersions].Earlier.

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// A Problem is what is wrong with one stored item. The zero value means nothing. Its texts
+// A Problem describes the fault of one stored item. The zero value means none. Its messages
 // hold names, but no values.
 type Problem struct {
 	Severity      cron.Severity
@@ -33,7 +33,7 @@ const (
 	Workflow Kind = "workflow"
 )
 
-// A Finding stands for the items of one kind that have the same problem.
+// A Finding summarizes the items of one kind that have the same problem.
 type Finding struct {
 	Problem
 	Kind    Kind

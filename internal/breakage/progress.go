@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// progressInterval is how often the progress of a check is logged.
+// progressInterval is the time between a check's progress messages.
 const progressInterval = 2 * time.Second
 
 const (
@@ -69,7 +69,7 @@ func (p *Progress) Set(stage string, done, total int64) {
 	p.stage, p.done, p.total = stage, done, total
 }
 
-// Loaded logs what is checked, so that an outdated or incomplete source is noticed. wall is
+// Loaded logs the size and age of the data, so that an outdated or incomplete source is noticed. wall is
 // the time of its last change, in ns.
 func (p *Progress) Loaded(wall int64, runs, schedules int, warnings []string) {
 	p.log.Info("stored work loaded", keyAsOf, time.Unix(0, wall).UTC().Format(time.RFC3339), keyRuns, runs, keySchedules, schedules)

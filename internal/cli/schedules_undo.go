@@ -24,7 +24,7 @@ func (a *app) undoSchedulesCommand() *cobra.Command {
 	return cmd
 }
 
-// describePauses says who paused the schedules of a bulk resume. It is empty for other actions.
+// describePauses lists the authors that paused the schedules of a bulk resume. It is empty for other actions.
 func describePauses(p *console.Preview) string {
 	var groups []string
 	rest := p.Will
@@ -45,7 +45,7 @@ func describePauses(p *console.Preview) string {
 	return "Paused: " + strings.Join(groups, ", ") + ". "
 }
 
-// noteUndo says how to undo an operation on schedules, or what an undo has left.
+// noteUndo prints the undo command of an operation on schedules, or the count that an undo skipped.
 func (a *app) noteUndo(op *console.Operation) {
 	switch {
 	case a.json:

@@ -1,8 +1,8 @@
 // Package erasure deletes everything that a cluster and its sites hold for a tenant.
 //
-// An erasure stores no progress. Each pass deletes what it can, and then a survey of the
+// An erasure stores no progress. Each pass deletes all deletable data, and then a survey of the
 // state decides whether anything is left. So it can be interrupted and repeated on any node,
-// and its verdict does not depend on what the steps reported.
+// and its verdict does not depend on the results of the steps.
 package erasure
 
 import (
@@ -30,7 +30,7 @@ const (
 	pauseFactor = 2
 )
 
-// sitePatience is how long a connected site may take to confirm a deletion. It exceeds the
+// sitePatience is the time that a connected site may take to confirm a deletion. It exceeds the
 // longest interval between a site's polls.
 const sitePatience = 2 * time.Minute
 
@@ -45,7 +45,7 @@ type Eraser struct {
 	canaries       []string // IDs of other tenants' schedules whose canary version is the tenant's
 }
 
-// Erase deletes the tenant's data, and waits for what is [Leftover].Pending until ctx is
+// Erase deletes the tenant's data, and waits for items that are [Leftover].Pending until ctx is
 // done. The error matches [store.ErrConflict] if the result lists anything that remains.
 func (e *Eraser) Erase(ctx context.Context) (Result, error) {
 	if err := e.check(ctx); err != nil {
@@ -86,7 +86,7 @@ func (e *Eraser) Erase(ctx context.Context) (Result, error) {
 	return e.done, errors.Join(err, context.Cause(ctx))
 }
 
-// Preview returns what [Eraser.Erase] would delete, and what it would leave however long it waited.
+// Preview counts the data that [Eraser.Erase] would delete, and lists the permanent leftovers.
 func (e *Eraser) Preview(ctx context.Context) (Result, error) {
 	if err := e.check(ctx); err != nil {
 		return Result{}, err
@@ -123,7 +123,7 @@ func (e *Eraser) check(ctx context.Context) error {
 	return e.Node.Replica.RequireLevel(ctx, format.SiteDeletions.Level(), "erasing a tenant")
 }
 
-// pass deletes what can be deleted now, and returns what is left. Schedules come first, so
+// pass deletes the data that is deletable now, and returns the leftovers. Schedules come first, so
 // that no more runs start, and settings last, so that limits apply while anything executes.
 func (e *Eraser) pass(ctx context.Context) (*survey, error) {
 	for _, step := range []func(context.Context) error{e.deleteSchedules, e.eraseVersions, e.cancelRuns, e.deleteRuns, e.sweepSites, e.deleteSettings} {

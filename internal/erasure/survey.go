@@ -13,10 +13,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A survey is what the cluster holds for a tenant, besides past versions of schedules.
+// A survey lists a tenant's data in the cluster, besides past versions of schedules.
 type survey struct {
-	erasable Result     // the counts of what an erasure would delete or cancel
-	left     []Leftover // everything, including what the next pass will delete
+	erasable Result     // counts the items that an erasure would delete or cancel
+	left     []Leftover // everything, including items that the next pass will delete
 	unpurged []string
 	offline  map[string]bool // by site
 }
@@ -39,7 +39,7 @@ func (s *survey) has(kind string) bool {
 }
 
 // survey reads in the order in which data moves, from schedules to runs to sites' deletions,
-// so that nothing that moves meanwhile is missed.
+// so that nothing that moves during the scan is missed.
 func (e *Eraser) survey(ctx context.Context) (*survey, error) {
 	if err := e.Node.Replica.AwaitAllWrites(ctx); err != nil {
 		return nil, err
@@ -207,7 +207,7 @@ func (e *Eraser) surveySettings(_ context.Context, s *survey) error {
 	return nil
 }
 
-// settingsObstacle returns why the tenant's settings q must stay, or nil.
+// settingsObstacle returns the reason that the tenant's settings q must stay, or nil.
 func (e *Eraser) settingsObstacle(q *store.Queue) *Leftover {
 	if q.FromDeclaration() {
 		return &Leftover{Kind: kindDeclaredSettings, Reason: `the tenant's settings are declared in code or a file; remove them there, and clear them with "tenants set"`}

@@ -15,11 +15,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// droppedTaskDelay is how long a task must lack a handler before its schedules are reported.
+// droppedTaskDelay is the time for which a task must lack a handler before its schedules are reported.
 // It is longer than a deploy takes to move a task from one process to another.
 const droppedTaskDelay = 10 * time.Minute
 
-// droppedTaskProblems reports the schedules whose task, or that of a step, a release no
+// droppedTaskProblems reports the schedules whose task, or a step's task, a release no
 // longer handles.
 func (n *Node) droppedTaskProblems() (problems []health.Problem) {
 	_, now := n.Replica.LeaderNow()

@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// peerTimeout limits a request whose answer the caller can do without.
+	// peerTimeout limits a request whose response is optional.
 	peerTimeout = time.Second
 
 	// slowLeaderTimeout limits the second request to a leader that is still in contact.
 	slowLeaderTimeout = 4 * time.Second
 )
 
-// ErrLeaderSilent means that there is a leader, but it did not answer a query in time.
-var ErrLeaderSilent = fmt.Errorf("%w: the leader did not answer within %v", cluster.ErrNotLeader, peerTimeout+slowLeaderTimeout)
+// ErrLeaderSilent means that there is a leader, but it did not respond to a query in time.
+var ErrLeaderSilent = fmt.Errorf("%w: the leader did not respond within %v", cluster.ErrNotLeader, peerTimeout+slowLeaderTimeout)
 
 // errPeerResponse marks a response that this node cannot decode, which is a bug.
 var errPeerResponse = errors.New("decode peer response")
@@ -56,10 +56,10 @@ func (p *PeerClient) requestBriefly(ctx context.Context, node string, q peerRequ
 	return p.request(ctx, node, q)
 }
 
-// requestLeader sends a query that has a documented answer while there is no leader. In
+// requestLeader sends a query that has a documented result while there is no leader. In
 // that case, hasLeader is false and err is nil. A leader that is merely slow must not look
 // the same, so it gets more time, and then the error is [ErrLeaderSilent]. Other errors
-// are the context's and those of an undecodable response.
+// come from the context or from decoding the response.
 func (p *PeerClient) requestLeader(ctx context.Context, q peerRequest) (res peerResponse, hasLeader bool, err error) {
 	for _, timeout := range []time.Duration{peerTimeout, slowLeaderTimeout} {
 		bounded, cancel := context.WithTimeout(ctx, timeout)

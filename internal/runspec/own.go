@@ -85,7 +85,7 @@ func (v OptionValues) ApplyOwn(t RunTemplate) RunTemplate {
 	return t
 }
 
-// setOwn sets the option in t to a valid value, or to that of from if it is nil, and changes no other.
+// setOwn sets the option in t to a valid value, or to its value in from if it is nil, and changes no other.
 func (f *RunOptionField) setOwn(t, from *RunTemplate, value any) {
 	attempts := t.Retry.Attempts
 	_ = f.apply(t, from, value)
@@ -140,7 +140,7 @@ func (t RunTemplate) SetOptions(flags store.ByName) (names []string) {
 
 // An Origin tells how a Go caller arrived at the options of a schedule.
 type Origin struct {
-	Flags store.ByName // left by all options, including those of the caller's task
+	Flags store.ByName // left by all options, including the caller's task defaults
 
 	// Explicit lists the options that were passed to the call or the schedule, as
 	// [RunTemplate.SetOptions] does. The others come from the caller's definition of the task.
@@ -186,7 +186,7 @@ func (o Origin) assumed(set []string) (bits uint64, entries []string) {
 	return bits, entries
 }
 
-// keep returns an own form with the entries of t, and those of its scalar options that match.
+// keep returns an own form with the entries of t, and its matching scalar options.
 func (t RunTemplate) keep(matches func(*RunOptionField) bool) RunTemplate {
 	own := NoOptions(t.Task)
 	own.Input, own.Zone = t.Input, t.Zone
@@ -200,7 +200,7 @@ func (t RunTemplate) keep(matches func(*RunOptionField) bool) RunTemplate {
 	return own
 }
 
-// without returns the own form t without the options that equal those of task, except for pinned.
+// without returns the own form t without the options that equal the task's, except for pinned.
 func (t RunTemplate) without(task *RunTemplate, pinned []string) RunTemplate {
 	own := t.keep(func(f *RunOptionField) bool {
 		return t.Sets(f.Name) && (!f.equal(&t, task) || slices.Contains(pinned, f.Name))

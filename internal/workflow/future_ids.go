@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// FuturePrefix is how every JSON-encoded Future begins. It never matches inside a
+// FuturePrefix is the prefix of every JSON-encoded Future. It never matches inside a
 // JSON string, because quotes are escaped there.
 const FuturePrefix = `{"$run":"`
 

@@ -19,7 +19,7 @@ import (
 
 // A Probe replays a workflow's handler against its recorded steps as a dry run, to compare
 // them with changed code. It ends the attempt where the handler would wait or execute an
-// inline step, and once the handler has read all that was recorded. Steps that the handler
+// inline step, and once the handler has read every recorded step. Steps that the handler
 // adds exist only in the Probe, which is the attempt's [StepLog].
 //
 // A Probe serves one attempt, and is safe for concurrent use.
@@ -53,7 +53,7 @@ type IgnoredResult struct {
 	Fields []string
 }
 
-// goroutineGrace is how long a Probe waits for the other goroutines of a handler to reach
+// goroutineGrace is the time that a Probe waits for the other goroutines of a handler to reach
 // a recorded step once one of them is blocked.
 const goroutineGrace = 2 * time.Second
 
@@ -91,7 +91,7 @@ func ProbeOf(x *worker.Execution) *Probe {
 	return p
 }
 
-// Done is closed once the replay has shown all that it can.
+// Done is closed once the replay can yield no further finding.
 func (p *Probe) Done() <-chan struct{} { return p.done }
 
 // End ends the replay. Later calls by the handler do not change the probe's results.

@@ -101,7 +101,7 @@ func (c *checker) check(ctx context.Context, run *store.Run) (*breakage.Problem,
 }
 
 // stepsOf returns the steps of a workflow by number. Finding them reads all runs whose IDs
-// have its millisecond, so it keeps those of the workflows that were enqueued with it.
+// have its millisecond, so it keeps the steps of the workflows that were enqueued with it.
 func (c *checker) stepsOf(ctx context.Context, id store.RunID) ([]*store.Run, error) {
 	if created := id.Time().UnixMilli(); c.byParent == nil || created != c.listed {
 		c.listed, c.byParent = created, make(map[store.RunID][]*store.Run)
@@ -119,7 +119,7 @@ func (c *checker) stepsOf(ctx context.Context, id store.RunID) ([]*store.Run, er
 	return steps, nil
 }
 
-// position hashes what decides the path of a replay, apart from inputs and results: the steps,
+// position hashes the data that decides the path of a replay, apart from inputs and results: the steps,
 // their states, and the markers, which record versions and the winners of races.
 func (c *checker) position(run *store.Run, steps []*store.Run) uint64 {
 	type stepPosition struct {

@@ -19,10 +19,10 @@ import (
 // timeLimit limits one replay.
 const timeLimit = 10 * time.Second
 
-// exitGrace is how long a handler has to return after its replay. Then it is abandoned.
+// exitGrace is the time that a handler has to return after its replay. Then it is abandoned.
 const exitGrace = time.Second
 
-// A replayResult is how a dry run ended.
+// A replayResult is the outcome of a dry run.
 type replayResult struct {
 	probe    *workflow.Probe
 	timedOut bool

@@ -41,7 +41,7 @@ func (a *app) check(ctx context.Context, svc *Service, cfg *service.Config, env 
 	}
 
 	return svc.withResources(ctx, func() error {
-		// Whether this machine can execute the commands is beside the point, so nothing is logged.
+		// This machine need not be able to execute the commands, so nothing is logged.
 		path := env.Get("COMMANDS")
 		commands, err := reload.Load(ctx, reload.Config{
 			Path: path, Read: func() ([]byte, error) { return cmdline.ReadText(path, a.Stdin) },

@@ -77,7 +77,7 @@ func (r *Reconciler) findVersions(
 		return nil, err
 	}
 
-	seen := make(map[uint64]bool) // a schedule that is deleted meanwhile is visited twice
+	seen := make(map[uint64]bool) // a schedule that is deleted during the scan is visited twice
 	visit := func(sc *store.Schedule) error {
 		if !candidate(sc) || seen[sc.Number] {
 			return ctx.Err()

@@ -176,7 +176,7 @@ type Options struct {
 	Defaults []*store.TaskDefaults // for [Fields]
 	Resolved *store.Schedule       // see [Reconciler.Resolved]
 
-	// Inherited holds the options that come from the task. Those of steps are under
+	// Inherited holds the options that come from the task. Step options are under
 	// "steps", by name.
 	Inherited map[string]any
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An ownership says whether a task that a build lacks belongs to the build's application.
+// An ownership records whether a task that a build lacks belongs to the build's application.
 type ownership int
 
 // In ascending order of certainty that the build has lost the task.
@@ -19,7 +19,7 @@ const (
 	own
 )
 
-// taskOwners tells the tasks that a build has lost from those of other programs.
+// taskOwners distinguishes the tasks that a build has lost from other programs' tasks.
 //
 // A program is an application's name in a role: node, worker or both. The build's roles are
 // those in which its remaining tasks are registered. Data below format level 7 has no roles,

@@ -28,7 +28,7 @@ type workLinter struct {
 	tasks  map[string]*taskRules
 }
 
-// taskRules holds what a workLinter has determined about one task.
+// taskRules holds a workLinter's cached results for one task.
 type taskRules struct {
 	lost     breakage.Problem // if the build lacks the task
 	defaults *TaskDefaults    // nil if its inputs are not checked
@@ -64,7 +64,7 @@ func (l *workLinter) rules(task string) *taskRules {
 		t.lost = l.lostProblem(task)
 	}
 
-	// A running node also checks the tasks of other processes, by what they have registered.
+	// A running node also checks the tasks of other processes, using their registrations.
 	versions := l.stored.taskVersions(task)
 	var build *store.HandlerInfo
 	switch local := l.cfg.localTask(task); {

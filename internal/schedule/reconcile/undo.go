@@ -27,7 +27,7 @@ func (r *Reconciler) RequireUndo(ctx context.Context) error {
 	return r.node.Replica.RequireLevel(ctx, format.ScheduleUndo.Level(), "undoing a bulk change of schedules")
 }
 
-// An Undo reverts one bulk pause or deletion. All that it needs is in the replicated state, so
+// An Undo reverts one bulk pause or deletion. It reads only the replicated state, so
 // any node can start or repeat it. It is safe for concurrent use.
 type Undo struct {
 	r         *Reconciler
@@ -50,7 +50,7 @@ type UndoTarget struct {
 	record *store.Schedule
 }
 
-// Targets yields the operation's schedules by ID. The only error is that of ctx.
+// Targets yields the operation's schedules by ID. It fails only if ctx is done.
 func (u *Undo) Targets(ctx context.Context) iter.Seq2[UndoTarget, error] {
 	return func(yield func(UndoTarget, error) bool) {
 		for after := ""; ctx.Err() == nil; {

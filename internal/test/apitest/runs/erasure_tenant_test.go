@@ -19,7 +19,7 @@ const leaverName = "Acme, Inc."
 var (
 	forLeaver   = scheduler.ForTenant(leaverName)
 	rarely      = scheduler.Every(apitest.Year)
-	withCleanup = scheduler.NewJob[string]("with-cleanup") // waits for ever, and then runs slowCleanup
+	withCleanup = scheduler.NewJob[string]("with-cleanup") // waits forever, and then runs slowCleanup
 	slowCleanup = scheduler.NewJob[string]("slow-cleanup") // takes a minute
 )
 
