@@ -189,10 +189,11 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
 	})
 
-	age := int64(h.keep.MaxAge)
+	age, recent := int64(h.keep.MaxAge), false
 	for i, sc := range gone {
 		since := e.elapsed - sc.Deleted
 		if since <= keepDeleted {
+			recent = true
 			break
 		}
 		if sc.Restorable(e.elapsed) {
@@ -203,7 +204,8 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 		}
 	}
 
-	if len(gone) == maxSample {
+	// Tombstones that can be undone stay for a day, and must not keep an idle leader busy.
+	if len(gone) == maxSample && (len(ids) > 0 || recent) {
 		if len(ids) > 0 {
 			h.next = e.elapsed + int64(time.Second)
 		}

@@ -256,9 +256,12 @@ func TestLongDeleteSchedules_TombstonesArePrunedGradually(t *testing.T) {
 		}
 		apitest.NoError(t, apitest.ErrOf(s.DeleteSchedules(t.Context(), scheduler.ScheduleFilter{Tenants: []string{"ash"}})))
 
+		time.Sleep(24*time.Hour - 30*time.Second) // the deletion can be undone for a day
+
 		var counts []int
 		var kept []*store.Schedule
 		for range 200 {
+			apitest.Enqueue(t, s, apitest.Echo, "") // an idle leader checks only once an hour
 			apitest.Root.Node(s).Replica.View(func(st *store.State) { kept = slices.AppendSeq(kept[:0], st.ScheduleTombstones()) })
 			counts = append(counts, len(kept))
 			time.Sleep(450 * time.Millisecond)
