@@ -82,8 +82,11 @@ func TestRestore_RejectsSnapshotForOtherHistory(t *testing.T) {
 // The follower applies the same entries, but flushes and seals at other points, and stops early.
 func TestLongBackupFor_MatchesGeneratedHistories(t *testing.T) {
 	shrinkThresholds(t)
-	kept := 0
-	for seed := range uint64(thorough.Rounds(t, 2, 20)) {
+
+	// Only some histories let the follower keep a file, so continue until one has.
+	const maxRounds = 20
+	kept, rounds := 0, uint64(thorough.Rounds(t, 2, maxRounds))
+	for seed := uint64(0); seed < rounds || kept == 0 && seed < maxRounds; seed++ {
 		leader, follower := newMirror(t, t.TempDir(), 30+seed), newMirror(t, t.TempDir(), 30+seed)
 		for range 6 {
 			leader.advance(40)
