@@ -26,7 +26,11 @@ func (w *world) checkIdentity() {
 			!o.has("Debounce") && o.has("key") && v.Key != o.text("key"):
 			w.violateLocked("identity", "%v has the task %s, queue %s, priority %v and key %q", x, v.Task, v.Queue, v.Priority, v.Key)
 		}
-		if got := v.Options["retain_failed"]; !o.has("retain_failed") && !o.has("Debounce") && w.taskDefaults != (got == defaultRetention.String()) {
+		wantRetention := defaultRetention
+		if o.has("site") && o.has("retain") && w.taskDefaults { // a site keeps a failed copy as long as a successful one
+			wantRetention = max(wantRetention, o.duration("retain"))
+		}
+		if got := v.Options["retain_failed"]; !o.has("retain_failed") && !o.has("Debounce") && w.taskDefaults != (got == wantRetention.String()) {
 			w.violateLocked("identity", "%v has retain_failed %v (task defaults: %t)", x, got, w.taskDefaults)
 		}
 		for key, want := range meta {
