@@ -357,7 +357,7 @@ type Schedule struct {
 	Declared bool `json:"declared,omitzero"`
 
 	// Inherited holds the options that the schedule now takes from its task, in the form of
-	// [Run].Options. Those of its steps are under "steps", by name. It omits built-in
+	// [Run].Options. Those of its steps are under "steps", by name. It includes built-in
 	// defaults, and is nil for a schedule that keeps a copy, such as a declared one.
 	Inherited map[string]any `json:"inherited,omitempty"`
 

@@ -7,9 +7,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// builtInOptions holds the run options whose defaults are not zero.
-var builtInOptions = map[string]any{"queue": scheduler.DefaultQueue, "priority": "normal", "attempts": 25, "backoff": "1s", "max_backoff": "1h0m0s"}
-
 type definitionFields map[string]json.RawMessage
 
 // effectiveDefinition returns the definition of sc with the options that it takes from its
@@ -34,7 +31,6 @@ func effectiveDefinition(sc *scheduler.Schedule) json.RawMessage {
 		fields["steps"], _ = json.Marshal(steps) // they came from JSON
 	}
 	fields.inherit(inherited)
-	fields.inherit(builtInOptions)
 
 	data, _ := json.Marshal(fields) // they came from JSON
 	return data

@@ -61,7 +61,8 @@ func TestLongRoundTrip_ScheduleSettings(t *testing.T) {
 
 			withServer(t, func(sh *shell) {
 				read := func(id string) object {
-					return merged(sh.definition(id), object{"id": nil, "cost": nil})
+					inherited, _ := sh.request("GET", "schedules/"+id, nil)["inherited"].(object)
+					return merged(inherited, sh.definition(id), object{"id": nil, "cost": nil})
 				}
 				want, written := read("file"), set[name]
 				if d, err := time.ParseDuration(fmt.Sprint(written)); err == nil {

@@ -299,10 +299,13 @@ func (t RunTemplate) MarshalOwn(also ...string) (json.RawMessage, error) {
 }
 
 // DescribeInherited returns the options that the own form t takes from d, which may be nil, in
-// the form of [DescribeDefaults]. It returns nil if they all equal the built-in ones.
+// the form of [DescribeDefaults]. It includes the built-in defaults that t does not override.
 func (t RunTemplate) DescribeInherited(d *store.TaskDefaults) (options map[string]any) {
-	if d == nil || d.Empty() || !t.Follows() {
+	if !t.Follows() {
 		return nil
+	}
+	if d == nil {
+		d = new(store.TaskDefaults)
 	}
 
 	task := RunTemplate{Spec: cmp.Or(d.Spec, builtInDefaults.Spec), Meta: d.Meta}
@@ -314,7 +317,8 @@ func (t RunTemplate) DescribeInherited(d *store.TaskDefaults) (options map[strin
 
 	for i := range Fields {
 		f := &Fields[i]
-		if t.Sets(f.Name) || f.equal(&task, &builtInDefaults) {
+		_, builtIn := f.render(&builtInDefaults)
+		if t.Sets(f.Name) || !builtIn && f.equal(&task, &builtInDefaults) {
 			continue
 		}
 		if value, ok := f.render(&inherited); ok {

@@ -185,12 +185,15 @@ type Options struct {
 func (r *Reconciler) OptionsOf(sc *store.Schedule) Options {
 	o := Options{Own: r.settled(sc), Defaults: r.DefaultsOf(sc)}
 	o.Resolved = r.Resolved(o.Own)
-	switch {
-	case len(o.Defaults) == 0:
-	case sc.Spec.Task == StepsTask:
-		o.Inherited = inheritedBySteps(sc.Input, o.Defaults)
-	default:
-		o.Inherited = templateOf(o.Own).DescribeInherited(o.Defaults[0])
+	o.Inherited = templateOf(o.Own).DescribeInherited(defaultsOfTask(o.Defaults, sc.Spec.Task))
+	if sc.Spec.Task != StepsTask {
+		return o
+	}
+	if byStep := inheritedBySteps(sc.Input, o.Defaults); len(byStep) > 0 {
+		if o.Inherited == nil {
+			o.Inherited = make(map[string]any)
+		}
+		o.Inherited["steps"] = byStep
 	}
 	return o
 }

@@ -115,7 +115,7 @@ func sameOwnSteps(a, b []byte) bool {
 	return xFollows && yFollows && slices.EqualFunc(x.Steps, y.Steps, func(x, y json.RawMessage) bool { return bytes.Equal(x, y) })
 }
 
-// inheritedBySteps returns [Options].Inherited for the input of [StepsTask].
+// inheritedBySteps returns the inherited options of each step in the input of [StepsTask].
 func inheritedBySteps(input []byte, defaults []*store.TaskDefaults) map[string]any {
 	def := readFollowing(input)
 	if def == nil {
@@ -124,16 +124,17 @@ func inheritedBySteps(input []byte, defaults []*store.TaskDefaults) map[string]a
 
 	byStep := make(map[string]any)
 	for _, s := range def.All {
-		i := slices.IndexFunc(defaults, func(d *store.TaskDefaults) bool { return d.Task == s.Spec.Task })
-		if i < 0 {
-			continue
-		}
-		if options := s.own.DescribeInherited(defaults[i]); options != nil {
+		if options := s.own.DescribeInherited(defaultsOfTask(defaults, s.Spec.Task)); options != nil {
 			byStep[s.Name] = options
 		}
 	}
-	if len(byStep) == 0 {
-		return nil
+	return byStep
+}
+
+// defaultsOfTask returns nil if the task has no defaults.
+func defaultsOfTask(defaults []*store.TaskDefaults, task string) *store.TaskDefaults {
+	if i := slices.IndexFunc(defaults, func(d *store.TaskDefaults) bool { return d.Task == task }); i >= 0 {
+		return defaults[i]
 	}
-	return map[string]any{"steps": byStep}
+	return nil
 }

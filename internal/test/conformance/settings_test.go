@@ -137,13 +137,27 @@ func TestClient_SendsEveryScheduleOption(t *testing.T) {
 		s.Schedules = f.scheduleExamples()
 		f.sendThroughPython(s)
 
-		definition := func(id string) string {
-			return string(apitest.Collect(f.T, f.s.Schedules(f.Context(), id))[0].Definition())
+		// A declared schedule has a copy of the options that its twin inherits.
+		definition := func(id string) (fields object) {
+			sc := apitest.Collect(f.T, f.s.Schedules(f.Context(), id))[0]
+			apitest.NoError(f.T, json.Unmarshal([]byte(strings.ReplaceAll(string(sc.Definition()), "twin-", "")), &fields))
+			for name, value := range sc.Inherited {
+				if name != "steps" {
+					fields[name] = value
+					continue
+				}
+				for _, step := range fields["steps"].([]any) {
+					own := step.(object)
+					inherited, _ := value.(object)[own["name"].(string)].(object)
+					maps.Copy(own, inherited)
+				}
+			}
+			return fields
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.Schedules)) {
 			delete(s.Schedules[id], "canary") // it applies only to a change
 			apitest.NoError(f.T, f.s.DefineSchedule(f.Context(), "twin-"+id, 0, []byte(f.encode(s.Schedules[id]))))
-			apitest.WantEqual(f.T, id, definition(id), strings.ReplaceAll(definition("twin-"+id), "twin-", ""))
+			apitest.WantEqual(f.T, id, definition(id), definition("twin-"+id))
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"testing"
@@ -207,8 +208,10 @@ func TestSchedule_WritingItBackPinsNothing(t *testing.T) {
 		d.release(withIdleTask("invoice", scheduler.InQueue("new"), maxAttempts(2), scheduler.Exclusive()))
 		client, _ := remotetest.NewClient(t, d.Scheduler, remote.AllowSchedules())
 
-		inherited := map[string]any{"queue": "new", "attempts": 2.0}
-		for id, want := range map[string]map[string]any{"plain": inherited, "steps": {"steps": map[string]any{"one": inherited}}} {
+		inherited := map[string]any{"queue": "new", "attempts": 2.0, "priority": "normal", "backoff": "1s", "max_backoff": "1h0m0s"}
+		ofWorkflow := maps.Clone(inherited)
+		ofWorkflow["queue"], ofWorkflow["attempts"], ofWorkflow["steps"] = "default", 25.0, map[string]any{"one": inherited}
+		for id, want := range map[string]map[string]any{"plain": inherited, "steps": ofWorkflow} {
 			sc := getSchedule(t, d.Scheduler, id)
 			text := string(sc.Definition())
 			if strings.Contains(text, "queue") || strings.Contains(text, "attempts") || !strings.Contains(text, `"exclusive":false`) {
