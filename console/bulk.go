@@ -186,7 +186,7 @@ func (p *Preview) conclude(q *apiRequest, action Action, target Target, skipped 
 	for reason, n := range skipped {
 		p.Left = append(p.Left, LeftAlone{N: n, Reason: reason})
 	}
-	slices.SortFunc(p.Left, func(a, b LeftAlone) int { return b.N - a.N })
+	slices.SortFunc(p.Left, func(a, b LeftAlone) int { return cmp.Or(b.N-a.N, cmp.Compare(a.Reason, b.Reason)) })
 
 	if err := p.authorize(q, action, target); err != nil {
 		p.Refused = err.Error()
