@@ -133,7 +133,7 @@ func (s *State) execute(c *Command) Result {
 	case KindPauseSchedule:
 		return s.scheduleHandler.pauseAs(c.Pause, c.pauseOrigin())
 	case KindDeleteSchedule:
-		return s.runCreator.deleteSchedule(c.Delete, c.Operation)
+		return s.runCreator.deleteSchedule(c.Delete, c.Operation, c.authorName())
 	case KindUndoSchedule:
 		return s.scheduleHandler.undo(c.Undo)
 	case KindTick:
@@ -176,7 +176,7 @@ func (s *State) execute(c *Command) Result {
 	case KindBackfill:
 		return s.runCreator.backfill(c.Backfill)
 	case KindPutCalendar:
-		return s.calendarTable.put(c.Calendar, s.scheduleTable.SchedulesWithout(c.Calendar.Calendar.Name))
+		return s.calendarTable.put(c.Calendar, c.authorName(), s.scheduleTable.SchedulesWithout(c.Calendar.Calendar.Name))
 	case KindCanary:
 		return s.scheduleHandler.endCanary(c.Canary)
 	case KindYield:

@@ -69,7 +69,11 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		return res
 	}
 	h.chargeRequest(n)
+	var follows *ScheduleDeletion
 	if old == nil {
+		if tombstone := h.schedules.deleted[n.ID]; tombstone != nil {
+			follows = tombstone.Deletion
+		}
 		h.create(n, p.Next, p.Before)
 	} else {
 		h.redefine(n, old, p.Next)
@@ -78,7 +82,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 
 	n.ChangedAt = h.meta.Wall
 	h.saveVersion(&ScheduleVersion{
-		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
+		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(), Follows: follows,
 	})
 	h.schedules.publish(n)
 	return Result{N: n.Version}

@@ -77,7 +77,7 @@ func (h *scheduleCommandHandler) skipGap(p *PutSchedule) {
 // fromTombstone returns the schedule that p brings back, without storing it.
 func (h *scheduleCommandHandler) fromTombstone(tombstone *Schedule, p *PutSchedule) *Schedule {
 	sc, saved := *tombstone, tombstone.Pruned
-	sc.Deleted, sc.Pruned, sc.Gen = 0, nil, p.Schedule.Gen
+	sc.Deleted, sc.Deletion, sc.Pruned, sc.Gen = 0, nil, nil, p.Schedule.Gen
 	sc.Spec, sc.Input, sc.Meta, sc.Next = h.specs.internSpec(saved.Spec), saved.Input, saved.Meta, saved.Next
 	h.queues.register(sc.Spec.Queue)
 

@@ -22,11 +22,7 @@ func (sc *Schedule) Undoable(elapsed int64) bool {
 }
 
 func (c *Command) pauseOrigin() PauseOrigin {
-	origin := PauseOrigin{Operation: c.Operation}
-	if c.By != nil {
-		origin.Author = c.By.Name
-	}
-	return origin
+	return PauseOrigin{Author: c.authorName(), Operation: c.Operation}
 }
 
 // pausedBy returns the value of sc.PausedBy after p.

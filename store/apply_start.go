@@ -248,7 +248,7 @@ func (s *scheduledRunCreator) backfill(c *Backfill) Result {
 	return Result{}
 }
 
-func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID) Result {
+func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID, author string) Result {
 	const reason = "the schedule was deleted"
 	old := s.schedules.Schedule(d.ID)
 	switch {
@@ -270,6 +270,9 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID)
 	if d.App != "" && format.ReturningSchedules.Open(s) {
 		tombstone.Succeeded = n.Succeeded
 		tombstone.Pruned = &PrunedSchedule{Spec: n.Spec, Input: n.Input, Meta: n.Meta, Canary: n.Canary, Next: n.Next}
+	}
+	if format.RemovalAuthors.Open(s) {
+		tombstone.Deletion = &ScheduleDeletion{Author: author, At: s.meta.Wall}
 	}
 	tombstone.recordDeletion(&n, operation)
 

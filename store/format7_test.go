@@ -44,6 +44,10 @@ func format7Records() map[string]record {
 		ID: "nightly", Deleted: 1, PausedBy: &store.PauseOrigin{Author: "ann", Operation: operation, Last: 2},
 		DeletedBy: &store.BulkDeletion{Operation: operation, Saved: store.PrunedSchedule{Input: []byte("1"), Next: 3}},
 	}
+	removal := &store.ScheduleDeletion{Author: "ann", At: 1}
+	records["signed-tombstone"] = &store.Schedule{ID: "nightly", Deleted: 1, Deletion: removal}
+	records["version-after-deletion"] = &store.ScheduleVersion{Number: 1, Version: 2, Follows: removal}
+	records["signed-calendar"] = &store.Calendar{Name: "holidays", Version: 1, Author: "ann"}
 	records["remote-change"] = &store.Change{Author: store.Author{Name: "shop", From: "192.0.2.1", Remote: true}, Operation: operation}
 	records["approval-wait"] = &store.StepMore{Shape: "{}", SignalKind: store.SignalApproval}
 	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindUndoSchedule, Undo: &store.UndoSchedule{ID: "nightly", Operation: operation, Next: 4}})

@@ -121,6 +121,13 @@ func (r *Record) decodeChange() (c Change) {
 	return c
 }
 
+func (c *Command) authorName() string {
+	if c.By == nil {
+		return ""
+	}
+	return c.By.Name
+}
+
 func (c *Command) auditEntry() Change {
 	n := Change{Count: 1, Operation: c.Operation}
 	set := func(action, target, detail string) { n.Action, n.Target, n.Detail = action, target, detail }

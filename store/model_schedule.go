@@ -89,6 +89,8 @@ type Calendar struct {
 	Version uint64      `msg:"v"`           // incremented by every change
 	Except  []Exclusion `msg:"x,omitempty"` // must not refer to other calendars
 	Changed int64       `msg:"h"`           // ns wall
+
+	Author string `msg:"u,omitempty" json:",omitempty"` // of the last change; level 7
 }
 
 // Overlap is the policy for a tick while an earlier run of its schedule is unfinished.
@@ -205,10 +207,19 @@ type Schedule struct {
 	// Pruned is set in the tombstone of a schedule that its application deleted. Level 5.
 	Pruned *PrunedSchedule `msg:"pr,omitempty" json:",omitempty"`
 
+	// Deletion is set in a tombstone. Level 7.
+	Deletion *ScheduleDeletion `msg:"dl,omitempty" json:",omitempty"`
+
 	// PausedBy is set by a [PauseSchedule] command, and DeletedBy in the tombstone that a
 	// bulk deletion leaves. Level 7.
 	PausedBy  *PauseOrigin  `msg:"pb,omitempty" json:",omitempty"`
 	DeletedBy *BulkDeletion `msg:"db,omitempty" json:",omitempty"`
+}
+
+// A ScheduleDeletion records who deleted a schedule, and when.
+type ScheduleDeletion struct {
+	Author string `msg:"u,omitempty"`
+	At     int64  `msg:"a"` // ns wall
 }
 
 // A PauseOrigin records who paused a schedule.
@@ -303,6 +314,10 @@ type ScheduleVersion struct {
 	Note     string    `msg:"n,omitempty"`
 	Trial    string    `msg:"t,omitempty"` // canary outcome
 	Schedule *Schedule `msg:"s"`           // definition only
+
+	// Follows is the deletion of the previous schedule with this ID, if this version
+	// created the schedule again. Level 7.
+	Follows *ScheduleDeletion `msg:"f,omitempty" json:",omitempty"`
 }
 
 // MaxVersions is the number of versions retained per schedule.

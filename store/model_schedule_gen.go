@@ -79,12 +79,16 @@ func (z *BulkDeletion) Msgsize() (s int) {
 func (z *Calendar) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.Except == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Author == "" {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -112,6 +116,11 @@ func (z *Calendar) MarshalMsg(b []byte) (o []byte, err error) {
 		// string "h"
 		o = append(o, 0xa1, 0x68)
 		o = msgp.AppendInt64(o, z.Changed)
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendString(o, z.Author)
+		}
 	}
 	return
 }
@@ -171,6 +180,12 @@ func (z *Calendar) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Changed")
 				return
 			}
+		case "u":
+			z.Author, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Author")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -189,7 +204,7 @@ func (z *Calendar) Msgsize() (s int) {
 	for za0001 := range z.Except {
 		s += z.Except[za0001].Msgsize()
 	}
-	s += 2 + msgp.Int64Size
+	s += 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Author)
 	return
 }
 
@@ -1398,8 +1413,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(43)
-	var zb0001Mask uint64 /* 43 bits */
+	zb0001Len := uint32(44)
+	var zb0001Mask uint64 /* 44 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -1537,13 +1552,17 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.PausedBy == nil {
+	if z.Deletion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.DeletedBy == nil {
+	if z.PausedBy == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
+	}
+	if z.DeletedBy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1837,22 +1856,18 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
-			// string "pb"
-			o = append(o, 0xa2, 0x70, 0x62)
-			if z.PausedBy == nil {
+			// string "dl"
+			o = append(o, 0xa2, 0x64, 0x6c)
+			if z.Deletion == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0005Len := uint32(3)
-				var zb0005Mask uint8 /* 3 bits */
+				zb0005Len := uint32(2)
+				var zb0005Mask uint8 /* 2 bits */
 				_ = zb0005Mask
-				if z.PausedBy.Author == "" {
+				if z.Deletion.Author == "" {
 					zb0005Len--
 					zb0005Mask |= 0x1
-				}
-				if z.PausedBy.Operation.IsZero() {
-					zb0005Len--
-					zb0005Mask |= 0x2
 				}
 				// variable map header, size zb0005Len
 				o = append(o, 0x80|uint8(zb0005Len))
@@ -1862,9 +1877,43 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 					if (zb0005Mask & 0x1) == 0 { // if not omitted
 						// string "u"
 						o = append(o, 0xa1, 0x75)
+						o = msgp.AppendString(o, z.Deletion.Author)
+					}
+					// string "a"
+					o = append(o, 0xa1, 0x61)
+					o = msgp.AppendInt64(o, z.Deletion.At)
+				}
+			}
+		}
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+			// string "pb"
+			o = append(o, 0xa2, 0x70, 0x62)
+			if z.PausedBy == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0006Len := uint32(3)
+				var zb0006Mask uint8 /* 3 bits */
+				_ = zb0006Mask
+				if z.PausedBy.Author == "" {
+					zb0006Len--
+					zb0006Mask |= 0x1
+				}
+				if z.PausedBy.Operation.IsZero() {
+					zb0006Len--
+					zb0006Mask |= 0x2
+				}
+				// variable map header, size zb0006Len
+				o = append(o, 0x80|uint8(zb0006Len))
+
+				// skip if no fields are to be emitted
+				if zb0006Len != 0 {
+					if (zb0006Mask & 0x1) == 0 { // if not omitted
+						// string "u"
+						o = append(o, 0xa1, 0x75)
 						o = msgp.AppendString(o, z.PausedBy.Author)
 					}
-					if (zb0005Mask & 0x2) == 0 { // if not omitted
+					if (zb0006Mask & 0x2) == 0 { // if not omitted
 						// string "o"
 						o = append(o, 0xa1, 0x6f)
 						o, err = z.PausedBy.Operation.MarshalMsg(o)
@@ -1879,7 +1928,7 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "db"
 			o = append(o, 0xa2, 0x64, 0x62)
 			if z.DeletedBy == nil {
@@ -2400,6 +2449,52 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "dl":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Deletion = nil
+			} else {
+				if z.Deletion == nil {
+					z.Deletion = new(ScheduleDeletion)
+				}
+				var zb0014 uint32
+				zb0014, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Deletion")
+					return
+				}
+				for zb0014 > 0 {
+					zb0014--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Deletion")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "u":
+						z.Deletion.Author, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Deletion", "Author")
+							return
+						}
+					case "a":
+						z.Deletion.At, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Deletion", "At")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Deletion")
+							return
+						}
+					}
+				}
+			}
 		case "pb":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -2411,14 +2506,14 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.PausedBy == nil {
 					z.PausedBy = new(PauseOrigin)
 				}
-				var zb0014 uint32
-				zb0014, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0015 uint32
+				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "PausedBy")
 					return
 				}
-				for zb0014 > 0 {
-					zb0014--
+				for zb0015 > 0 {
+					zb0015--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "PausedBy")
@@ -2463,14 +2558,14 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.DeletedBy == nil {
 					z.DeletedBy = new(BulkDeletion)
 				}
-				var zb0015 uint32
-				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0016 uint32
+				zb0016, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "DeletedBy")
 					return
 				}
-				for zb0015 > 0 {
-					zb0015--
+				for zb0016 > 0 {
+					zb0016--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "DeletedBy")
@@ -2561,6 +2656,12 @@ func (z *Schedule) Msgsize() (s int) {
 		s += z.Pruned.Msgsize()
 	}
 	s += 3
+	if z.Deletion == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Deletion.Author) + 2 + msgp.Int64Size
+	}
+	s += 3
 	if z.PausedBy == nil {
 		s += msgp.NilSize
 	} else {
@@ -2576,11 +2677,87 @@ func (z *Schedule) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z ScheduleDeletion) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Author == "" {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendString(o, z.Author)
+		}
+		// string "a"
+		o = append(o, 0xa1, 0x61)
+		o = msgp.AppendInt64(o, z.At)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ScheduleDeletion) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "u":
+			z.Author, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Author")
+				return
+			}
+		case "a":
+			z.At, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "At")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ScheduleDeletion) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Author) + 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *ScheduleVersion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Author == "" {
 		zb0001Len--
@@ -2593,6 +2770,10 @@ func (z *ScheduleVersion) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Trial == "" {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Follows == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -2632,6 +2813,36 @@ func (z *ScheduleVersion) MarshalMsg(b []byte) (o []byte, err error) {
 			if err != nil {
 				err = msgp.WrapError(err, "Schedule")
 				return
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			if z.Follows == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0002Len := uint32(2)
+				var zb0002Mask uint8 /* 2 bits */
+				_ = zb0002Mask
+				if z.Follows.Author == "" {
+					zb0002Len--
+					zb0002Mask |= 0x1
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					if (zb0002Mask & 0x1) == 0 { // if not omitted
+						// string "u"
+						o = append(o, 0xa1, 0x75)
+						o = msgp.AppendString(o, z.Follows.Author)
+					}
+					// string "a"
+					o = append(o, 0xa1, 0x61)
+					o = msgp.AppendInt64(o, z.Follows.At)
+				}
 			}
 		}
 	}
@@ -2709,6 +2920,52 @@ func (z *ScheduleVersion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "f":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Follows = nil
+			} else {
+				if z.Follows == nil {
+					z.Follows = new(ScheduleDeletion)
+				}
+				var zb0002 uint32
+				zb0002, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Follows")
+					return
+				}
+				for zb0002 > 0 {
+					zb0002--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Follows")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "u":
+						z.Follows.Author, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Follows", "Author")
+							return
+						}
+					case "a":
+						z.Follows.At, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Follows", "At")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Follows")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2728,6 +2985,12 @@ func (z *ScheduleVersion) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Schedule.Msgsize()
+	}
+	s += 2
+	if z.Follows == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Follows.Author) + 2 + msgp.Int64Size
 	}
 	return
 }

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 type calendarTable struct {
@@ -17,7 +19,7 @@ func newCalendarTable(shared *stateMachineContext) *calendarTable {
 }
 
 // put sets or deletes a calendar. Deletion fails if any schedule uses it.
-func (t *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
+func (t *calendarTable) put(p *PutCalendar, author string, users iter.Seq[*Schedule]) Result {
 	name := p.Calendar.Name
 	old := t.byName[name]
 	if p.Delete {
@@ -33,11 +35,14 @@ func (t *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
 	}
 
 	if old != nil {
-		n.Version, n.Changed = old.Version, old.Changed
+		n.Version, n.Changed, n.Author = old.Version, old.Changed, old.Author
 		if sameEncoding(old, n) {
 			return Result{N: old.Version}
 		}
 		n.Version, n.Changed = old.Version+1, t.meta.Wall
+	}
+	if format.RemovalAuthors.Open(t) {
+		n.Author = author
 	}
 
 	t.byName[name] = n

@@ -244,6 +244,10 @@ const ReturningSchedules Gate = 5
 // that it can be undone. Before, only the audit log had the author, and no list of schedules.
 const ScheduleUndo Gate = 7
 
+// RemovalAuthors records who deleted a schedule or last changed a calendar, which explains a
+// missing tick. Before, only the audit log had the author.
+const RemovalAuthors Gate = 7
+
 // SignalKinds stores with a signal wait whether its type is an approval. Before, that field
 // of a step was ignored.
 const SignalKinds Gate = 7
