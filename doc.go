@@ -68,13 +68,14 @@
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
 //     [Scheduler.Lint], [Scheduler.CompareWithLastSuccess], [WithMeterProvider],
 //     [WithTracerProvider], [SharedTrace]
-//   - Releases: [Check] finds the stored work that a build would break; see docs/changing.md
+//   - Before a deploy: [Check] finds the stored work that a build would break, and with
+//     [WithWorkflowCheck] replays its workflows; see docs/changing.md
 //   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany], [WithCodec]
 //   - Erasing a customer: [Scheduler.PreviewErasure], [Scheduler.EraseTenant], and then
-//     [Scheduler.Purge] to clear the files at once
+//     [Scheduler.Purge] to clear the files at once; see docs/retention.md
 //   - Clustering: [WithCluster], [WithApp], [Scheduler.Nodes], [Linearizable],
 //     [Relaxed]
 //   - Backups: [WithBackups], [WithSelfContainedBackups], [Scheduler.Backup], [Restore], [RestoreAt],
