@@ -3,7 +3,11 @@
 // Command customers measures a service with one schedule per customer, a webhook, a
 // metrics scrape and an open console.
 //
-//	go run ./customers [-n schedules] [-steps idle,pages,storm,outage,fleet,restart]
+//	go run ./customers [-n schedules] [-steps idle,pages,storm,minute,outage,fleet,restart]
+//	go run ./customers -day
+//
+// It uses only the API of release 0.7.0, so that scripts/bench-against.sh can build it
+// for both versions and alternate them.
 package main
 
 import (
@@ -32,26 +36,36 @@ import (
 )
 
 var (
-	number   = flag.Int("n", 0, "schedules, ten per tenant (default 1,000,000)")
-	stepList = flag.String("steps", "", "of idle, pages, storm, outage, fleet, restart and hold (default "+defaultSteps+")")
-	lead     = flag.Duration("lead", 0, "time allowed for moving all schedules to one tick (default: from the time to create them)")
+	number   = flag.Int("n", 0, "schedules, about ten per tenant (default 1,000,000)")
+	stepList = flag.String("steps", "", "of idle, pages, storm, minute, outage, fleet, restart, inputs and hold (default "+defaultSteps+")")
+	day      = flag.Bool("day", false, "short for -n 10000000 -steps "+daySteps+" -max-memory 16")
+	lead     = flag.Duration("lead", 0, "time allowed for moving schedules to one tick (default: from the time to create them)")
+	observed = flag.Bool("console", true, "keep a console open and scrape metrics during ticks and pages")
 	profiles = flag.String("profiles", "", "existing directory for the node's CPU and heap profiles")
+	baseline = flag.String("baseline", "", "another build of this program, whose node alternates with this one's")
+	rounds   = flag.Int("rounds", 1, "passes for each build")
+
+	maxMemory = flag.Uint64("max-memory", 0, "resident GB above which the node exits (default 6)")
+	timeout   = flag.Duration("timeout", 2*time.Hour, "time after which a pass fails")
 )
 
 const (
 	defaultSteps = "idle,pages,storm,outage,pages"
+	daySteps     = "idle,pages,minute,restart"
 	schedulePage = "schedules?limit=100"
 	pausePreview = "schedules/bulk/preview?action=pause"
+	pageTimeout  = 2 * time.Minute
 )
 
 var (
-	routinePages = []string{"status", "overview", "/metrics", "schedules/reminder-7", schedulePage}
+	routinePages = []string{"status", "overview", "/metrics", "schedules/" + scheduleID(7), schedulePage}
 	otherPages   = []string{
 		"/readyz", "pulse", "runs", "causes", "tasks?schedules=10", "workflows", "queues?omit_tenants=true", "tenants", "queues/reminders",
 		"nodes?omit_tenants=true", "demand?lead=5m", pausePreview, pausePreview + "&failing=true", "forecast", "lint",
 	}
 )
 
+// A benchmark is one pass over the steps, with one node.
 type benchmark struct {
 	config *program.BenchmarkConfig
 	node   nodeProcess
@@ -60,10 +74,13 @@ type benchmark struct {
 	firstMessage atomic.Pointer[time.Time]
 
 	bulkRate    float64
+	bulkCost    float64 // µs of CPU per run
+	emptyHeap   uint64  // before the schedules exist
 	defineTime  time.Duration
+	lastDue     time.Time
 	slowestPage time.Duration // of routinePages
 	peak        uint64
-	results     [][3]string // measurement, result, target
+	results     []result
 }
 
 func main() {
@@ -75,10 +92,12 @@ func main() {
 }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	*number = cmp.Or(*number, program.Pick(p, 1_000_000, 200))
-	b := &benchmark{config: p}
-	steps := map[string]func(context.Context) error{
-		"bulk": b.bulk, "create": b.create, "idle": b.idle, "pages": b.pages, "storm": b.storm, "outage": b.outage, "fleet": b.fleet, "restart": b.restart, "hold": b.hold,
+	if *day {
+		*number, *stepList, *maxMemory = cmp.Or(*number, 10_000_000), cmp.Or(*stepList, daySteps), cmp.Or(*maxMemory, 16)
+	}
+	*number, *maxMemory = cmp.Or(*number, program.Pick(p, 1_000_000, 200)), cmp.Or(*maxMemory, 6)
+	if *number < 100 || *rounds < 1 {
+		return errors.New("-n must be at least 100, and -rounds at least 1")
 	}
 	names := strings.Split("bulk,create,"+cmp.Or(*stepList, program.Pick(p, defaultSteps, "pages,storm")), ",")
 	if *lead > 0 && (names[2] == "storm" || names[2] == "outage") {
@@ -90,17 +109,57 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		}
 	}
 
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	builds := []*build{{name: "This build", path: self}}
+	if *baseline != "" {
+		builds = slices.Insert(builds, 0, &build{name: "Baseline", path: *baseline})
+	}
+
+	defer printResults(builds) // after a failure too, since a pass may have taken an hour
+	for round := range *rounds {
+		for _, build := range builds {
+			fmt.Printf("\n%s, round %d\n", build.name, round+1)
+			b := &benchmark{config: p}
+			err := b.run(ctx, build.path, names)
+			build.results = append(build.results, b.results...)
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+var steps = map[string]func(*benchmark, context.Context) error{
+	"bulk": (*benchmark).bulk, "inputs": (*benchmark).inputs, "create": (*benchmark).create, "idle": (*benchmark).idle,
+	"pages": (*benchmark).pages, "storm": (*benchmark).storm, "minute": (*benchmark).minute, "outage": (*benchmark).outage,
+	"fleet": (*benchmark).fleet, "restart": (*benchmark).restart, "hold": (*benchmark).hold,
+}
+
+// run starts executable as a node with an empty directory, and takes the named steps.
+func (b *benchmark) run(ctx context.Context, executable string, names []string) error {
+	ctx, cancel := context.WithTimeout(ctx, *timeout)
+	defer cancel()
+	dir, err := b.config.TempDir("node")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
 	webhook := httptest.NewServer(http.HandlerFunc(b.receive))
 	defer webhook.Close()
-	b.node = nodeProcess{dir: p.Dir, token: rand.Text() + rand.Text(), webhookURL: webhook.URL}
+	b.node = nodeProcess{executable: executable, dir: dir, token: rand.Text() + rand.Text(), webhookURL: webhook.URL}
 	defer b.node.kill()
 	if err := b.node.start(ctx); err != nil {
 		return err
 	}
 
-	fmt.Printf("\n%-30s %8s %8s %8s %8s %6s\n", fmt.Sprint(*number, " schedules"), "s", "CPU s", "peak MB", "heap MB", "gap s")
+	fmt.Printf("%-30s %8s %8s %8s %8s %6s\n", fmt.Sprint(*number, " schedules"), "s", "CPU s", "peak MB", "heap MB", "gap s")
 	for _, name := range names {
-		if err := steps[name](ctx); err != nil {
+		if err := steps[name](b, ctx); err != nil {
 			b.node.kill()
 			log := b.node.log.String()
 			return fmt.Errorf("%s: %w\n%s", name, err, log[max(len(log)-2000, 0):])
@@ -108,18 +167,14 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	}
 
 	if b.slowestPage > 0 {
-		b.addResult("Status, overview, /metrics, one schedule, a page of 100", "0.5 s each", "%.2f s at most", b.slowestPage.Seconds())
+		b.addResult("Slowest of status, overview, /metrics, one schedule and a page of 100, s", "0.5", b.slowestPage.Seconds())
 	}
-	b.addResult("Peak resident memory, in any step", "2 GB", "%.2f GB", float64(b.peak)/1e9)
-	fmt.Print("\n| Measurement | Result | Target |\n| --- | --- | --- |\n")
-	for _, row := range b.results {
-		fmt.Println("|", strings.Join(row[:], " | "), "|")
-	}
+	b.addResult("Peak resident memory in any step, MB", "", megabytes(b.peak))
 	return nil
 }
 
-func (b *benchmark) addResult(measurement, target, format string, args ...any) {
-	b.results = append(b.results, [3]string{measurement, fmt.Sprintf(format, args...), target})
+func (b *benchmark) addResult(measurement, target string, value float64) {
+	b.results = append(b.results, result{measurement, target, value})
 }
 
 func (b *benchmark) receive(_ http.ResponseWriter, r *http.Request) {
@@ -131,11 +186,20 @@ func (b *benchmark) receive(_ http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// measure prints the duration of f and the node's resource use meanwhile.
-func (b *benchmark) measure(ctx context.Context, name string, f func() error) (took, cpu time.Duration, err error) {
+// A cost is the duration of a step and the node's resource use during it.
+type cost struct {
+	usage
+	took time.Duration
+}
+
+// each returns the CPU time for each of n items, in µs.
+func (c cost) each(n int) float64 { return float64(c.CPU.Microseconds()) / float64(n) }
+
+// measure prints and returns the cost of f.
+func (b *benchmark) measure(ctx context.Context, name string, f func() error) (cost, error) {
 	before, err := b.node.usage(ctx)
 	if err != nil {
-		return 0, 0, err
+		return cost{}, err
 	}
 	if *profiles != "" {
 		stop := b.node.profile(ctx, filepath.Join(*profiles, name))
@@ -143,74 +207,146 @@ func (b *benchmark) measure(ctx context.Context, name string, f func() error) (t
 	}
 	started := time.Now()
 	if err := f(); err != nil {
-		return 0, 0, err
+		return cost{}, err
 	}
-	took = time.Since(started)
 
-	after, err := b.node.usage(ctx)
-	cpu, b.peak = after.CPU-before.CPU, max(b.peak, before.Peak, after.Peak)
-	fmt.Printf("%-30s %8.2f %8.2f %8d %8d %6.1f\n", name, took.Seconds(), cpu.Seconds(), after.Peak/1e6, after.Heap/1e6, after.Gap.Seconds())
-	return took, cpu, err
+	c := cost{took: time.Since(started)}
+	if c.usage, err = b.node.usage(ctx); err != nil {
+		return cost{}, err
+	}
+	c.CPU -= before.CPU
+	b.peak = max(b.peak, before.Peak, c.Peak)
+	fmt.Printf("%-30s %8.2f %8.2f %8d %8d %6.1f\n", name, c.took.Seconds(), c.CPU.Seconds(), c.Peak/1e6, c.Heap/1e6, c.Gap.Seconds())
+	return c, nil
 }
 
 // do measures an action of [measuredNode.do].
-func (b *benchmark) do(ctx context.Context, name, action string, n int, due time.Time) (time.Duration, error) {
-	took, _, err := b.measure(ctx, name, func() error {
-		_, err := b.node.get(ctx, fmt.Sprintf("/bench/do/%s?n=%d&due=%s", action, n, due.UTC().Format(time.RFC3339)))
+func (b *benchmark) do(ctx context.Context, name string, a action) (cost, error) {
+	return b.measure(ctx, name, func() error { return b.node.do(ctx, a) })
+}
+
+// doAndFlush is like do. Its CPU time includes the next seconds, in which the node writes
+// the last records to disk.
+func (b *benchmark) doAndFlush(ctx context.Context, name string, a action) (cost, error) {
+	c, err := b.do(ctx, name, a)
+	if err != nil {
+		return cost{}, err
+	}
+	rest, err := b.measure(ctx, name+"-flush", func() error { return program.Pause(ctx, program.Pick(b.config, 3*time.Second, 0)) })
+	c.CPU, c.Peak = c.CPU+rest.CPU, max(c.Peak, rest.Peak)
+	return c, err
+}
+
+// liveHeap forces a collection, and returns the size of the heap.
+func (b *benchmark) liveHeap(ctx context.Context) (uint64, error) {
+	if err := b.node.do(ctx, action{Name: "collect"}); err != nil {
+		return 0, err
+	}
+	u, err := b.node.usage(ctx)
+	b.peak = max(b.peak, u.Peak)
+	return u.Heap, err
+}
+
+// bulkRuns returns the number of runs that the steps bulk and inputs enqueue.
+func (b *benchmark) bulkRuns() int { return program.Pick(b.config, 300_000, 200) }
+
+func (b *benchmark) bulk(ctx context.Context) (err error) {
+	if b.emptyHeap, err = b.liveHeap(ctx); err != nil {
 		return err
-	})
-	return took, err
+	}
+	c, err := b.doAndFlush(ctx, "bulk", action{Name: "bulk", Count: b.bulkRuns()})
+	if err != nil {
+		return err
+	}
+	b.bulkRate, b.bulkCost = float64(b.bulkRuns())/c.took.Seconds(), c.each(b.bulkRuns())
+	b.addResult("CPU per bulk run, µs", "", b.bulkCost)
+	return nil
 }
 
-func (b *benchmark) bulk(ctx context.Context) error {
-	n := min(*number, 300_000)
-	took, err := b.do(ctx, "bulk", "bulk", n, time.Time{})
-	b.bulkRate = float64(n) / took.Seconds()
-	return err
+// inputs enqueues the runs that ticks would create, each with its tenant and input.
+func (b *benchmark) inputs(ctx context.Context) error {
+	c, err := b.doAndFlush(ctx, "inputs", action{Name: "inputs", Count: b.bulkRuns(), Schedules: *number})
+	if err != nil {
+		return err
+	}
+	b.addResult("CPU per run with a tenant and an input, relative to a bulk run", "1.3", c.each(b.bulkRuns())/b.bulkCost)
+	return nil
 }
 
-func (b *benchmark) create(ctx context.Context) (err error) {
-	b.defineTime, err = b.do(ctx, "create", "define", *number, time.Time{})
-	return err
+// create loads the schedules in ten parts, which shows whether loading slows down.
+func (b *benchmark) create(ctx context.Context) error {
+	const parts = 10
+	var each []float64
+	for part := range parts {
+		first, end := *number*part/parts, *number*(part+1)/parts
+		c, err := b.do(ctx, fmt.Sprint("create-", part+1), action{Name: "define", First: first, Count: end - first, Stride: 1, Schedules: *number})
+		if err != nil {
+			return err
+		}
+		b.defineTime += c.took
+		each = append(each, c.each(end-first))
+	}
+	b.addResult("Creating, s", "", b.defineTime.Seconds())
+	b.addResult("CPU per schedule in the first tenth, µs", "", each[0])
+	b.addResult("CPU per schedule in the last tenth, µs", "as in the first", each[parts-1])
+	return nil
 }
 
-func (b *benchmark) idle(ctx context.Context) error {
+func (b *benchmark) idle(ctx context.Context) error { return b.idleWith(ctx, "") }
+
+// idleWith appends condition to the names of its results.
+func (b *benchmark) idleWith(ctx context.Context, condition string) error {
 	if err := program.Pause(ctx, 5*time.Second); err != nil { // for the last flush
 		return err
 	}
-	took, cpu, err := b.measure(ctx, "idle", func() error { return program.Pause(ctx, 30*time.Second) })
-	b.addResult("CPU while nothing is due and nobody asks", "2% of a core", "%.1f%%", 100*cpu.Seconds()/took.Seconds())
-	return err
+	c, err := b.measure(ctx, "idle", func() error { return program.Pause(ctx, 30*time.Second) })
+	if err != nil {
+		return err
+	}
+	heap, err := b.liveHeap(ctx)
+	if err != nil {
+		return err
+	}
+
+	b.addResult("Idle CPU"+condition+", % of a core", "2", 100*c.CPU.Seconds()/c.took.Seconds())
+	b.addResult("Resident and idle"+condition+", MB", "600 per million", megabytes(c.Resident))
+	b.addResult("Heap"+condition+", MB", "250 per million", megabytes(heap))
+	b.addResult("Heap above an empty node's"+condition+", B per schedule", "250", (float64(heap)-float64(b.emptyHeap))/float64(*number))
+	return nil
 }
 
 // pages requests each page twice, far enough apart for the short caches to expire.
 func (b *benchmark) pages(ctx context.Context) error {
 	stop := b.node.observe(ctx)
 	defer stop()
-	_, _, err := b.measure(ctx, "pages", func() error {
+	_, err := b.measure(ctx, "pages", func() error {
 		paths := slices.Concat(routinePages, otherPages)
 		var first []string
 		for _, path := range paths {
-			first = append(first, b.timePage(ctx, path))
+			first = append(first, b.timePage(ctx, path, true))
 		}
 		err := program.Pause(ctx, program.Pick(b.config, 5*time.Second, 0))
 		for i, path := range paths {
-			fmt.Printf("  %-48s %-32s then %s\n", path, first[i], b.timePage(ctx, path))
+			fmt.Printf("  %-48s %-32s then %s\n", path, first[i], b.timePage(ctx, path, false))
 		}
 		return err
 	})
 	return err
 }
 
-func (b *benchmark) timePage(ctx context.Context, path string) string {
+func (b *benchmark) timePage(ctx context.Context, path string, first bool) string {
+	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+	defer cancel()
 	started := time.Now()
 	body, err := b.node.get(ctx, path)
 	took := time.Since(started)
-	if slices.Contains(routinePages, path) {
+	switch {
+	case err != nil:
+		b.addResult("Failed request for "+path+", s", "an answer", took.Seconds())
+	case slices.Contains(routinePages, path):
 		b.slowestPage = max(b.slowestPage, took)
-		if err != nil {
-			b.addResult(path, "an answer", "%v", err)
-		}
+	case first && (path == "forecast" || path == "lint"):
+		b.addResult("First request for "+path+", s", "", took.Seconds())
 	}
 
 	note := fmt.Sprint(len(body), " B")
@@ -222,62 +358,90 @@ func (b *benchmark) timePage(ctx context.Context, path string) string {
 	return fmt.Sprintf("%8.3f %s", took.Seconds(), note)
 }
 
-// tickAll moves all schedules to one time, and returns how long after it the last has run.
-func (b *benchmark) tickAll(ctx context.Context, name string) (time.Duration, error) {
-	due := time.Now().Add(cmp.Or(*lead, b.defineTime*5/2+5*time.Second)).Truncate(time.Second)
-	if _, err := b.do(ctx, "edit", "define", *number, due); err != nil {
-		return 0, err
+// tick moves one of every stride schedules to the same time, and returns the cost from
+// that time until the last has run.
+func (b *benchmark) tick(ctx context.Context, name string, stride int) (cost, error) {
+	// Scattered edits cost more than consecutive ones.
+	allowed := b.defineTime*5/2/time.Duration(max(stride/4, 1)) + 5*time.Second
+	due := time.Now().Add(cmp.Or(*lead, allowed)).Truncate(time.Second)
+	edit := action{Name: "define", Count: *number / stride, Stride: stride, Schedules: *number, Due: due}
+	if _, err := b.do(ctx, "edit", edit); err != nil {
+		return cost{}, err
 	}
-	if time.Now().After(due) {
-		return 0, errors.New("editing took until after the tick; raise -lead")
+	const early = 200 * time.Millisecond // the leader decides ticks ahead of time
+	if time.Until(due) < early {
+		return cost{}, errors.New("editing took until after the tick; raise -lead")
 	}
+
 	stop := b.node.observe(ctx)
 	defer stop()
-	if err := program.Pause(ctx, time.Until(due)); err != nil {
-		return 0, err
+	if err := program.Pause(ctx, time.Until(due)-early); err != nil {
+		return cost{}, err
 	}
+	b.lastDue = due
 	b.messages.Store(0)
 	b.firstMessage.Store(nil)
-	return b.do(ctx, name, "await", *number, due)
+	c, err := b.doAndFlush(ctx, name, action{Name: "await", Count: edit.Count})
+	c.took -= early
+	return c, err
 }
 
 func (b *benchmark) storm(ctx context.Context) error {
-	took, err := b.tickAll(ctx, "storm")
-	rate := float64(*number) / took.Seconds()
-	b.addResult("All are due at once", "a third of the bulk rate", "%.1f s, %.0f%% of the bulk rate of %.0f runs/s", took.Seconds(), 100*rate/b.bulkRate, b.bulkRate)
-	return err
-}
-
-func (b *benchmark) outage(ctx context.Context) error {
-	if _, err := b.node.get(ctx, "/bench/do/fail"); err != nil {
-		return err
-	}
-	took, err := b.tickAll(ctx, "outage")
+	c, err := b.tick(ctx, "storm", 1)
 	if err != nil {
 		return err
 	}
-	due := time.Now().Add(-took)
+	b.addResult("All are due: duration, s", "", c.took.Seconds())
+	b.addResult("All are due: rate, % of the bulk rate", "33", 100*float64(*number)/c.took.Seconds()/b.bulkRate)
+	b.addResult("All are due: peak resident memory, MB", "1,200 per million", megabytes(c.Peak))
+	b.addResult("All are due: CPU per tick, µs", "", c.each(*number))
+	b.addResult("All are due: CPU per tick, relative to a bulk run", "3.3", c.each(*number)/b.bulkCost)
+	b.addResult("All are due: longest delay of a critical schedule, s", "", c.CriticalDelay.Seconds())
+	return nil
+}
+
+// minute makes 1% of the schedules due at once, which is 14 times an average minute.
+func (b *benchmark) minute(ctx context.Context) error {
+	const stride = 100
+	c, err := b.tick(ctx, "minute", stride)
+	if err != nil {
+		return err
+	}
+	b.addResult("1% are due: duration, s", "60", c.took.Seconds())
+	b.addResult("1% are due: peak resident memory, MB", "", megabytes(c.Peak))
+	b.addResult("1% are due: CPU per tick, µs", "", c.each(*number/stride))
+	b.addResult("1% are due: longest delay of a critical schedule, s", "", c.CriticalDelay.Seconds())
+	return nil
+}
+
+func (b *benchmark) outage(ctx context.Context) error {
+	if err := b.node.do(ctx, action{Name: "fail"}); err != nil {
+		return err
+	}
+	if _, err := b.tick(ctx, "outage", 1); err != nil {
+		return err
+	}
 
 	stop := b.node.observe(ctx)
 	defer stop()
 	bounded, cancel := context.WithTimeout(ctx, 6*time.Minute)
 	defer cancel()
-	_, _, err = b.measure(ctx, "notification", func() error {
+	_, err := b.measure(ctx, "notification", func() error {
 		return program.Poll(bounded, 100*time.Millisecond, func() (bool, error) { return b.messages.Load() > 0, nil })
 	})
 	if err != nil {
 		return err
 	}
 
-	_, _, err = b.measure(ctx, "aftermath", func() error { return program.Pause(ctx, 40*time.Second) })
-	b.addResult("First notification after all begin to fail", "within 30 s of that with -n 100; a few messages",
-		"%.0f s; messages: %d", b.firstMessage.Load().Sub(due).Seconds(), b.messages.Load())
+	_, err = b.measure(ctx, "aftermath", func() error { return program.Pause(ctx, 40*time.Second) })
+	b.addResult("First notification after all begin to fail, s", "within 30 of that with -n 100", b.firstMessage.Load().Sub(b.lastDue).Seconds())
+	b.addResult("Notifications", "a few", float64(b.messages.Load()))
 	return err
 }
 
 // fleet repeats idle and pages with limits for each tenant and 1,000 remote workers.
 func (b *benchmark) fleet(ctx context.Context) error {
-	if _, err := b.do(ctx, "tenants", "limit", max(*number, 1_000_000), time.Time{}); err != nil {
+	if _, err := b.do(ctx, "tenants", action{Name: "limit", Count: max(*number, 1_000_000) / schedulesPerTenant}); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -301,8 +465,7 @@ func (b *benchmark) fleet(ctx context.Context) error {
 		}
 		return len(cluster.Workers) > 1000, err
 	})
-	b.addResult("With 100,000 configured tenants and 1,000 workers:", "", "")
-	return errors.Join(err, b.idle(ctx), b.pages(ctx), context.Cause(ctx))
+	return errors.Join(err, b.idleWith(ctx, " with limits for each tenant and 1,000 workers"), b.pages(ctx), context.Cause(ctx))
 }
 
 func (b *benchmark) restart(ctx context.Context) error {
@@ -311,10 +474,17 @@ func (b *benchmark) restart(ctx context.Context) error {
 	if err := b.node.start(ctx); err != nil {
 		return err
 	}
+	took := time.Since(started)
 	u, err := b.node.usage(ctx)
+	if err != nil {
+		return err
+	}
+
 	b.peak = max(b.peak, u.Peak)
-	b.addResult("Restart after a crash", "", "%.1f s, %.1f s of CPU, %.2f GB", time.Since(started).Seconds(), u.CPU.Seconds(), float64(u.Peak)/1e9)
-	return err
+	b.addResult("Restart after a crash, s", "5 per million", took.Seconds())
+	b.addResult("Restart after a crash, s of CPU", "", u.CPU.Seconds())
+	b.addResult("Resident after the restart, MB", "600 per million", megabytes(u.Resident))
+	return nil
 }
 
 // hold leaves time to use the console in a browser.

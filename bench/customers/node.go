@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"os"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -26,7 +27,6 @@ import (
 const (
 	schedulesPerTenant = 10
 	callers            = 512
-	memoryGuard        = 6 << 30 // the node exits above this
 )
 
 type subscription struct {
@@ -38,17 +38,31 @@ type subscription struct {
 var (
 	remind = scheduler.NewJob[subscription]("remind", scheduler.InQueue("reminders"))
 	noop   = scheduler.NewJob[int]("noop")
+	urgent = scheduler.NewJob[int]("urgent", scheduler.Priority(scheduler.Critical))
 
 	topics    = []string{"invoices", "mentions", "security", "product news"}
 	zoneNames = []string{"America/Los_Angeles", "America/Sao_Paulo", "Europe/London", "Europe/Warsaw", "Asia/Kolkata", "Asia/Tokyo", "Australia/Sydney"}
 )
 
-// A usage is the node's resource use. Peak and Gap cover the time since the last reading.
+// A usage is the node's resource use. The maximums cover the time since the last reading.
 type usage struct {
-	CPU  time.Duration
-	Heap uint64
-	Peak uint64        // anonymous resident bytes
-	Gap  time.Duration // longest between two runs of a schedule that ticks every second
+	CPU      time.Duration
+	Heap     uint64
+	Resident uint64 // anonymous bytes
+
+	Peak          uint64        // of Resident
+	Gap           time.Duration // longest between two runs of a schedule that ticks every second
+	CriticalDelay time.Duration // likewise for a critical schedule of its own tenant, less the second
+}
+
+// An action is a request to the node.
+type action struct {
+	Name  string
+	Count int // of runs, schedules or tenants
+
+	First, Stride int       // select the schedules to define
+	Due           time.Time // their next tick; zero spreads them over the day
+	Schedules     int       // in all, which determines the number of tenants
 }
 
 // A measuredNode is the application, which runs in a child process.
@@ -57,17 +71,22 @@ type measuredNode struct {
 	fails    atomic.Bool
 	executed atomic.Int64
 
-	mu       sync.Mutex // guards the fields below
-	usage    usage
-	lastBeat time.Time
+	mu               sync.Mutex // guards the fields below
+	usage            usage
+	lastBeat         time.Time
+	lastCriticalBeat time.Time
 }
 
 func serve() {
 	n := new(measuredNode)
 	go n.watchMemory()
 	service.Main(context.Background(), service.App{
-		Name:         "customers",
-		Handlers:     []scheduler.Option{scheduler.WithFunc(remind, n.remind), scheduler.WithFunc(noop, func(context.Context, int) error { return nil })},
+		Name: "customers",
+		Handlers: []scheduler.Option{
+			scheduler.WithFunc(remind, n.remind),
+			scheduler.WithFunc(noop, func(context.Context, int) error { return nil }),
+			scheduler.WithFunc(urgent, n.criticalBeat),
+		},
 		Declarations: []scheduler.Option{scheduler.WithCron("heartbeat", "* * * * * *", n.beat)},
 		Setup:        n.addRoutes,
 	})
@@ -75,9 +94,10 @@ func serve() {
 
 func (n *measuredNode) watchMemory() {
 	parent := os.Getppid()
+	limit, _ := strconv.ParseUint(os.Getenv(nodeVariable), 10, 64)
 	for range time.Tick(200 * time.Millisecond) {
 		m := conditions.ReadMemory()
-		if m.Anon > memoryGuard || os.Getppid() != parent {
+		if m.Anon > limit || os.Getppid() != parent {
 			log.Fatalf("the benchmark has ended, or %d MB is too much memory", m.Anon/1e6)
 		}
 		n.mu.Lock()
@@ -104,15 +124,29 @@ func (n *measuredNode) beat(context.Context) error {
 	return nil
 }
 
+// criticalBeat records how much more than a second has passed since its last call.
+func (n *measuredNode) criticalBeat(context.Context, int) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.lastCriticalBeat.IsZero() {
+		n.usage.CriticalDelay = max(n.usage.CriticalDelay, time.Since(n.lastCriticalBeat)-time.Second)
+	}
+	n.lastCriticalBeat = time.Now()
+	return nil
+}
+
 func (n *measuredNode) addRoutes(_ context.Context, p *service.Process) error {
 	n.sched = p.Scheduler
 	p.Mux.HandleFunc("/bench/cpu", pprof.Profile)
 	p.Mux.Handle("/bench/heap", pprof.Handler("heap"))
 	p.Mux.HandleFunc("/bench/usage", n.reportUsage)
-	p.Mux.HandleFunc("/bench/do/{action}", func(w http.ResponseWriter, r *http.Request) {
-		count, _ := strconv.Atoi(r.FormValue("n"))
-		due, _ := time.Parse(time.RFC3339, r.FormValue("due")) // optional
-		if err := n.do(r.Context(), r.PathValue("action"), count, due); err != nil {
+	p.Mux.HandleFunc("/bench/do", func(w http.ResponseWriter, r *http.Request) {
+		var a action
+		err := json.Unmarshal([]byte(r.FormValue("action")), &a)
+		if err == nil {
+			err = n.do(r.Context(), a)
+		}
+		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	})
@@ -123,40 +157,54 @@ func (n *measuredNode) reportUsage(w http.ResponseWriter, _ *http.Request) {
 	m := conditions.ReadMemory()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	_ = json.NewEncoder(w).Encode(usage{conditions.CPU(), m.Heap, max(n.usage.Peak, m.Anon), n.usage.Gap})
+	u := n.usage
+	u.CPU, u.Heap, u.Resident, u.Peak = conditions.CPU(), m.Heap, m.Anon, max(u.Peak, m.Anon)
+	_ = json.NewEncoder(w).Encode(u)
 	n.usage = usage{}
 }
 
-func (n *measuredNode) do(ctx context.Context, action string, count int, due time.Time) error {
-	switch action {
+func (n *measuredNode) do(ctx context.Context, a action) error {
+	switch a.Name {
 	case "bulk":
-		const producers = 4
-		err := program.Concurrently(producers, func(int) error {
-			return program.EnqueueN(ctx, n.sched, count/producers, func(i int) scheduler.Call { return noop.With(i) })
-		})
-		if err == nil {
-			_, err = program.Finished(ctx, n.sched)
-		}
-		return err
+		return n.enqueue(ctx, a.Count, func(i int) scheduler.Call { return noop.With(i) })
+	case "inputs":
+		return n.enqueue(ctx, a.Count, func(i int) scheduler.Call { return reminder(i, a.Schedules) })
 	case "define":
 		n.executed.Store(0)
-		return n.define(ctx, count, due)
+		return n.define(ctx, a)
 	case "limit":
-		return program.ForEach(callers, count/schedulesPerTenant, func(i int) error {
-			return n.sched.SetTenant(ctx, fmt.Sprint("tenant-", i), scheduler.Tenant{Limit: 5 + i%20})
+		return program.ForEach(callers, a.Count, func(i int) error {
+			return n.sched.SetTenant(ctx, tenantName(i), scheduler.Tenant{Limit: 5 + i%20})
 		})
 	case "fail":
 		n.fails.Store(true)
 		return nil
+	case "collect":
+		runtime.GC()
+		runtime.GC() // a sync.Pool survives one collection
+		return nil
 	case "await":
-		return program.Poll(ctx, 20*time.Millisecond, func() (bool, error) { return n.executed.Load() >= int64(count), nil })
+		return program.Poll(ctx, 20*time.Millisecond, func() (bool, error) { return n.executed.Load() >= int64(a.Count), nil })
 	}
-	return fmt.Errorf("unknown action %q", action)
+	return fmt.Errorf("unknown action %q", a.Name)
 }
 
-// define creates or changes the daily schedules. If due is zero, their times are spread
-// over the day, except for the next two hours. Each tenant has schedules in every zone.
-func (n *measuredNode) define(ctx context.Context, count int, due time.Time) error {
+// enqueue creates count runs, and waits until they have finished.
+func (n *measuredNode) enqueue(ctx context.Context, count int, call func(i int) scheduler.Call) error {
+	const producers = 4
+	share := count / producers
+	err := program.Concurrently(producers, func(producer int) error {
+		return program.EnqueueN(ctx, n.sched, share, func(i int) scheduler.Call { return call(producer*share + i) })
+	})
+	if err == nil {
+		_, err = program.Finished(ctx, n.sched)
+	}
+	return err
+}
+
+// define creates or changes daily schedules. If a.Due is zero, their times are spread
+// over the day, except for the next two hours.
+func (n *measuredNode) define(ctx context.Context, a action) error {
 	var zones []*time.Location
 	for _, name := range zoneNames {
 		zone, err := time.LoadLocation(name)
@@ -168,27 +216,50 @@ func (n *measuredNode) define(ctx context.Context, count int, due time.Time) err
 
 	earliest := time.Now().Truncate(time.Minute).Add(2 * time.Hour)
 	spec := func(i int) scheduler.ScheduleSpec {
-		random := uint64(i) * 0x9e3779b97f4a7c15 >> 8
-		at, zone := due, zones[i%len(zones)]
-		if due.IsZero() {
-			at = earliest.Add(time.Duration(random%(21*60)) * time.Minute)
+		at, zone := a.Due, zones[draw(i, "zone")%uint64(len(zones))]
+		if at.IsZero() {
+			at = earliest.Add(time.Duration(draw(i, "time")%(21*60)) * time.Minute)
 		}
 		trigger := scheduler.Cron(at.In(zone).Format("5 4 15 * * *"), scheduler.Zone(zone.String()))
-		input := subscription{i, fmt.Sprintf("%x@example.com", random>>(i%32)), topics[i%3 : i%3+i%2+1]}
-		tenant := scheduler.ForTenant(fmt.Sprint("tenant-", i/schedulesPerTenant))
-		return scheduler.ScheduleSpec{ID: fmt.Sprint("reminder-", i), When: trigger, Call: remind.With(input, tenant)}
+		return scheduler.ScheduleSpec{ID: scheduleID(i), When: trigger, Call: reminder(i, a.Schedules)}
 	}
 
 	const loaders, batch = 2, 1000
-	return program.ForEach(loaders, (count+batch-1)/batch, func(page int) error {
+	return program.ForEach(loaders, (a.Count+batch-1)/batch, func(page int) error {
 		var specs []scheduler.ScheduleSpec
-		for i := page * batch; i < min((page+1)*batch, count); i++ {
-			specs = append(specs, spec(i))
+		for i := page * batch; i < min((page+1)*batch, a.Count); i++ {
+			specs = append(specs, spec(a.First+i*a.Stride))
 		}
+		if page == 0 && a.First == 0 {
+			specs = append(specs, scheduler.ScheduleSpec{ID: "urgent", When: scheduler.Cron("* * * * * *"), Call: urgent.With(0, scheduler.ForTenant("operations"))})
+		}
+
 		results, err := scheduler.SchedulesOf(n.sched).SetEach(ctx, specs)
 		for _, r := range results {
 			err = cmp.Or(err, r.Err)
 		}
 		return err
 	})
+}
+
+// reminder returns the call of schedule i, out of the given number.
+func reminder(i, schedules int) scheduler.Call {
+	input := subscription{i, fmt.Sprintf("%x@example.com", draw(i, "address")>>(8+i%32)), topics[i%3 : i%3+i%2+1]}
+	tenant := int(draw(i, "tenant") % uint64(schedules/schedulesPerTenant))
+	return remind.With(input, scheduler.ForTenant(tenantName(tenant)))
+}
+
+// Names are random, because sequential ones keep the writes to every index together.
+func scheduleID(i int) string { return "r-" + strconv.FormatUint(draw(i, "id"), 36) }
+func tenantName(i int) string { return "t-" + strconv.FormatUint(draw(i, "name")>>16, 36) }
+
+// draw returns a pseudorandom value for a property of item i. It is the same in every
+// pass, and differs between items.
+func draw(i int, property string) uint64 {
+	x := uint64(i)
+	for _, c := range []byte(property) {
+		x = (x ^ x>>31 + uint64(c)) * 0x9e3779b97f4a7c15
+	}
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	return x ^ x>>31
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,12 +21,13 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/program"
 )
 
-// nodeVariable is set in the environment of the child process.
+// nodeVariable is set in the environment of the child process, to the number of resident
+// bytes above which it exits.
 const nodeVariable = "BENCH_CUSTOMERS_NODE"
 
 // A nodeProcess controls a [measuredNode].
 type nodeProcess struct {
-	dir, token, webhookURL string
+	executable, dir, token, webhookURL string
 
 	httpAddr, grpcAddr string
 	cmd                *exec.Cmd
@@ -33,10 +35,6 @@ type nodeProcess struct {
 }
 
 func (p *nodeProcess) start(ctx context.Context) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
 	for _, addr := range []*string{&p.httpAddr, &p.grpcAddr} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -46,16 +44,19 @@ func (p *nodeProcess) start(ctx context.Context) error {
 		l.Close()
 	}
 
-	p.cmd = exec.Command(self, "--data-dir", filepath.Join(p.dir, "data"), "--http-addr", p.httpAddr, "--grpc-addr", p.grpcAddr, "--log-level", "error")
-	p.cmd.Env = []string{nodeVariable + "=1", "CONSOLE_TOKEN=" + p.token, "CONSOLE_PASSWORD=" + p.token, "WORKER_TOKEN=" + p.token, "WEBHOOK_URL=" + p.webhookURL}
+	p.cmd = exec.Command(p.executable, "--data-dir", filepath.Join(p.dir, "data"), "--http-addr", p.httpAddr, "--grpc-addr", p.grpcAddr, "--log-level", "error")
+	p.cmd.Env = []string{
+		fmt.Sprint(nodeVariable, "=", *maxMemory*1e9), "GOMEMLIMIT=" + os.Getenv("GOMEMLIMIT"),
+		"CONSOLE_TOKEN=" + p.token, "CONSOLE_PASSWORD=" + p.token, "WORKER_TOKEN=" + p.token, "WEBHOOK_URL=" + p.webhookURL,
+	}
 	p.cmd.Stderr = &p.log
 	if err := p.cmd.Start(); err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
-	return program.Poll(ctx, 50*time.Millisecond, func() (bool, error) {
+	return program.Poll(ctx, 20*time.Millisecond, func() (bool, error) {
 		_, err := p.get(ctx, "/readyz")
 		return err == nil, nil
 	})
@@ -90,6 +91,15 @@ func (p *nodeProcess) get(ctx context.Context, path string) ([]byte, error) {
 	return body, err
 }
 
+// do returns when the node has completed a.
+func (p *nodeProcess) do(ctx context.Context, a action) error {
+	encoded, err := json.Marshal(a)
+	if err == nil {
+		_, err = p.get(ctx, "/bench/do?action="+url.QueryEscape(string(encoded)))
+	}
+	return err
+}
+
 func (p *nodeProcess) usage(ctx context.Context) (u usage, err error) {
 	body, err := p.get(ctx, "/bench/usage")
 	if err == nil {
@@ -100,6 +110,9 @@ func (p *nodeProcess) usage(ctx context.Context) (u usage, err error) {
 
 // observe makes the requests of a metrics server and an open console until stop is called.
 func (p *nodeProcess) observe(ctx context.Context) (stop func()) {
+	if !*observed {
+		return func() {}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	for path, seconds := range map[string]time.Duration{"/metrics": 15, "overview": 3, "pulse": 5, schedulePage: 4, "forecast": 60, "events?topics=health,schedules": 1} {
