@@ -110,6 +110,7 @@ func (s *State) purge(p *Purge) Result {
 			if sc.Declared == 0 { // the others can still be restored by a rollback
 				s.scheduleHandler.deleteVersions(sc)
 				s.scheduleHandler.forgetUndo(sc)
+				s.scheduleHandler.forgetLastSuccess(sc.ID)
 			}
 		}
 	}
@@ -124,6 +125,10 @@ func (h *scheduleCommandHandler) eraseVersions(e *ErasedVersions) {
 		return
 	}
 	h.noteDeletion()
+	if sc.Deleted != 0 && slices.Contains(e.Versions, sc.Version) {
+		h.forgetLastSuccess(sc.ID)
+		sc = h.schedules.deleted[sc.ID]
+	}
 	for _, v := range e.Versions {
 		inForce := sc.Deleted == 0 && (v == sc.Version || sc.Canary != nil && v == sc.Canary.Version)
 		if !inForce {

@@ -131,8 +131,9 @@ func (h *scheduleCommandHandler) validate(n *Schedule) Result {
 
 // create initializes the new schedule n, whose first tick is at time next. The before
 // argument is the start of the period that the first run processes; 0 means now.
-// If a deleted schedule had the same ID, before is ignored. n then inherits its internal
-// number, versions, last success and tick history, so that no tick fires twice.
+// If a deleted schedule had the same ID, n inherits its internal number, versions and tick
+// history, so that no tick fires twice. Soon after the deletion, it also inherits the last
+// success, and before is ignored.
 func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = h.meta.Wall, next
 	if n.Paused {
@@ -153,6 +154,9 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 		}
 
 		h.switchTrigger(n, old)
+		if h.lostLastSuccess(old) {
+			n.Done = cmp.Or(before, h.now(n.Trigger.TickClock()))
+		}
 		if n.Live = h.runs.filterLive(old.Live); len(n.Live) > 0 && n.fixedDelay() {
 			n.Next = 0
 		}
@@ -161,9 +165,30 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 
 	h.meta.Schedule++
 	n.Number, n.Version, n.Last, n.Since = h.meta.Schedule, 1, 1, 1
+	start := h.triggerStart(n)
+	n.Decided, n.Loose = []Span{{start, start}}, nil
+	n.Done = cmp.Or(before, h.now(n.Trigger.TickClock()))
+}
+
+// triggerStart returns the time after which the new trigger of n has ticks. That is now,
+// unless the leader has armed a listed time that has just passed.
+func (h *scheduleCommandHandler) triggerStart(n *Schedule) int64 {
 	now := h.now(n.Trigger.TickClock())
-	n.Decided, n.Loose = []Span{{now, now}}, nil
-	n.Done = cmp.Or(before, now)
+	if n.Trigger.Kind == TriggerTimes && n.Next != 0 && format.LateTimes.Open(h) {
+		return min(now, n.Next-1)
+	}
+	return now
+}
+
+// keepsTicks reports whether replacing trigger a with b leaves a schedule's ticks as they are.
+func (h *scheduleCommandHandler) keepsTicks(a, b Trigger) bool {
+	if format.JitterKeepsTicks.Open(h) {
+		a.Jitter = b.Jitter
+		if a.Kind != TriggerCron { // only an expression can depend on the key
+			a.HashKey = b.HashKey
+		}
+	}
+	return SameTrigger(&a, &b)
 }
 
 // redefine applies an update to the schedule old. On entry, n holds only the new
@@ -183,7 +208,7 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	h.correctStrandedRuns(old, n)
 
 	// An unchanged trigger keeps its armed tick, subject to MaxRuns.
-	if SameTrigger(&old.Trigger, &n.Trigger) {
+	if h.keepsTicks(old.Trigger, n.Trigger) {
 		switch {
 		case n.reachedMaxRuns(): // MaxRuns may have been lowered
 			h.stopAtMaxRuns(n)
@@ -315,7 +340,7 @@ func (h *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 		n.Other = outgoing
 	}
 
-	n.startDecidedSpan(h.now(newClock))
+	n.startDecidedSpan(h.triggerStart(n))
 }
 
 // redeclare handles a declaration that needs no new version of schedule sc, as when an
@@ -507,7 +532,9 @@ func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 		return
 	}
 	n := *h.schedules.deleted[r.More.Schedule]
-	h.advanceLastSuccess(&n, h.nominalTime(&n, r))
+	if erased := n.Done == 0 && format.FreshPeriods.Open(h); !erased {
+		h.advanceLastSuccess(&n, h.nominalTime(&n, r))
+	}
 	if n.Restorable(h.meta.Elapsed) {
 		n.Failing = 0
 		h.notifyDependents(n.ID)

@@ -3,6 +3,8 @@ package store
 import (
 	"cmp"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // A source can omit a schedule by accident, as a half-written file does. The tombstone of
@@ -16,6 +18,23 @@ const returnWindow = int64(3600e9)
 // was pruned at most an hour before the given time on the elapsed clock.
 func (sc *Schedule) Restorable(elapsed int64) bool {
 	return sc != nil && sc.Pruned != nil && elapsed-sc.Deleted <= returnWindow
+}
+
+// lostLastSuccess reports whether a schedule that replaces the tombstone starts its first
+// period as a new schedule does. Otherwise that period would cover the whole absence.
+func (h *scheduleCommandHandler) lostLastSuccess(tombstone *Schedule) bool {
+	return format.FreshPeriods.Open(h) && (tombstone.Done == 0 || h.meta.Elapsed-tombstone.Deleted > returnWindow)
+}
+
+// forgetLastSuccess erases the last success of the deleted schedule id.
+func (h *scheduleCommandHandler) forgetLastSuccess(id string) {
+	tombstone := h.schedules.deleted[id]
+	if tombstone.Done == 0 || !format.FreshPeriods.Open(h) {
+		return
+	}
+	n := *tombstone
+	n.Done = 0
+	h.schedules.setDeleted(&n)
 }
 
 // restore brings a pruned schedule back, and applies the definition n of p to it as to

@@ -46,7 +46,7 @@ func verdict(rule CompiledTrigger, sc *store.Schedule, now, queued int64) *store
 	}
 
 	t.Next = nextUndecided(rule, sc, last)
-	missed := now-queued-last > missedAfter
+	missed := now-queued-dueSince(sc, last) > missedAfter
 	first, skipped := firstToRun(rule, sc, last, now, missed)
 	switch {
 	case first == 0:

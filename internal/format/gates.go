@@ -248,6 +248,20 @@ const ScheduleUndo Gate = 7
 // missing tick. Before, only the audit log had the author.
 const RemovalAuthors Gate = 7
 
+// FreshPeriods starts the first period of a schedule that is set again as for a new one, if
+// it was deleted over an hour ago or purged. Before, the period began at its last success.
+const FreshPeriods Gate = 7
+
+// JitterKeepsTicks keeps a schedule's armed and queued ticks when only its jitter changes.
+// Before, that counted as a new trigger, which restarted an interval.
+const JitterKeepsTicks Gate = 7
+
+// LateTimes arms a listed time that passed just before its trigger was set. Before, it never ran.
+const LateTimes Gate = 7
+
+// DayOrLast allows the cron syntax nL in the day of the month. Before, a node could not parse it.
+const DayOrLast Gate = 7
+
 // SignalKinds stores with a signal wait whether its type is an approval. Before, that field
 // of a step was ignored.
 const SignalKinds Gate = 7

@@ -132,7 +132,8 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, triggers trigg
 		exhausted = exhausted || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
 	}
 	dependsOnRuns := sc.Trigger.Kind == store.TriggerDelay || sc.Trigger.Kind == store.TriggerAfterAll
-	if sc.Next == 0 && !dependsOnRuns && !exhausted && sc.Rule.Err() == nil {
+	finished := sc.Trigger.Kind == store.TriggerTimes && sc.Fired > 0
+	if sc.Next == 0 && !dependsOnRuns && !finished && !exhausted && sc.Rule.Err() == nil {
 		out.report(cron.Warning, cron.RuleOver, message.LintNoTicks)
 	}
 	sc.lintNextDay(now.UnixNano(), longestRun, out)

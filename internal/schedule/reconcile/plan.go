@@ -178,7 +178,7 @@ func (u *proposedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
 	now := selectClock(u.sc.Trigger.TickClock(), wall, elapsed)
 	if u.old != nil {
 		u.sc.Fired, u.sc.Paused = u.old.Fired, u.old.Paused
-		if store.SameTrigger(&u.old.Trigger, &u.sc.Trigger) {
+		if trigger.SameTicks(u.old.Trigger, u.sc.Trigger) {
 			u.sc.Next = u.old.Next
 		}
 	}
