@@ -30,6 +30,9 @@ func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
 	if res := h.validate(&n); res.Code != OK {
 		return res
 	}
+	if res := h.checkPeriodPlan(p); res.Code != OK {
+		return res
+	}
 	n.Spec = h.specs.internSpec(n.Spec)
 	h.queues.register(n.Spec.Queue)
 
@@ -74,9 +77,13 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		if tombstone := h.schedules.deleted[n.ID]; tombstone != nil {
 			follows = tombstone.Deletion
 		}
+		plan := p.periodPlan(h.schedules.deleted[n.ID])
 		h.create(n, p.Next, p.Before)
+		h.applyPeriodPlan(n, plan)
 	} else {
-		h.redefine(n, old, p.Next)
+		plan := p.periodPlan(old)
+		h.redefine(n, old, p.Next, plan)
+		h.applyPeriodPlan(n, plan)
 		h.correctStrandedSteps(old, p.Steps)
 	}
 
@@ -145,6 +152,7 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 		n.Number, n.Version = old.Number, old.Last+1
 		n.Last, n.Since = n.Version, n.Version
 		n.Decided, n.Loose, n.Ledger, n.Other, n.Done = old.Decided, old.Loose, old.Ledger, old.Other, old.Done
+		n.Period = old.Period
 
 		// A manual definition counts as an edit of the last declaration, unless it follows
 		// pruning or is a rollback, which names the application. Those must not be pruned.
@@ -183,10 +191,15 @@ func (h *scheduleCommandHandler) triggerStart(n *Schedule) int64 {
 // keepsTicks reports whether replacing trigger a with b leaves a schedule's ticks as they are.
 func (h *scheduleCommandHandler) keepsTicks(a, b Trigger) bool {
 	if format.JitterKeepsTicks.Open(h) {
-		a.Jitter = b.Jitter
-		if a.Kind != TriggerCron { // only an expression can depend on the key
-			a.HashKey = b.HashKey
-		}
+		return sameButForJitter(a, b)
+	}
+	return SameTrigger(&a, &b)
+}
+
+func sameButForJitter(a, b Trigger) bool {
+	a.Jitter = b.Jitter
+	if a.Kind != TriggerCron { // only an expression can depend on the key
+		a.HashKey = b.HashKey
 	}
 	return SameTrigger(&a, &b)
 }
@@ -194,7 +207,8 @@ func (h *scheduleCommandHandler) keepsTicks(a, b Trigger) bool {
 // redefine applies an update to the schedule old. On entry, n holds only the new
 // definition. On return, n is the complete updated schedule, with the tick history kept
 // and any [Canary] version discarded. next is the time of the new trigger's first tick.
-func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
+// plan may be nil.
+func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64, plan *PeriodPlan) {
 	def, app, gen, sum := n.definition(), n.App, n.Gen, n.Declared
 	*n = *old
 	n.Trigger, n.Spec, n.Input, n.Meta = def.Trigger, def.Spec, def.Input, def.Meta
@@ -223,7 +237,8 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	// trigger. A declaration also keeps queued ticks, since it often follows an outage.
 	outgoing, clock := *old, n.Trigger.TickClock()
 	declared := sum != 0 && clock == old.Trigger.TickClock()
-	if !declared {
+	carried := plan != nil && plan.Carry
+	if !declared && !carried {
 		h.dropQueuedTicks(&outgoing, triggerChanged)
 	}
 
@@ -235,6 +250,9 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 		next = 0
 	}
 	switch due := declared && !old.Paused && old.Next != 0 && old.Next <= now; {
+	case carried:
+	case n.Trigger.OncePer != 0: // an overdue tick could be the second of its period
+		h.dropOverdueTicks(&outgoing, triggerChanged)
 	case due && n.CatchUp != CatchUpAll && h.calendars.CalendarsOf(n) == 0:
 		next = old.Next
 	case due && n.CatchUp == CatchUpAll && h.calendars.CalendarsOf(old) == 0 && n.catchesUpAll(old, now):

@@ -438,6 +438,9 @@ type PutSchedule struct {
 
 	// Steps is set if the definition changes the task or input of a workflow step. Level 7.
 	Steps *StepChanges `msg:"sc,omitempty" json:",omitempty"`
+
+	// Period is set by the leader if [Schedule.NeedsPeriodPlan]. Level 7.
+	Period *PeriodPlan `msg:"pd,omitempty" json:",omitempty"`
 }
 
 // StepChanges lists the steps of a schedule whose task or input an edit changes. The state

@@ -6006,8 +6006,8 @@ func (z *PutCalendar) Msgsize() (s int) {
 func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(12)
-	var zb0001Mask uint16 /* 12 bits */
+	zb0001Len := uint32(13)
+	var zb0001Mask uint16 /* 13 bits */
 	_ = zb0001Mask
 	if z.Next == 0 {
 		zb0001Len--
@@ -6052,6 +6052,10 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
+	}
+	if z.Period == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -6142,6 +6146,19 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Steps", "Steps", za0001)
 						return
 					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "pd"
+			o = append(o, 0xa2, 0x70, 0x64)
+			if z.Period == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Period.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Period")
+					return
 				}
 			}
 		}
@@ -6303,6 +6320,23 @@ func (z *PutSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "pd":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Period = nil
+			} else {
+				if z.Period == nil {
+					z.Period = new(PeriodPlan)
+				}
+				bts, err = z.Period.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Period")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -6331,6 +6365,12 @@ func (z *PutSchedule) Msgsize() (s int) {
 		for za0001 := range z.Steps.Steps {
 			s += z.Steps.Steps[za0001].Msgsize()
 		}
+	}
+	s += 3
+	if z.Period == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Period.Msgsize()
 	}
 	return
 }

@@ -144,6 +144,9 @@ var features = append([]versionGatedFeature{
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},
 	{"correcting the steps of a schedule", format.StrandedRuns.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.Steps != nil }},
+	{"limiting a schedule to one tick per period", format.OncePerPeriod.Level(), func(c *Command) bool {
+		return c.Schedule != nil && (c.Schedule.Schedule.Trigger.OncePer != 0 || c.Schedule.Period != nil)
+	}},
 	{"restoring a renamed schedule", format.ReturningSchedules.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.SkipGap }},
 	{"adding slots to a running process", format.SessionSlots.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Slots != 0

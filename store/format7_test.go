@@ -38,6 +38,12 @@ func format7Records() map[string]record {
 		Version: 1, Steps: []store.StepChange{{Name: "bill", Spec: &store.Spec{Task: "t"}, NewTask: true, Input: []byte("1")}},
 	}}
 
+	period := store.PeriodState{Tick: 1, Day: 2, Closed: store.Span{From: 3, To: 4}, Through: 5, Moved: 6}
+	records["once-per-period"] = &store.PutSchedule{
+		Schedule: store.Schedule{ID: "bill", Trigger: store.Trigger{Kind: store.TriggerCron, OncePer: store.PeriodMonth}, Period: &period},
+		Period:   &store.PeriodPlan{Version: 1, Armed: 2, Deleted: 3, State: period, Reopen: store.Span{From: 4, To: 5}, Next: 6, Suppressed: []int64{7}, Carry: true},
+	}
+
 	operation := store.RunID{15: 7}
 	records["bulk-delete"] = &store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "nightly"}, Operation: operation}
 	records["bulk-tombstone"] = &store.Schedule{

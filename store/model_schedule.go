@@ -43,7 +43,24 @@ type Trigger struct {
 	Params []byte `msg:"p,omitempty"`
 
 	Except []Exclusion `msg:"x,omitempty"` // no tick within any of them
+
+	// OncePer holds through changes of the trigger; see [PeriodPlan]. Level 7.
+	OncePer Period `msg:"o,omitempty" json:",omitempty"`
 }
+
+// A Period is a unit of a trigger's local calendar in which it ticks at most once.
+type Period uint8
+
+// The periods. The zero value means no limit.
+const (
+	_           Period = iota
+	PeriodDay          // from midnight
+	PeriodWeek         // from Monday
+	PeriodMonth        // from the 1st
+)
+
+// String returns "day", "week" or "month", or "" for the zero Period.
+func (p Period) String() string { return enumName([]string{"", "day", "week", "month"}, p) }
 
 // TickClock returns the clock, wall or monotonic, on which the trigger's ticks are timed.
 func (t *Trigger) TickClock() Clock {
@@ -214,6 +231,9 @@ type Schedule struct {
 	// bulk deletion leaves. Level 7.
 	PausedBy  *PauseOrigin  `msg:"pb,omitempty" json:",omitempty"`
 	DeletedBy *BulkDeletion `msg:"db,omitempty" json:",omitempty"`
+
+	// Period is set when a trigger with OncePer replaces or is replaced by another. Level 7.
+	Period *PeriodState `msg:"pd,omitempty" json:",omitempty"`
 }
 
 // A ScheduleDeletion records who deleted a schedule, and when.
@@ -449,7 +469,7 @@ const (
 	_           TickOutcome = iota
 	TickRan                 // a run was created
 	TickSkipped             // the overlap policy rejected it
-	TickMerged              // a pending run or a later tick covers it
+	TickMerged              // a pending run, a later tick or an earlier one of its period covers it
 	TickMissed              // it was too late to run, or its schedule changed or ended first
 	TickPaused              // the schedule was paused
 	TickBlocked             // its run could not be created, for example because of a quota

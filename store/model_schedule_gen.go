@@ -1187,6 +1187,34 @@ func (z *PauseOrigin) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Period) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Period) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = Period(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Period) Msgsize() (s int) {
+	s = msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *PrunedSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -1413,8 +1441,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(44)
-	var zb0001Mask uint64 /* 44 bits */
+	zb0001Len := uint32(45)
+	var zb0001Mask uint64 /* 45 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -1563,6 +1591,10 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.DeletedBy == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
+	}
+	if z.Period == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1947,6 +1979,19 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.DeletedBy.Saved.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "DeletedBy", "Saved")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+			// string "pd"
+			o = append(o, 0xa2, 0x70, 0x64)
+			if z.Period == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Period.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Period")
 					return
 				}
 			}
@@ -2593,6 +2638,23 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "pd":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Period = nil
+			} else {
+				if z.Period == nil {
+					z.Period = new(PeriodState)
+				}
+				bts, err = z.Period.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Period")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2672,6 +2734,12 @@ func (z *Schedule) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + z.DeletedBy.Operation.Msgsize() + 2 + z.DeletedBy.Saved.Msgsize()
+	}
+	s += 3
+	if z.Period == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Period.Msgsize()
 	}
 	return
 }
@@ -4354,8 +4422,8 @@ func (z TickOutcome) Msgsize() (s int) {
 func (z *Trigger) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Expr == "" {
 		zb0001Len--
@@ -4416,6 +4484,10 @@ func (z *Trigger) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Except == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.OncePer == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -4512,6 +4584,11 @@ func (z *Trigger) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendUint8(o, uint8(z.OncePer))
 		}
 	}
 	return
@@ -4674,6 +4751,16 @@ func (z *Trigger) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "o":
+			{
+				var zb0006 uint8
+				zb0006, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "OncePer")
+					return
+				}
+				z.OncePer = Period(zb0006)
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4696,6 +4783,7 @@ func (z *Trigger) Msgsize() (s int) {
 	for za0003 := range z.Except {
 		s += z.Except[za0003].Msgsize()
 	}
+	s += 2 + msgp.Uint8Size
 	return
 }
 

@@ -348,6 +348,10 @@ const FollowingSchedules Gate = 7
 // cannot be decoded. Before, they kept the old ones and blocked the schedule.
 const StrandedRuns Gate = 7
 
+// OncePerPeriod lets a schedule tick once per day, week or month through changes of its
+// trigger. Before, a new time or zone could repeat or skip a period.
+const OncePerPeriod Gate = 7
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7
