@@ -22,8 +22,8 @@ type triggerCacheEntry struct {
 	err     error
 }
 
-// maxRules limits the number of cached triggers. Each takes about as much memory as
-// its schedule, and recompiling one takes only microseconds.
+// maxRules limits the number of cached triggers. Each keeps its decoded schedule in
+// memory, and recompiling one is cheap, because parsed expressions are shared.
 var maxRules = threshold.New(1<<16, 1)
 
 // isCustom reports whether the schedule's trigger calls application code.

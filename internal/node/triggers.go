@@ -21,6 +21,7 @@ import (
 type TriggerService struct {
 	replica   *replica.Replica
 	calendars trigger.CalendarCache
+	exprs     trigger.ExprCache
 	evaluator *triggereval.Evaluator
 	custom    atomic.Pointer[map[string]triggereval.TriggerFactory] // Registry.Triggers, which can be evaluated before Start
 }
@@ -53,9 +54,13 @@ func (t *TriggerService) Query(ctx context.Context) *triggereval.TriggerPreviewE
 // custom triggers; if q is nil, they are unavailable.
 func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.TriggerPreviewEvaluator) trigger.CompileDependencies {
 	wall, elapsed := t.replica.Now()
-	env := trigger.CompileDependencies{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
+	env := trigger.CompileDependencies{ID: sc.ID, Cache: &t.calendars, Exprs: &t.exprs, Shift: wall - elapsed}
 	if q != nil {
 		env.Custom = func(name string, params []byte) (cron.Schedule, error) { return q.Build(sc.ID, name, params) }
+	}
+
+	if len(sc.Trigger.Except) == 0 {
+		return env
 	}
 
 	calendars := make(map[string]*store.Calendar)

@@ -27,6 +27,8 @@ type CompileDependencies struct {
 	Custom func(name string, params []byte) (cron.Schedule, error)
 	// Cache, if set, avoids parsing the same iCalendar file repeatedly.
 	Cache *CalendarCache
+	// Exprs, if set, does the same for cron expressions.
+	Exprs *ExprCache
 	// SkipICS treats iCalendar files as empty. It speeds up validation, since they
 	// were already validated on import.
 	SkipICS bool
@@ -43,6 +45,7 @@ type CompiledTrigger struct {
 	def       *store.Trigger
 	loc       *time.Location
 	cron      *cron.Expr
+	shared    *sharedExpr // holds cron, if that is cached
 	custom    cron.Schedule
 	customErr func() error // custom's Err method, if any
 	except    []timeSet
@@ -73,7 +76,7 @@ func Compile(t *store.Trigger, env CompileDependencies) (*CompiledTrigger, error
 			return nil, err
 		}
 	case store.TriggerCron:
-		if ct.cron, err = Expr(t, env.ID); err != nil {
+		if ct.cron, ct.shared, err = env.Exprs.load(t, env.ID); err != nil {
 			return nil, err
 		}
 		ct.loc = ct.cron.Location()

@@ -42,7 +42,13 @@ func (ct *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileDepend
 // nextCron returns the cron expression's next match. A date in ct.workingDays, such as
 // a Saturday declared a working day, matches regardless of the day-of-week field.
 func (ct *CompiledTrigger) nextCron(after time.Time) time.Time {
-	regular := ct.cron.Next(after)
+	var regular time.Time
+	if ct.shared != nil {
+		regular = ct.shared.next(after)
+	} else {
+		regular = ct.cron.Next(after)
+	}
+
 	for len(ct.workingDays) > 0 {
 		extra := ct.anyWeekday.Next(after)
 		if extra.IsZero() || !regular.IsZero() && !extra.Before(regular) {
