@@ -17,6 +17,7 @@ type Schedule struct {
 	RuleErr error                    // why Rule is nil
 	Where   string                   // file:line:column, if proposed by a schedule file
 	Shift   int64                    // ns to add to a tick to get wall time; nonzero for intervals
+	Stored  bool                     // Rule has the stored calendars, which are the same throughout a pass
 
 	SkipReason string // why it keeps skipping ticks; by default, [DescribeSkips] of its run
 }
@@ -31,7 +32,7 @@ type PerMinuteLoad struct {
 // Ticks counts the upcoming ticks in [from, to) in one-minute buckets aligned to
 // from. It omits empty buckets, and fails only if ctx is done.
 func Ticks(ctx context.Context, schedules iter.Seq[*Schedule], from, to time.Time) ([]PerMinuteLoad, error) {
-	counter := newLoadCounter((*Schedule).ticks, from, to)
+	counter := newLoadCounter(from, to)
 	for sc := range schedules {
 		counter.add(ctx, sc)
 	}

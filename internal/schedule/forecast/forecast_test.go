@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"testing"
 	"time"
 
@@ -84,6 +85,66 @@ func TestTicks(t *testing.T) {
 				t.Errorf("minutes (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+// Each schedule differs from another in one respect, and has a twin.
+func TestTicksAndLint_SharingChangesNoResult(t *testing.T) {
+	days := func(offset int32) []store.Exclusion {
+		return []store.Exclusion{{Days: []int32{trigger.DayOf(now) + offset}}}
+	}
+	calendars := map[bool]*store.Calendar{true: {Except: days(1)}, false: {Except: days(2)}} // stored, proposed
+	variants := []func(*store.Trigger){
+		func(*store.Trigger) {},
+		func(t *store.Trigger) { t.Zone = "Asia/Tokyo" },
+		func(t *store.Trigger) { t.Expr, t.Zone = "30 2 * * *", "Europe/Berlin" },
+		func(t *store.Trigger) { t.Expr, t.Zone, t.DST = "30 2 * * *", "Europe/Berlin", 1 },
+		func(t *store.Trigger) { t.Expr = "0 9 * * THU" },
+		func(t *store.Trigger) { t.Expr = "H 9 * * THU" },
+		func(t *store.Trigger) { t.Expr, t.HashKey = "H 9 * * *", "a" },
+		func(t *store.Trigger) { t.Expr, t.HashKey = "H 9 * * *", "b" },
+		func(t *store.Trigger) { t.Jitter = int64(time.Hour) },
+		func(t *store.Trigger) { t.Until = now.Add(50 * time.Hour).UnixNano() },
+		func(t *store.Trigger) { t.Except = days(3) },
+		func(t *store.Trigger) { t.Except = days(4) },
+		func(t *store.Trigger) { t.Except = []store.Exclusion{{Calendar: "holidays"}} },
+	}
+
+	var all []forecast.Schedule
+	for i := range 4 * len(variants) {
+		sc := forecast.Schedule{Schedule: &store.Schedule{ID: fmt.Sprint("s", i), Trigger: at("0 9 * * *")}, Stored: i%2 == 0}
+		sc.Trigger.Dialect = uint32(cron.Standard | cron.DialectVersion<<24)
+		variants[i/4](&sc.Trigger)
+		env := trigger.CompileDependencies{ID: sc.ID, Calendar: func(string) *store.Calendar { return calendars[sc.Stored] }}
+		if sc.Rule, sc.RuleErr = trigger.Compile(&sc.Trigger, env); sc.RuleErr != nil {
+			t.Fatal(sc.RuleErr)
+		}
+		sc.Next = sc.Rule.Next(now.UnixNano())
+		all = append(all, sc)
+	}
+
+	type results struct {
+		Ticks    map[int64]int
+		Findings []forecast.LintFinding
+	}
+	add := func(r *results, group []forecast.Schedule) {
+		minutes, err := forecast.Ticks(t.Context(), each(group), now, now.AddDate(0, 0, 7))
+		found, lintErr := forecast.Lint(t.Context(), each(group), now, forecast.LintRuntimeData{})
+		if err := errors.Join(err, lintErr); err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range minutes {
+			r.Ticks[m.Time.Unix()] += m.Ticks
+		}
+		r.Findings = append(r.Findings, slices.DeleteFunc(found, func(f forecast.LintFinding) bool { return f.Schedule == "" })...)
+	}
+	together, alone := results{Ticks: map[int64]int{}}, results{Ticks: map[int64]int{}}
+	add(&together, all)
+	for i := range all {
+		add(&alone, all[i:i+1])
+	}
+	if diff := cmp.Diff(alone, together); diff != "" || len(alone.Findings) == 0 {
+		t.Errorf("got %d findings, and these differences (-alone +together):\n%s", len(alone.Findings), diff)
 	}
 }
 

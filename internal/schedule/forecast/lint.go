@@ -53,7 +53,8 @@ const minutesPerWeek = 7 * 24 * 60
 func Lint(ctx context.Context, schedules iter.Seq[*Schedule], now time.Time, history LintRuntimeData) ([]LintFinding, error) {
 	var inputs, own, upstreams, last []LintFinding
 	from := now.Truncate(time.Minute)
-	starts := newLoadCounter((*Schedule).starts, from, from.Add(minutesPerWeek*time.Minute))
+	starts := newLoadCounter(from, from.Add(minutesPerWeek*time.Minute))
+	starts.jitter = true
 	triggers := make(triggerFindings)
 	for sc := range schedules {
 		if history.Inputs != nil {
@@ -84,19 +85,20 @@ func Lint(ctx context.Context, schedules iter.Seq[*Schedule], now time.Time, his
 	return slices.Concat(inputs, own, hotMinutes(minutes), upstreams, last), nil
 }
 
-// triggerFindings caches the results of [LintTrigger] at one time.
-type triggerFindings map[cronKey][]cron.Finding
+// triggerFindings caches the findings about cron expressions at one time.
+type triggerFindings map[trigger.ExprKey][]cron.Finding
 
+// of returns the result of [LintTrigger].
 func (c triggerFindings) of(sc *Schedule, now time.Time) []cron.Finding {
-	key, shared := sc.cronKey()
-	if found, ok := c[key]; ok && shared {
-		return found
+	key, shared := trigger.KeyOf(&sc.Trigger)
+	found, cached := c[key]
+	if !cached || !shared {
+		found = lintExpr(sc.Rule, now)
+		if shared && len(c) < maxSharedTriggers.Get() {
+			c[key] = found
+		}
 	}
-	found := LintTrigger(sc.Rule, now)
-	if shared && len(c) < maxSharedTriggers.Get() {
-		c[key] = found
-	}
-	return found
+	return withCalendarFindings(found, sc.Rule)
 }
 
 // Sort orders findings by descending severity.
@@ -141,10 +143,21 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, triggers trigg
 
 // LintTrigger checks a trigger's iCalendar files, and the next year's firings of its
 // cron expression. It returns the most severe findings first.
-func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (findings []cron.Finding) {
+func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) []cron.Finding {
+	return withCalendarFindings(lintExpr(rule, now), rule)
+}
+
+func lintExpr(rule *trigger.CompiledTrigger, now time.Time) []cron.Finding {
 	if e := rule.Cron(); e != nil {
-		findings = e.Lint(now, now.AddDate(1, 0, 0))
+		return e.Lint(now, now.AddDate(1, 0, 0))
 	}
+	return nil
+}
+
+// withCalendarFindings returns a sorted copy of found, with the findings about rule's
+// iCalendar files.
+func withCalendarFindings(found []cron.Finding, rule *trigger.CompiledTrigger) []cron.Finding {
+	findings := slices.Clone(found)
 	for _, c := range rule.ExcludedICS() {
 		if c.HasWorkdays {
 			findings = append(findings, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarWorkdays})

@@ -2,36 +2,19 @@ package forecast
 
 import (
 	"context"
-	"iter"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/threshold"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // maxSharedTriggers limits the distinct triggers that one pass over the schedules remembers.
-var maxSharedTriggers = threshold.New(1<<14, 1)
-
-// A cronKey is equal for cron expressions that fire at the same times.
-type cronKey struct {
-	expr, zone string
-	dialect    uint32
-	dst        uint8
-}
-
-// cronKey returns the key of sc's trigger, if that is a cron trigger without calendars or
-// hashed fields, which depend on the schedule.
-func (sc *Schedule) cronKey() (key cronKey, ok bool) {
-	t := &sc.Trigger
-	mayHash := strings.ContainsAny(t.Expr, "Hh")
-	return cronKey{t.Expr, t.Zone, t.Dialect, t.DST}, t.Kind == store.TriggerCron && len(t.Except) == 0 && !mayHash
-}
+var maxSharedTriggers = threshold.New(1<<15, 1)
 
 // A loadCounter counts ticks by minute. It evaluates schedules with equal ticks only once.
 type loadCounter struct {
-	timesOf  func(sc *Schedule, from, to int64) iter.Seq[int64]
+	jitter   bool // count when runs start, rather than when they tick
 	from, to int64
 
 	minutes []PerMinuteLoad
@@ -40,9 +23,36 @@ type loadCounter struct {
 	pending map[ticksKey]*equalSchedules
 }
 
+// A ticksKey is equal for schedules with the same upcoming ticks.
 type ticksKey struct {
-	cronKey
+	expr              trigger.ExprKey
+	exclusions        string // encoded
 	next, from, until int64
+}
+
+// maxKeyBytes limits the exclusions in a [ticksKey], which may be whole iCalendar files.
+const maxKeyBytes = 1024
+
+// ticksKey returns false unless sc has a cron trigger whose ticks other schedules may share.
+func (sc *Schedule) ticksKey() (ticksKey, bool) {
+	t := &sc.Trigger
+	expr, ok := trigger.KeyOf(t)
+	if !ok || sc.MaxRuns > 0 {
+		return ticksKey{}, false
+	}
+
+	var exclusions []byte
+	for i := range t.Except {
+		x := &t.Except[i]
+		if x.Calendar != "" && !sc.Stored || len(exclusions)+x.Msgsize() > maxKeyBytes {
+			return ticksKey{}, false
+		}
+		var err error
+		if exclusions, err = x.MarshalMsg(exclusions); err != nil {
+			return ticksKey{}, false
+		}
+	}
+	return ticksKey{expr, string(exclusions), sc.Next, t.From, t.Until}, true
 }
 
 type equalSchedules struct {
@@ -50,13 +60,13 @@ type equalSchedules struct {
 	n     int
 }
 
-func newLoadCounter(timesOf func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) *loadCounter {
+func newLoadCounter(from, to time.Time) *loadCounter {
 	minutes := make([]PerMinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {
 		minutes[i].Time = from.Add(time.Duration(i) * time.Minute)
 	}
 	return &loadCounter{
-		timesOf: timesOf, from: from.UnixNano(), to: to.UnixNano(),
+		from: from.UnixNano(), to: to.UnixNano(),
 		minutes: minutes, counted: make([]int, len(minutes)), pending: make(map[ticksKey]*equalSchedules),
 	}
 }
@@ -65,13 +75,12 @@ func (c *loadCounter) add(ctx context.Context, sc *Schedule) {
 	if sc.Paused || sc.Rule == nil {
 		return
 	}
-	expr, ok := sc.cronKey()
-	if !ok || sc.MaxRuns > 0 || sc.Trigger.Jitter > 0 {
+	key, ok := sc.ticksKey()
+	if !ok || c.jitter && sc.Trigger.Jitter > 0 {
 		c.count(ctx, sc, 1)
 		return
 	}
 
-	key := ticksKey{expr, sc.Next, sc.Trigger.From, sc.Trigger.Until}
 	switch {
 	case c.pending[key] != nil:
 		c.pending[key].n++
@@ -96,7 +105,11 @@ func (c *loadCounter) result(ctx context.Context) ([]PerMinuteLoad, error) {
 // count adds the ticks of n schedules like sc.
 func (c *loadCounter) count(ctx context.Context, sc *Schedule, n int) {
 	c.round++
-	for at := range c.timesOf(sc, c.from, c.to) {
+	times := sc.ticks
+	if c.jitter {
+		times = sc.starts
+	}
+	for at := range times(c.from, c.to) {
 		i := (at - c.from) / int64(time.Minute)
 		c.minutes[i].Ticks += n
 		if c.counted[i] == c.round {

@@ -110,7 +110,7 @@ func (r *Reconciler) newCompiler(ctx context.Context) func(*store.Schedule) *for
 	q := r.node.Triggers.Query(ctx)
 	wall, elapsed := r.node.Replica.Now()
 	return func(sc *store.Schedule) *forecast.Schedule {
-		next := &forecast.Schedule{Schedule: sc, Shift: wall - selectClock(sc.Trigger.TickClock(), wall, elapsed)}
+		next := &forecast.Schedule{Schedule: sc, Stored: true, Shift: wall - selectClock(sc.Trigger.TickClock(), wall, elapsed)}
 		if sc.Skips >= store.ManySkips {
 			next.SkipReason = r.node.DescribeSkips(sc).Reason
 		}
