@@ -16,6 +16,7 @@ const FollowsTask uint64 = 1 << 63
 const (
 	ownQueue    uint64 = 1 << 0
 	ownTenant   uint64 = 1 << 1
+	ownPriority uint64 = 1 << 3
 	ownBackoff  uint64 = 1 << 10
 	ownMeta     uint64 = 1 << 14
 	ownRequires uint64 = 1 << 23
@@ -41,7 +42,7 @@ var scalarOptions = []scalarOption{
 	scalar(ownQueue, func(s *Spec) *string { return &s.Queue }),
 	scalar(ownTenant, func(s *Spec) *string { return &s.Tenant }),
 	scalar(1<<2, func(s *Spec) *string { return &s.Key }),
-	scalar(1<<3, func(s *Spec) *Priority { return &s.Priority }),
+	scalar(ownPriority, func(s *Spec) *Priority { return &s.Priority }),
 	scalar(1<<4, func(s *Spec) *int64 { return &s.Timeout }),
 	scalar(1<<5, func(s *Spec) *int64 { return &s.EndAfter }),
 	scalar(1<<6, func(s *Spec) *int64 { return &s.ExpireAfter }),

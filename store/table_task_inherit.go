@@ -1,5 +1,13 @@
 package store
 
+import "github.com/escapement-go/scheduler/internal/storebridge"
+
+var _ = storebridge.Register(func(st any, id string) (uint8, string) {
+	s := st.(*State)
+	priority, follows := s.currentPriority(s.scheduleTable.byID[id].options())
+	return uint8(priority), follows
+})
+
 // A completedSpec caches the result of [TaskDefaults.Complete] for one version of a task.
 type completedSpec struct {
 	version uint64 // 0 if the task has none
@@ -85,16 +93,32 @@ func (t *taskDefaultsTable) currentNames(e *scheduleEntry) scheduleNames {
 
 	_, defaults := t.inForce(names.Task, 0)
 	first := t.firstDefaults(names.Task)
-	inherits := func(bit uint64, asFirst bool) bool {
-		return own.Own&bit == 0 || own.Assumed&bit != 0 && first != nil && asFirst
-	}
-	if inherits(ownQueue, names.Queue == first.options().Queue) {
+	if own.inherits(ownQueue, first != nil && names.Queue == first.options().Queue) {
 		names.Queue = defaults.options().Queue
 	}
-	if inherits(ownTenant, names.Tenant == first.options().Tenant) {
+	if own.inherits(ownTenant, first != nil && names.Tenant == first.options().Tenant) {
 		names.Tenant = defaults.options().Tenant
 	}
 	return names
+}
+
+// currentPriority returns the priority of the runs of a schedule with the options own, and
+// the task whose defaults can change it, if any.
+func (t *taskDefaultsTable) currentPriority(own *Spec) (_ Priority, follows string) {
+	if !own.follows() || !own.inherits(ownPriority, true) {
+		return own.Priority, ""
+	}
+	if first := t.firstDefaults(own.Task); !own.inherits(ownPriority, first != nil && own.Priority == first.options().Priority) {
+		return own.Priority, own.Task
+	}
+	_, defaults := t.inForce(own.Task, 0)
+	return defaults.options().Priority, own.Task
+}
+
+// inherits reports whether s, which follows its task, takes an option from it. confirmed
+// means that the task was first registered with the value in s; see [Spec].Assumed.
+func (s *Spec) inherits(bit uint64, confirmed bool) bool {
+	return s.Own&bit == 0 || s.Assumed&bit != 0 && confirmed
 }
 
 func (t *taskDefaultsTable) firstDefaults(task string) *TaskDefaults {

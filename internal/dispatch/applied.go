@@ -81,6 +81,8 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		if k := d.limits.key(store.KeyNamed(c.Queue.Name)); k != nil {
 			k.syncBreaker(st)
 		}
+	case c.Defaults != nil, c.Open != nil, c.End != nil:
+		d.timers.ticks.checkSoon()
 	case c.Rearm != nil:
 		d.timers.rearmRejected(st, c.Rearm)
 	case c.Record != nil && c.Record.Record.Space == Canaries:
@@ -240,9 +242,9 @@ func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now clockRe
 	}
 }
 
-// compact rebuilds all timers once most of them are stale.
+// compact rebuilds all timers once most of them are stale, or some are in the wrong lane.
 func (d *Dispatcher) compact(st *store.State, now clockReading) {
-	if !d.timers.needsCompaction(st.Live()) {
+	if !d.timers.needsCompaction(st.Live()) && !d.timers.ticks.outdated(st, now.elapsed) {
 		return
 	}
 	d.timers.clear(now)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -232,14 +233,19 @@ func (a *timerQueue) timers(st *store.State) map[timerEntry]bool {
 			switch t.kind {
 			case runDue:
 				r := st.LiveRun(t.id)
-				all[t] = all[t] || r != nil && r.State == store.Scheduled && r.Clock == clockOfWheel(i) && r.Due == due
+				all[t] = all[t] || r != nil && r.State == store.Scheduled && r.Clock == store.Clock(i) && r.Due == due
 			case runExpires:
 				r := st.LiveRun(t.id)
 				all[t] = all[t] || r != nil && r.Deadline() != 0 && due-releaseAhead <= r.Deadline()
-			case tickDue:
-				all[t] = all[t] || a.schedules.armed(t.schedule()) == due
-			case startDue:
+			default:
 				all[t] = all[t] || a.waits[t.schedule()] == due
+			}
+		}
+	}
+	for q := range a.ticks.all() {
+		for t := range q.dueBy(math.MaxInt64) {
+			if a.schedules.armed(t.number) == t.due {
+				all[scheduleTimer(t.number, tickDue)] = true
 			}
 		}
 	}

@@ -9,11 +9,18 @@
 // A schedule's armed tick is the next one to fire, [store.Schedule.Next]. Its
 // pending starts are the ticks and runs queued in [store.Schedule.Waiting].
 //
+// The timers of ticks hold only schedule numbers ([tickQueue]), and are divided into
+// lanes by priority ([tickLanes]). When more are due than fit in a log entry, a [tickBurst]
+// paces them to the speed of the disk. Parsed cron expressions and their latest results
+// are shared through [Config].Compile; each decision uses its own schedule's state.
+//
 // # Invariants
 //
 //   - The dispatcher is rebuilt after a panic or a failed audit (repair.go, audit.go).
 //     Only a fault that recurs at once halts the node. Tests fail on the first fault.
 //   - A pending run has no goroutine or runtime timer.
+//   - A tick of high or critical priority, or of a declared schedule, waits only behind
+//     the ticks in its own lane.
 //   - A blocked run reserves no permit, rate limit token or worker that another run
 //     could use, except for a limited time, as with a [preemptionClaim].
 //   - A worker is penalized for failures only relative to others on the same task, and

@@ -45,7 +45,7 @@ func (a *timerQueue) followClock(e *logEntryBuilder) (back bool) {
 func (a *timerQueue) turnBack(e *logEntryBuilder) {
 	a.held = slices.DeleteFunc(a.held, func(h deferredTick) bool { return h.clock == store.Wall })
 	a.wheels[store.Wall].Reset(e.wall)
-	a.wheels[store.Wall+bulkWheel].Reset(e.wall)
+	a.ticks.clearClock(store.Wall)
 
 	for t := range e.st.Armed() {
 		if t.Clock != store.Wall {

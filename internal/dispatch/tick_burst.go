@@ -11,8 +11,8 @@ import (
 // every customer has a schedule at 09:00. The zero value means that there is none.
 type tickBurst struct {
 	since, last int64 // when its first and its latest entry were built, elapsed ns
-	served      int64 // when the bulk wheels were last served, elapsed ns
-	resumeAt    int64 // until when they wait, elapsed ns
+	served      int64 // when all lanes were last served, elapsed ns
+	resumeAt    int64 // until when some wait, elapsed ns; see holds
 }
 
 // A tick holds about 5 KB until its records are flushed. So a burst requests a flush at a
@@ -36,7 +36,17 @@ func (b *tickBurst) delay(elapsed int64) int64 {
 	return elapsed - b.since
 }
 
-// pace makes the bulk wheels wait if the disk lags. Call it before deciding the ticks of e.
+// holds reports whether the ticks in q must wait for the disk. Urgent ticks wait only if
+// they are a burst themselves, and declared ones never do.
+func (b *tickBurst) holds(q *laneQueue, elapsed int64) bool {
+	if elapsed >= b.resumeAt {
+		return false
+	}
+	urgent := q.lane == criticalLane || q.lane == highLane
+	return q.lane == bulkLane || urgent && q.streak >= maxUnflushedTicks.Get()/4
+}
+
+// pace makes the burst wait if the disk lags. Call it before deciding the ticks of e.
 func (b *tickBurst) pace(e *logEntryBuilder, flush func()) {
 	if b.last == 0 || e.elapsed < b.resumeAt {
 		return

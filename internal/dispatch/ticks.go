@@ -35,15 +35,23 @@ func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 }
 
 func (a *timerQueue) setTick(st *store.State, t store.Armed) {
-	wheel := t.Clock
-	if !st.ScheduleDeclared(t.ID) {
-		wheel += bulkWheel
-	}
 	a.schedules.set(t.Number, scheduleTimerState{t.ID, t.Tick})
-	a.wheels[wheel].Set(t.Tick, scheduleTimer(t.Number, tickDue))
+	a.ticks.set(a.ticks.laneOf(st, t.ID), t)
 }
 
-// armAll sets the timers of all schedules. The timing wheels must be empty.
+// changeLane sets a second timer for the tick of an edited schedule, which may have become
+// more urgent. Whichever fires later is stale.
+func (a *timerQueue) changeLane(st *store.State, sc *store.Schedule) {
+	if sc.Paused || sc.Next == 0 || a.schedules.armed(sc.Number) != sc.Next {
+		return
+	}
+	if in := a.ticks.laneOf(st, sc.ID); in != bulkLane {
+		a.ticks.set(in, store.Armed{ID: sc.ID, Number: sc.Number, Tick: sc.Next, Clock: sc.Trigger.TickClock()})
+		a.stale++
+	}
+}
+
+// armAll sets the timers of all schedules. None may be set.
 func (a *timerQueue) armAll(st *store.State, elapsed int64) {
 	for sc := range st.Awake() {
 		a.armTick(st, sc)

@@ -12,19 +12,20 @@ import (
 )
 
 // A timerQueue holds the timers for everything that becomes due later: delayed runs,
-// deadlines, schedule ticks, and runs waiting in a schedule's backlog. Each clock has two
-// timing wheels. The bulk wheel holds the ticks of schedules that were created at run
-// time. It is served last, so that a million of them delay nothing else.
+// deadlines, schedule ticks, and runs waiting in a schedule's backlog. Ticks are in
+// [tickLanes], so that a million of them delay nothing else. The rest are in a timing wheel
+// for each clock.
 //
 // Most timers are never canceled, because that would need a map entry per run. Instead,
 // a timer that fires is checked against the current state and ignored if it is stale.
-// [Dispatcher.compact] rebuilds the wheels once most timers are stale. Only deadline
+// [Dispatcher.compact] rebuilds the timers once most are stale. Only deadline
 // timers are canceled, because they are often days away and rarely need to fire.
 type timerQueue struct {
 	cfg   *Config
 	ready *readyQueue // receives runs that become due
 
-	wheels   [4]timerWheel                 // by store.Clock, plus bulkWheel
+	wheels   [2]timerWheel // by store.Clock
+	ticks    tickLanes
 	stale    int                           // approximate number of stale timers
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
@@ -44,11 +45,6 @@ type timerQueue struct {
 	offset    int64 // wall - elapsed, as last seen
 }
 
-// bulkWheel is the index of the first bulk wheel in [timerQueue].wheels.
-const bulkWheel = 2
-
-func clockOfWheel(i int) store.Clock { return store.Clock(i % bulkWheel) }
-
 // A timerEntry identifies the run or schedule that a timer is set for. For a
 // schedule, the first eight bytes of id hold the schedule's number.
 type timerEntry struct {
@@ -61,7 +57,7 @@ type timerKind uint8
 const (
 	runDue timerKind = iota
 	runExpires
-	tickDue
+	tickDue // never in a wheel
 	startDue
 )
 
@@ -100,16 +96,21 @@ func (a *timerQueue) lead(st *store.State, now clockReading) {
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
 	for i := range a.wheels {
-		a.wheels[i] = newTimerWheel(now.on(clockOfWheel(i)))
+		a.wheels[i] = newTimerWheel(now.on(store.Clock(i)))
 	}
 }
 
 // next returns how long the dispatcher may sleep, in ns, before a timer, a deferred
 // tick or a custom trigger's retry is due. The result is at most sleep.
 func (a *timerQueue) next(now clockReading, sleep int64) int64 {
-	for i, wheel := range a.servedWheels(now) {
+	for i, wheel := range a.wheels {
 		if t, ok := wheel.Next(); ok {
-			sleep = min(sleep, t-releaseAhead+gather-now.on(clockOfWheel(i)))
+			sleep = min(sleep, t-releaseAhead+gather-now.on(store.Clock(i)))
+		}
+	}
+	for q := range a.ticks.all() {
+		if t, ok := q.next(); ok && !a.burst.holds(q, now.elapsed) {
+			sleep = min(sleep, t-releaseAhead+gather-now.on(q.clock))
 		}
 	}
 	if wait := a.burst.resumeAt - now.elapsed; wait > 0 {
@@ -122,14 +123,6 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 		sleep = min(sleep, a.hold.until-now.elapsed)
 	}
 	return min(sleep, a.queries.retryAt-now.elapsed)
-}
-
-// servedWheels returns the wheels whose timers may fire now.
-func (a *timerQueue) servedWheels(now clockReading) []timerWheel {
-	if now.elapsed < a.burst.resumeAt {
-		return a.wheels[:bulkWheel]
-	}
-	return a.wheels[:]
 }
 
 // inDoubt reports whether run r must wait because it may only seem expired or due.
@@ -206,14 +199,18 @@ func (a *timerQueue) count() (n int) {
 	for _, wheel := range a.wheels {
 		n += wheel.Len()
 	}
+	for q := range a.ticks.all() {
+		n += q.n
+	}
 	return n
 }
 
 func (a *timerQueue) clear(now clockReading) {
 	a.stale = 0
 	for i, wheel := range a.wheels {
-		wheel.Reset(now.on(clockOfWheel(i)))
+		wheel.Reset(now.on(store.Clock(i)))
 	}
+	a.ticks = tickLanes{}
 	clear(a.expiries)
 	a.deadlines = heldDeadlines{}
 	a.schedules.disarm()
@@ -235,7 +232,9 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt {
 		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy
 	}
-	starts, expired := a.popTimers(e)
+	starts, expired, full := a.popTimers(e)
+	full = a.popTicks(e, len(starts)) || full
+	a.burst.update(e, full)
 	a.decideHeld(e)
 
 	// On-time ticks take precedence over catch-up ticks.
@@ -247,16 +246,16 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	}
 }
 
-// popTimers removes the timers that are due within releaseAhead, and handles those for
-// delayed runs and schedule ticks. It leaves the rest to the caller: starts lists the
-// schedule backlogs to process, and expired lists the runs past their deadline.
-func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTimer, expired []store.RunID) {
+// popTimers removes the wheels' timers that are due within releaseAhead, and handles those
+// for delayed runs. It leaves the rest to the caller: starts lists the schedule backlogs to
+// process, and expired lists the runs past their deadline. full means that more may be due.
+func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTimer, expired []store.RunID, full bool) {
 	expiredBytes, drained := 0, 0
-	for i, wheel := range a.servedWheels(e.clockReading) {
+	for i, wheel := range a.wheels {
 		// Decide early, so the lease is durable and at the worker by the due time.
-		until := e.on(clockOfWheel(i)) + releaseAhead
+		until := e.on(store.Clock(i)) + releaseAhead
 
-		for popped := 0; popped < maxPopped.Get() && e.decisions+len(starts) < maxDecisions.Get() && len(expired) < maxExpired.Get() && expiredBytes < maxLoadedBytes; popped++ {
+		for popped := 0; popped < maxPopped.Get() && len(starts) < maxDecisions.Get() && len(expired) < maxExpired.Get() && expiredBytes < maxLoadedBytes; popped++ {
 			t, due, ok := wheel.Pop(until)
 			if !ok {
 				drained++
@@ -264,7 +263,7 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 			}
 			switch t.kind {
 			case runDue:
-				a.runIsDue(e, t.id, clockOfWheel(i), due)
+				a.runIsDue(e, t.id, store.Clock(i), due)
 			case runExpires:
 				delete(a.expiries, t.id)
 				r := e.st.LiveRun(t.id)
@@ -275,15 +274,38 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 				if r.Evicted() {
 					expiredBytes += r.PayloadBytes()
 				}
-			case tickDue:
-				a.tick(e, t.schedule(), due)
-			case startDue:
+			default:
 				starts = append(starts, queuedTickStartTimer{t.schedule(), due})
 			}
 		}
 	}
-	a.burst.update(e, drained < len(a.wheels))
-	return starts, expired
+	return starts, expired, drained < len(a.wheels)
+}
+
+// popTicks handles the tick timers that are due within releaseAhead, and reports whether
+// some did not fit. starts is the number of decisions that e will have besides.
+func (a *timerQueue) popTicks(e *logEntryBuilder, starts int) (full bool) {
+	for q := range a.ticks.all() {
+		if a.burst.holds(q, e.elapsed) {
+			continue
+		}
+		until, limit := e.on(q.clock)+releaseAhead, e.decisions+maxDecisions.Get()
+		if q.lane == bulkLane {
+			limit = maxDecisions.Get() - starts
+		}
+
+		for popped := 0; popped < maxPopped.Get() && e.decisions < limit && q.hasDue(until); popped++ {
+			t := q.pop()
+			q.streak++
+			a.tick(e, t.number, t.due)
+		}
+		if q.hasDue(until) {
+			full = true
+		} else {
+			q.streak = 0
+		}
+	}
+	return full
 }
 
 // runIsDue moves a run to the ready queue unless its timer is stale.
@@ -308,6 +330,7 @@ func (a *timerQueue) scheduleSet(st *store.State, e *store.Event) {
 	if a.waits[sc.Number] == deciding {
 		delete(a.waits, sc.Number)
 	}
+	a.changeLane(st, sc)
 	a.armTick(st, sc)
 	a.armWait(sc, st.Meta().Elapsed)
 

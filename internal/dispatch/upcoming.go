@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxUpcoming limits the timers of each clock that [Dispatcher.Upcoming] returns, because
+// maxUpcoming limits the timers of each clock and lane that [Dispatcher.Upcoming] returns, because
 // dispatch is blocked while it collects them.
 const maxUpcoming = 100_000
 
@@ -32,15 +32,23 @@ func (d *Dispatcher) Upcoming(lead time.Duration) (u UpcomingTimers) {
 
 	u.Took = maps.Clone(d.tracker.took)
 	for i, wheel := range d.timers.wheels {
-		limit := len(u.Runs) + len(u.Schedules) + maxUpcoming
-		for t, due := range wheel.DueBy(now.on(clockOfWheel(i)) + int64(lead)) {
-			switch {
-			case t.kind == runDue:
+		limit := len(u.Runs) + maxUpcoming
+		for t := range wheel.DueBy(now.on(store.Clock(i)) + int64(lead)) {
+			if t.kind == runDue {
 				u.Runs = append(u.Runs, t.id)
-			case t.kind == tickDue && d.timers.schedules.armed(t.schedule()) == due:
-				u.Schedules = append(u.Schedules, d.timers.schedules.id(t.schedule()))
 			}
-			if len(u.Runs)+len(u.Schedules) == limit {
+			if len(u.Runs) == limit {
+				break
+			}
+		}
+	}
+	for q := range d.timers.ticks.all() {
+		limit := len(u.Schedules) + maxUpcoming
+		for t := range q.dueBy(now.on(q.clock) + int64(lead)) {
+			if d.timers.schedules.armed(t.number) == t.due {
+				u.Schedules = append(u.Schedules, d.timers.schedules.id(t.number))
+			}
+			if len(u.Schedules) == limit {
 				break
 			}
 		}
