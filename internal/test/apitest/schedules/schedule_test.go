@@ -540,7 +540,7 @@ func TestSchedules(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		apitest.MustSchedule(t, s, "b", scheduler.Cron("@daily"))
 		apitest.MustSchedule(t, s, "a", scheduler.Every(time.Hour))
-		apitest.MustSchedule(t, s, "c", scheduler.Times(apitest.Epoch)) // in the past
+		apitest.MustSchedule(t, s, "c", scheduler.Times(apitest.Epoch.Add(-time.Hour)))
 		var got []string
 		for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 			next := "never"
