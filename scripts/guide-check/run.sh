@@ -1,26 +1,31 @@
 #!/usr/bin/env bash
 # Usage: run.sh 'RELEASE...' [PYTEST_FLAG...]
 #
-# Sets up "escapement serve", sites, a Go service and Python programs as each release's
+# Sets up "escapement serve", sites, Go services and Python programs as each release's
 # guides taught, upgrades them to the working tree, and compares their behavior. Releases
 # without "serve" are skipped. CANDIDATE names a commit to test instead of the working
 # tree. Requires Python with the venv module, and keeps its builds under .cache.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 cache=$PWD/.cache/guide-check
-application=scripts/guide-check/testdata/billing
+applications=scripts/guide-check/testdata
+# The Go applications, each with the release whose guides taught it.
+declare -A taught_by=([billing]=3dd86e94 [invoices]=73b42ea4)
 
 # Puts a commit's binaries and Python package in a directory named after it.
 build_commit() {
-  local dir=$cache/$1 source=$sources/$1
-  mkdir -p "$dir" "$source/$application"
+  local dir=$cache/$1 source=$sources/$1 name
+  mkdir -p "$dir" "$source"
   git archive "$1" python/src | tar -x -C "$dir"
   git archive "$1" | tar -x -C "$source"
   [ -x "$dir/escapement" ] || "${GO:-go}" -C "$source" build -o "$dir/" ./cmd/escapement
-  if [ -d "$source/service" ] && [ ! -x "$dir/billing" ]; then
-    cp $application/main.go "$source/$application"
-    "${GO:-go}" -C "$source" build -o "$dir/" ./$application
-  fi
+  for name in "${!taught_by[@]}"; do
+    if git merge-base --is-ancestor "${taught_by[$name]}" "$1" && [ ! -x "$dir/$name" ]; then
+      mkdir -p "$source/$applications/$name"
+      cp "$applications/$name/main.go" "$source/$applications/$name"
+      "${GO:-go}" -C "$source" build -o "$dir/" "./$applications/$name"
+    fi
+  done
 }
 sources=$(mktemp -d)
 trap 'rm -rf "$sources"' EXIT
@@ -39,7 +44,7 @@ if [ -n "${CANDIDATE:-}" ]; then
   build_commit "$candidate"
 else
   candidate=working-tree
-  "${GO:-go}" build -o "$cache/$candidate/" ./cmd/escapement ./$application
+  "${GO:-go}" build -o "$cache/$candidate/" ./cmd/escapement ./$applications/*/
   ln -sfn "$PWD/python" "$cache/$candidate/python"
 fi
 

@@ -84,3 +84,10 @@ def test_typed_values_between_packages(d: Deployment) -> None:
     d.start_python("ledger.py", "worker")
     d.env["PYTHONPATH"] = old_package
     d.seen["old client"] = d.python("ledger.py", "client")
+
+
+@taught(since="73b42ea4")
+def test_queues_debouncing_and_literal_unions(d: Deployment) -> None:
+    upgrade_in_stages(d, "newsletter.py")
+    d.observe("queues", "show", "mail")
+    d.observe("schedules", "list")

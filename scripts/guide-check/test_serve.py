@@ -6,7 +6,7 @@ import json
 import socketserver
 
 from comparison import taught
-from deployment import USER, free_address, stop
+from deployment import USER, Deployment, free_address, stop
 
 FILES = ("--commands", "commands.conf", "--schedules", "schedules.yaml")
 YEARLY = {"id": "yearly", "task": "greet", "cron": "0 3 1 1 *", "zone": "Europe/Berlin"}
@@ -256,3 +256,106 @@ def test_failure_mail_and_webhook(d):
     d.seen["mail"] = {header: messages[0][header] for header in ("From", "To")}
     d.seen["webhook"] = bodies[0]
     d.until("a strict failure", lambda: d.cli("health", "--strict").returncode == 6)
+
+
+@taught(since="73b42ea4")
+def test_limits_in_the_file_and_at_run_time(d: Deployment) -> None:
+    vacuum = {**GREET, "task": "vacuum", "queue": "database", "user": USER}
+
+    def write_queues(**queues: object) -> None:
+        d.write("commands.conf", json.dumps({"prune": True, "queues": queues, "commands": [vacuum]}))
+
+    write_queues(database={"limit": 1}, mail={"limit": 7})
+    d.serve("--commands", "commands.conf")
+    d.await_listed("mail", "queues", "list")
+    d.query("tenants", "set", "acme", "--limit", "5", "--rate", "n=10,per=1m")
+
+    d.upgrade_node()
+    d.observe("queues", "show", "mail")
+    changes = ("--max-waiting", "1000", "--max-uses", "gpu=unlimited", "--unset", "rate")
+    d.observe("tenants", "update", "acme", *changes)
+    d.observe("tenants", "settings", "acme")
+    write_queues(database={"limit": 1})
+    d.until("the removal", lambda: '"limit"' not in d.cli("queues", "show", "mail", "--json").stdout)
+    d.observe("queues", "show", "database")
+    run(d, "vacuum", "--tenant", "acme")
+
+
+@taught(since="73b42ea4")
+def test_options_are_merged_with_the_task(d: Deployment) -> None:
+    vacuum = {**GREET, "task": "vacuum", "attempts": 2, "requires": {"role": "database"}}
+    write_commands(d, GREET, vacuum)
+    write_schedules(d, {**YEARLY, "task": "vacuum", "backoff": "10m", "requires": {"zone": "eu"}})
+    d.env.update(WORKER_LABELS="role=database,zone=eu", WORKER_RESOURCES="disk=2")
+    d.serve(*FILES)
+    d.query("schedules", "set", "nightly", "--task", "greet", "--cron", "0 2 1 1 *")
+
+    d.upgrade_node()
+    d.observe("schedules", "show", "yearly")
+    run(d, "vacuum", "--attempts", "unlimited", "--requires", "zone=eu", "--uses", "disk=1")
+    d.query("schedules", "set", "nightly", "--task", "vacuum", "--queue", "reports")
+    for schedule in ("yearly", "nightly"):
+        d.observe("runs", "wait", d.query("schedules", "run", schedule)["id"])
+
+
+@taught(since="73b42ea4")
+def test_schedules_are_changed_by_filter(d: Deployment) -> None:
+    write_commands(d, GREET)
+    write_schedules(d, YEARLY)
+    d.serve(*FILES)
+    for tenant in ("acme", "globex"):
+        definition = ("--task", "greet", "--cron", "0 8 1 1 *", "--tenant", tenant)
+        d.query("schedules", "set", f"digest/{tenant}", *definition)
+    d.query("schedules", "pause", "--prefix", "digest/", "--yes")
+
+    d.upgrade_node()
+    d.observe("schedules", "list", "--failing", "--limit", "100")
+    d.observe("schedules", "list", "--paused")
+    d.observe("schedules", "resume", "--task", "greet", "--rate", "500", "--yes")
+    d.observe("schedules", "delete", "--tenant", "acme", "--dry-run")
+    d.observe("schedules", "delete", "--tenant", "acme", "--yes")
+    d.observe("schedules", "list")
+
+
+@taught(since="73b42ea4")
+def test_downloaded_backup_is_restored(d: Deployment) -> None:
+    write_commands(d, GREET)
+    d.env["CONSOLE_ALLOW_BACKUP"] = "true"
+    d.serve("--commands", "commands.conf")
+    finished = run(d, "greet")
+    d.query("backup", "today.backup")
+
+    d.upgrade_node()
+    d.stop_node()
+    d.query("verify", "today.backup")
+    d.query("restore", "today.backup", "restored")
+    d.serve("--commands", "commands.conf", "--data-dir", "restored")
+    d.observe("runs", "show", finished)
+    run(d, "greet")
+
+
+@taught(since="73b42ea4")
+def test_trace_reaches_a_command_and_the_collector(d: Deployment) -> None:
+    trace = "4bf92f3577b34da6a3ce929d0e0e4736"
+    exports: list[tuple[str, bytes]] = []
+
+    class Collector(http.server.BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            exports.append((self.path, self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response(200)
+            self.end_headers()
+
+    d.env["OTEL_EXPORTER_OTLP_ENDPOINT"] = f"http://{d.listen(Collector)}"
+    write_commands(d, {"task": "charge", "shell": 'echo "$TRACEPARENT"'})
+    d.serve("--otel", "--commands", "commands.conf")
+
+    d.upgrade_node()
+    exports.clear()
+    d.env["TRACEPARENT"] = f"00-{trace}-00f067aa0ba902b7-01"
+    run_id = d.query("runs", "enqueue", "charge")["id"]
+    d.query("runs", "wait", run_id)
+    d.await_listed(trace, "runs", "logs", run_id)
+    d.stop_node()
+    spans = b"".join(body for path, body in exports if path == "/v1/traces")
+    assert bytes.fromhex(trace) in spans and b"run charge" in spans
+    d.seen["signals"] = sorted({path for path, _ in exports})

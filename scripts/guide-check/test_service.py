@@ -1,5 +1,6 @@
 """Setups from docs/service.md. Add new ones; never adapt one, or its program, to a new build."""
 
+import json
 import urllib.request
 
 from comparison import taught
@@ -58,3 +59,29 @@ def test_same_program_as_a_worker(d: Deployment) -> None:
     worker = d.start_server(*flags)
     report_on_worker()
     assert stop(worker) == 0
+
+
+@taught(since="73b42ea4")
+def test_resources_front_page_and_customers(d: Deployment) -> None:
+    url = d.env["ESCAPEMENT_URL"]
+    d.server = ["invoices"]
+    d.env["ESCAPEMENT_URL"] = d.env["CONSOLE_URL"] = f"{url}/console"
+
+    def sign_up(customer: str, zone: str) -> object:
+        return json.loads(request("PUT", f"{url}/customers/{customer}?zone={zone}"))
+
+    d.serve("--ledger", "ledger")
+    assert sign_up("c1", "Europe/Berlin") == sign_up("c2", "Europe/Berlin") == []
+
+    d.upgrade_node()
+    assert request("GET", url) == "invoices"
+    assert sign_up("c2", "Asia/Tokyo") == sign_up("c3", "Asia/Tokyo") == []
+    assert sign_up("c1", "Mars/Base") == ["zone"]
+    for customer in ("c1", "c2", "c3"):
+        d.observe("runs", "wait", d.query("schedules", "run", f"settle-{customer}")["id"])
+    request("DELETE", f"{url}/customers/c2")
+    d.observe("schedules", "list")
+
+    d.stop_node()
+    settled = ["settled c1", "settled c2", "settled c3"]
+    assert d.read("ledger").splitlines() == ["closed", *settled, "closed"]
