@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 cache=$PWD/.cache/python-releases
 
 [ -d "$cache/venv" ] || python3 -m venv "$cache/venv"
-mapfile -t pinned < <(grep -hE '^(grpcio|hypothesis|protobuf|pydantic|pytest|trustme)==' python/requirements-dev.txt scripts/schemathesis/requirements.txt)
+mapfile -t pinned < <(grep -hE '^(grpcio|hypothesis|opentelemetry-api|opentelemetry-sdk|protobuf|pydantic|pytest|trustme)==' python/requirements-dev.txt scripts/schemathesis/requirements.txt)
 "$cache/venv/bin/pip" install -q --disable-pip-version-check --no-compile "${pinned[@]}"
 
 export PYTHONPATH=$PWD/python/src:$PWD/scripts/python-releases PYTHONPYCACHEPREFIX=$cache/pycache
