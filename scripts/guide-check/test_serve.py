@@ -263,7 +263,9 @@ def test_limits_in_the_file_and_at_run_time(d: Deployment) -> None:
     vacuum = {**GREET, "task": "vacuum", "queue": "database", "user": USER}
 
     def write_queues(**queues: object) -> None:
-        d.write("commands.conf", json.dumps({"prune": True, "queues": queues, "commands": [vacuum]}))
+        d.write(
+            "commands.conf", json.dumps({"prune": True, "queues": queues, "commands": [vacuum]})
+        )
 
     write_queues(database={"limit": 1}, mail={"limit": 7})
     d.serve("--commands", "commands.conf")
@@ -276,7 +278,9 @@ def test_limits_in_the_file_and_at_run_time(d: Deployment) -> None:
     d.observe("tenants", "update", "acme", *changes)
     d.observe("tenants", "settings", "acme")
     write_queues(database={"limit": 1})
-    d.until("the removal", lambda: '"limit"' not in d.cli("queues", "show", "mail", "--json").stdout)
+    d.until(
+        "the removal", lambda: '"limit"' not in d.cli("queues", "show", "mail", "--json").stdout
+    )
     d.observe("queues", "show", "database")
     run(d, "vacuum", "--tenant", "acme")
 
@@ -357,5 +361,6 @@ def test_trace_reaches_a_command_and_the_collector(d: Deployment) -> None:
     d.await_listed(trace, "runs", "logs", run_id)
     d.stop_node()
     spans = b"".join(body for path, body in exports if path == "/v1/traces")
-    assert bytes.fromhex(trace) in spans and b"run charge" in spans
+    assert bytes.fromhex(trace) in spans
+    assert b"run charge" in spans
     d.seen["signals"] = sorted({path for path, _ in exports})

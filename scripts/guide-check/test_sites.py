@@ -100,7 +100,10 @@ def test_broadcast_and_steps_at_sites(hub: Deployment) -> None:
         hub,
         "schedules.yaml",
         "schedules",
-        [{**YEARLY, "id": "restock", **in_berlin}, {"id": "transfer", "cron": "0 7 1 1 *", "steps": steps}],
+        [
+            {**YEARLY, "id": "restock", **in_berlin},
+            {"id": "transfer", "cron": "0 7 1 1 *", "steps": steps},
+        ],
     )
     hub.stop_node()
     hub.serve("--accept-sites", "--site-schedules", "sites/", "--schedules", "schedules.yaml")

@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 cache=$PWD/.cache/python-releases
 
 [ -d "$cache/venv" ] || python3 -m venv "$cache/venv"
-mapfile -t pinned < <(grep -hE '^(grpcio|hypothesis|opentelemetry-api|opentelemetry-sdk|protobuf|pydantic|pytest|trustme)==' python/requirements-dev.txt scripts/schemathesis/requirements.txt)
+mapfile -t pinned < <(grep -hE '^(grpcio|hypothesis|opentelemetry-sdk|protobuf|pydantic|pytest|trustme)==' python/requirements-dev.txt scripts/schemathesis/requirements.txt)
 "$cache/venv/bin/pip" install -q --disable-pip-version-check --no-compile "${pinned[@]}"
 
 export PYTHONPATH=$PWD/python/src:$PWD/scripts/python-releases PYTHONPYCACHEPREFIX=$cache/pycache
@@ -28,8 +28,10 @@ for release in $1; do
 
   echo "tests of $release"
   git archive --prefix "$release/" "$release" ':!python/src' | tar -x -C "$work"
-  # test_pool.py assembles a worker from private classes, whose constructors may change.
+  # test_pool.py assembles a worker from private classes, so it counts only from 0.7.0 on.
+  ignored=()
+  git merge-base --is-ancestor 73b42ea4 "$release" || ignored=(--ignore tests/test_pool.py)
   (cd "$work/$release/python" && "$cache/venv/bin/python" -m pytest -q --tb=short -rfEx -p no:cacheprovider \
-    -p release_plugin --release "$release" --ignore tests/test_pool.py tests "${@:2}") || status=1
+    -p release_plugin --release "$release" "${ignored[@]}" tests "${@:2}") || status=1
 done
 exit $status

@@ -87,5 +87,5 @@ func reply(w http.ResponseWriter, err error) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(invalid) // the client has left
+	_ = json.NewEncoder(w).Encode(invalid) // fails only if the client has left
 }
