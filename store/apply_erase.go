@@ -120,14 +120,14 @@ func (s *State) purge(p *Purge) Result {
 
 // eraseVersions deletes versions of a live or deleted schedule.
 func (h *scheduleCommandHandler) eraseVersions(e *ErasedVersions) {
-	sc := cmp.Or(h.schedules.Schedule(e.Schedule), h.schedules.deleted[e.Schedule])
+	sc := cmp.Or(h.schedules.Schedule(e.Schedule), h.schedules.DeletedSchedule(e.Schedule))
 	if sc == nil || sc.Number != e.Number {
 		return
 	}
 	h.noteDeletion()
 	if sc.Deleted != 0 && slices.Contains(e.Versions, sc.Version) {
 		h.forgetLastSuccess(sc.ID)
-		sc = h.schedules.deleted[sc.ID]
+		sc = h.schedules.DeletedSchedule(sc.ID)
 	}
 	for _, v := range e.Versions {
 		inForce := sc.Deleted == 0 && (v == sc.Version || sc.Canary != nil && v == sc.Canary.Version)
@@ -147,7 +147,6 @@ func (h *scheduleCommandHandler) eraseVersions(e *ErasedVersions) {
 		n := *sc
 		n.Pruned, n.DeletedBy, n.PausedBy, n.Succeeded = nil, nil, nil, nil
 		n.Declared = 0 // a pruned ID stays free for clients
-		h.schedules.forgetDeleted(n.ID)
-		h.schedules.setDeleted(&n)
+		h.schedules.set(&n)
 	}
 }

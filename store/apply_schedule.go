@@ -36,7 +36,7 @@ func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
 	n.Spec = h.specs.internSpec(n.Spec)
 	h.queues.register(n.Spec.Queue)
 
-	tombstone := h.schedules.deleted[n.ID]
+	tombstone := h.schedules.DeletedSchedule(n.ID)
 	mayCreate := p.Only == 0 && !p.Keep
 	if mayCreate && tombstone.Restorable(h.meta.Elapsed) && tombstone.App == n.App {
 		return h.restore(tombstone, &n, p)
@@ -74,10 +74,10 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 	h.chargeRequest(n)
 	var follows *ScheduleDeletion
 	if old == nil {
-		if tombstone := h.schedules.deleted[n.ID]; tombstone != nil {
+		if tombstone := h.schedules.DeletedSchedule(n.ID); tombstone != nil {
 			follows = tombstone.Deletion
 		}
-		plan := p.periodPlan(h.schedules.deleted[n.ID])
+		plan := p.periodPlan(h.schedules.DeletedSchedule(n.ID))
 		h.create(n, p.Next, p.Before)
 		h.applyPeriodPlan(n, plan)
 	} else {
@@ -147,7 +147,7 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 		n.PausedAt, n.Pause.From = h.meta.Wall, h.now(n.Trigger.TickClock())
 	}
 
-	if old := h.schedules.deleted[n.ID]; old != nil {
+	if old := h.schedules.DeletedSchedule(n.ID); old != nil {
 		h.schedules.forgetDeleted(n.ID)
 		n.Number, n.Version = old.Number, old.Last+1
 		n.Last, n.Since = n.Version, n.Version
@@ -546,10 +546,11 @@ func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 // recordSuccessInTombstone updates a deleted schedule's last success time if its run r
 // succeeded. If the schedule is recreated, it then continues from that time.
 func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
-	if r.State != Succeeded || r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
+	old := h.schedules.tombstoneOf(r)
+	if r.State != Succeeded || old == nil {
 		return
 	}
-	n := *h.schedules.deleted[r.More.Schedule]
+	n := *old
 	if erased := n.Done == 0 && format.FreshPeriods.Open(h); !erased {
 		h.advanceLastSuccess(&n, h.nominalTime(&n, r))
 	}
@@ -557,7 +558,7 @@ func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 		n.Failing = 0
 		h.notifyDependents(n.ID)
 	}
-	h.schedules.setDeleted(&n)
+	h.schedules.set(&n)
 }
 
 // addRetriedRun adds r back to its schedule's active runs, queued if the overlap
@@ -582,12 +583,13 @@ func (h *scheduleCommandHandler) addRetriedRun(r *Run) {
 // addRetriedRunToTombstone adds the retried run r to the record of its deleted
 // schedule. If the schedule is recreated, r counts as one of its unfinished runs.
 func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
-	if r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
+	old := h.schedules.tombstoneOf(r)
+	if old == nil {
 		return
 	}
-	n := *h.schedules.deleted[r.More.Schedule]
+	n := *old
 	n.Live = append(h.runs.filterLive(n.Live), r.ID)
-	h.schedules.setDeleted(&n)
+	h.schedules.set(&n)
 }
 
 // advanceLastSuccess updates n.Done, the scheduled time of the schedule's latest

@@ -1,13 +1,16 @@
 package store
 
+import "github.com/escapement-go/scheduler/internal/schedtable"
+
 // ScheduleDeclared reports whether a schedule ID belongs to a declaration in code or in
 // a file. That includes a deleted schedule, unless its application pruned it.
 func (s *State) ScheduleDeclared(id string) bool {
-	if entry := s.scheduleTable.byID[id]; entry != nil {
-		return ScheduleRef{id: id, scheduleEntry: entry}.Declared()
+	t := s.scheduleTable
+	ref := t.slots.Find(id)
+	if ref == 0 || t.slots.Flags(ref)&schedtable.Declared == 0 {
+		return false
 	}
-	tombstone := s.DeletedSchedule(id)
-	return tombstone != nil && tombstone.Declared != 0 && tombstone.Pruned == nil
+	return !t.deleted.Has(ref) || t.at(ref).Pruned == nil
 }
 
 func (g *ScheduleGuard) holds(s *State) bool {

@@ -8,7 +8,7 @@ func (h *scheduleCommandHandler) checkPeriodPlan(p *PutSchedule) Result {
 	if old != nil && p.Again(old) {
 		return Result{}
 	}
-	old = cmp.Or(old, h.schedules.deleted[p.Schedule.ID])
+	old = cmp.Or(old, h.schedules.DeletedSchedule(p.Schedule.ID))
 	if !old.NeedsPeriodPlan(&p.Schedule.Trigger) {
 		return Result{}
 	}

@@ -28,13 +28,13 @@ func (h *scheduleCommandHandler) lostLastSuccess(tombstone *Schedule) bool {
 
 // forgetLastSuccess erases the last success of the deleted schedule id.
 func (h *scheduleCommandHandler) forgetLastSuccess(id string) {
-	tombstone := h.schedules.deleted[id]
+	tombstone := h.schedules.DeletedSchedule(id)
 	if tombstone.Done == 0 || !format.FreshPeriods.Open(h) {
 		return
 	}
 	n := *tombstone
 	n.Done = 0
-	h.schedules.setDeleted(&n)
+	h.schedules.set(&n)
 }
 
 // restore brings a pruned schedule back, and applies the definition n of p to it as to
@@ -65,7 +65,7 @@ func (h *scheduleCommandHandler) restore(tombstone, n *Schedule, p *PutSchedule)
 	}
 
 	h.schedules.forgetDeleted(n.ID)
-	if h.schedules.byID[n.ID] == nil { // the update changed nothing
+	if h.schedules.find(n.ID) == 0 { // the update changed nothing
 		h.schedules.publish(old)
 	}
 	if p.SkipGap {
@@ -133,7 +133,7 @@ func (h *scheduleCommandHandler) fromTombstone(tombstone *Schedule, p *PutSchedu
 // schedules that waited for it, so that they tick if they return.
 func (h *scheduleCommandHandler) notifyPrunedDependents(id string) {
 	for dependent := range h.schedules.prunedDependents { // order does not matter
-		old := h.schedules.deleted[dependent]
+		old := h.schedules.DeletedSchedule(dependent)
 		awaits := slices.Contains(old.Trigger.After, id) && !slices.Contains(old.Succeeded, id)
 		if !awaits || !old.Restorable(h.meta.Elapsed) || old.reachedMaxRuns() {
 			continue
@@ -145,6 +145,6 @@ func (h *scheduleCommandHandler) notifyPrunedDependents(id string) {
 			n.Succeeded, n.Pruned = nil, new(*old.Pruned)
 			n.Pruned.Next = cmp.Or(n.Pruned.Next, h.nextAfterAll(&n))
 		}
-		h.schedules.setDeleted(&n)
+		h.schedules.set(&n)
 	}
 }

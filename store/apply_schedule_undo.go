@@ -62,13 +62,13 @@ func (h *scheduleCommandHandler) forgetUndo(tombstone *Schedule) {
 	}
 	n := *tombstone
 	n.DeletedBy, n.PausedBy, n.Succeeded = nil, nil, nil
-	h.schedules.setDeleted(&n)
+	h.schedules.set(&n)
 }
 
 func (h *scheduleCommandHandler) undo(u *UndoSchedule) Result {
 	sc := h.schedules.Schedule(u.ID)
 	if sc == nil {
-		sc = h.schedules.deleted[u.ID]
+		sc = h.schedules.DeletedSchedule(u.ID)
 	}
 	switch {
 	case u.Operation.IsZero() || sc.operation() != u.Operation:

@@ -276,7 +276,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID,
 	}
 	tombstone.recordDeletion(&n, operation)
 
-	s.schedules.remove(&tombstone)
+	s.schedules.set(&tombstone)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})
 	if d.App != "" {
 		s.cancelCatchUp(old, reason)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/schedtable"
 )
 
 // A Leap is an unverified estimate of how long the whole cluster was down.
@@ -207,18 +209,21 @@ func (t *uniqueKeyTable) correctLeap(c *clockJumpAdjuster) {
 }
 
 func (t *scheduleTable) correctLeap(c *clockJumpAdjuster) {
-	for id := range t.byID {
+	for ref := range t.slots.All() {
+		if t.slots.Flags(ref)&(schedtable.Elapsed|schedtable.Deleted) != schedtable.Elapsed {
+			continue
+		}
 		// A tick that is already due is decided unchanged; later ones derive from it.
-		if sc := t.Schedule(id); sc.Trigger.TickClock() == Elapsed && sc.Next > t.meta.Elapsed && c.armedBeforeLeap(sc) {
+		if sc := t.at(ref); sc.Next > t.meta.Elapsed && c.armedBeforeLeap(sc) {
 			n := *sc
 			n.Next = c.shift(sc.Next, true)
 			t.set(&n)
 		}
 	}
-	for _, sc := range t.deleted {
+	for sc := range t.ScheduleTombstones() {
 		n := *sc
 		if n.Deleted = c.shiftPast(sc.Deleted); n.Deleted != sc.Deleted {
-			t.setDeleted(&n)
+			t.set(&n)
 		}
 	}
 }

@@ -28,11 +28,12 @@ func (s *State) Digest() uint64 {
 		}
 		d.add(loaded[0])
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.byID)) {
-		d.add(s.scheduleTable.Schedule(id))
+	schedules, tombstones := s.scheduleTable.sorted()
+	for sc := range s.scheduleTable.each(schedules) {
+		d.add(sc)
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.deleted)) {
-		d.add(s.scheduleTable.deleted[id])
+	for sc := range s.scheduleTable.each(tombstones) {
+		d.add(sc)
 	}
 
 	for _, c := range s.calendarTable.Calendars() {

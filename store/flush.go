@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/schedtable"
+)
 
 //msgp:ignore Flush VersionKey ChangedRun TickRow PackedEvents Image
 
@@ -14,7 +18,10 @@ type Flush struct {
 	// once, in order.
 	Runs []ChangedRun
 
+	// A schedule keeps its Number until its tombstone is pruned. The flush that removes it
+	// or reuses its ID also deletes a version of that number.
 	Schedules map[string]*Schedule // nil: deleted
+
 	Queues    map[string]*Queue
 	Sessions  map[uint64]*Session             // nil: deleted
 	Uniques   map[string]*Unique              // nil: free
@@ -35,11 +42,11 @@ type Flush struct {
 	// The zero ID maps to the log index up to which filters are redacted.
 	Redacted map[RunID]uint64
 
-	deleted  map[RunID]uint64          // log index by run that [DeleteRuns] deleted
-	finished finishedRunIndex          // index of Runs
-	runsHint int                       // initial capacity of Runs
-	packed   map[string]*scheduleEntry // see Rest
-	encoder  *scheduleEncoder          // for Rest; only one flush uses it at a time
+	deleted  map[RunID]uint64     // log index by run that [DeleteRuns] deleted
+	finished finishedRunIndex     // index of Runs
+	runsHint int                  // initial capacity of Runs
+	packed   []packedSchedule     // see Rest
+	splitter *schedtable.Splitter // for Rest; only one flush uses it at a time
 
 	payloadBytes int // see [State.DirtyBytes]
 	evictNext    int // position of [State.Evict] in Runs
@@ -206,7 +213,7 @@ func (s *State) TakeFlush() *Flush {
 
 	f := s.dirty
 	s.queueTable.usage.addToFlush(f)
-	f.Meta, f.encoder = s.meta, &s.scheduleTable.encoder
+	f.Meta, f.splitter = s.meta, &s.scheduleTable.splitter
 	s.sessionTable.addToFlush(f)
 	s.historySegmentTable.addToFlush(f)
 	s.streams.addToFlush(f)
@@ -281,4 +288,8 @@ type Image struct {
 	// ScanRuns is an optional, faster form of Runs, used by a state that evicts
 	// runs. It may reuse the Run and its Input once yield returns.
 	ScanRuns func(yield func(*Run) error) error
+
+	// ScanSchedules is an optional, faster form of Schedules that only this module's backends
+	// can provide. It passes each schedule to one of the two functions.
+	ScanSchedules func(row func([]byte) error, packed func(*schedtable.Record) error) error
 }

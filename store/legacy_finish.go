@@ -1,7 +1,6 @@
 package store
 
 import (
-	"maps"
 	"slices"
 	"strings"
 )
@@ -33,11 +32,12 @@ func (h legacyCommandHandler) finishMigration() {
 		}
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(h.scheduleTable.deleted)) {
-		h.scheduleTable.setDeleted(h.migrateLedger(*h.scheduleTable.deleted[id]))
+	schedules, tombstones := h.scheduleTable.sorted()
+	for sc := range h.scheduleTable.each(tombstones) {
+		h.scheduleTable.set(h.migrateLedger(*sc))
 	}
-	for _, id := range slices.Sorted(maps.Keys(h.scheduleTable.byID)) {
-		n := h.migrateLedger(*h.Schedule(id))
+	for sc := range h.scheduleTable.each(schedules) {
+		n := h.migrateLedger(*sc)
 		n.Spec = h.withZone(n.Spec, &n.Trigger)
 		if n.Canary != nil {
 			canary := *n.Canary

@@ -90,7 +90,7 @@ func (h legacyCommandHandler) deleteSchedule(d *DeleteSchedule) Result {
 	tombstone := n // tick events refer to n and need its spec
 	tombstone.Spec, tombstone.Input, tombstone.Meta, tombstone.Live, tombstone.Canary = nil, nil, nil, nil, nil
 	tombstone.Next, tombstone.Deleted = 0, max(h.meta.Elapsed, 1)
-	h.scheduleTable.remove(&tombstone)
+	h.scheduleTable.set(&tombstone)
 	h.emit(Event{Kind: EventScheduleGone, Schedule: old})
 	return Result{}
 }

@@ -137,7 +137,7 @@ func (c CatchUp) String() string { return enumName([]string{"latest", "none", "a
 // A Schedule is a recurring job's definition and tick state. Records are immutable
 // once they are in a [State].
 type Schedule struct {
-	ID      string  `msg:"i"` // ID and Spec must come first; see splitScheduleRow
+	ID      string  `msg:"i"` // earlier releases require ID and Spec to come first
 	Spec    *Spec   `msg:"p"`
 	Number  uint64  `msg:"#"` // sequential, never reused
 	Version uint64  `msg:"v"` // increases when the definition changes

@@ -84,7 +84,6 @@ func (s *State) Load(img *Image) error {
 
 	s.meta = img.Meta
 	s.dirty.Meta.Index = img.Meta.Index
-	s.scheduleTable.byID = make(map[string]*scheduleEntry, img.NumSchedules)
 
 	var arrivals []*Arrivals
 	if err := img.Arrivals(func(a *Arrivals) error { arrivals = append(arrivals, a); return nil }); err != nil {
@@ -96,7 +95,7 @@ func (s *State) Load(img *Image) error {
 		img.Queues(func(q *Queue) error { s.queueTable.setConfig(s.queueTable.ensure(q.Name), *q); return nil }),
 		img.Paces(func(r *Rated) error { s.queueTable.usage.load(r); return nil }),
 		s.loadRuns(img),
-		img.Schedules(s.scheduleTable.load),
+		s.scheduleTable.load(img),
 		img.Sessions(func(rec *Session) error { s.sessionTable.load(rec); return nil }),
 		img.Uniques(func(u *Unique) error { s.uniqueKeyTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/attention"
+	"github.com/escapement-go/scheduler/internal/schedtable"
 )
 
 func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
@@ -141,7 +142,7 @@ func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
 
 func TestLedger_GivesTickOneOutcome(t *testing.T) {
 	b := newStateMachineContext()
-	l := &tickOutcomeRecorder{b, newHistorySegmentTable(b), attention.New()}
+	l := &tickOutcomeRecorder{b, newHistorySegmentTable(b), attention.New(schedtable.New())}
 	sc := &Schedule{ID: "report", Number: 1}
 
 	l.record(sc, Tick{From: 10, To: 20, Outcome: TickMissed})

@@ -2,42 +2,41 @@ package store
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
-	"maps"
 	"slices"
 
-	"github.com/tinylib/msgp/msgp"
-
 	"github.com/escapement-go/scheduler/internal/attention"
-	"github.com/escapement-go/scheduler/internal/sortedset"
+	"github.com/escapement-go/scheduler/internal/schedtable"
 )
 
-// scheduleTable holds the schedules and the tombstones of deleted ones. Idle
-// schedules are kept encoded to save memory; see [scheduleEntry].
+// scheduleTable holds the schedules and the tombstones of deleted ones. Each has a slot,
+// whose flags and counters are always current. A changed schedule also stays decoded, until
+// a flush has stored it and it is idle; see [Flush.Rest].
 type scheduleTable struct {
 	*stateMachineContext
 	defaults *taskDefaultsTable
 
-	byID      map[string]*scheduleEntry
-	deleted   map[string]*Schedule // tombstones by ID
-	stalled   sortedset.Set        // IDs, see [State.Silenced]
-	active    map[string]struct{}  // IDs, see [State.ActiveSchedules]
-	index     scheduleIndex
-	graph     scheduleDependencyGraph
-	attention *attention.Index
-	encoder   scheduleEncoder
+	slots    *schedtable.Table
+	decoded  map[schedtable.Ref]*Schedule // those flagged as such
+	splitter schedtable.Splitter          // for loading, and then for one flush at a time
+	size     int                          // excluding tombstones
 
-	prunedDependents map[string]struct{} // IDs in deleted that were pruned and have a TriggerAfterAll
-
+	deleted     schedtable.Bits
+	active      schedtable.Bits // see [State.ActiveSchedules]
+	index       scheduleIndex
 	byOperation operationIndex
+	graph       scheduleDependencyGraph
+	attention   *attention.Index
+
+	prunedDependents map[string]struct{} // IDs of the tombstones that were pruned and have a TriggerAfterAll
 }
 
 func newScheduleTable(shared *stateMachineContext, defaults *taskDefaultsTable) *scheduleTable {
+	slots := schedtable.New()
 	return &scheduleTable{
-		stateMachineContext: shared, defaults: defaults, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule),
-		active: make(map[string]struct{}), index: newScheduleIndex(),
-		prunedDependents: make(map[string]struct{}), attention: attention.New(), byOperation: make(operationIndex),
+		stateMachineContext: shared, defaults: defaults, slots: slots, decoded: make(map[schedtable.Ref]*Schedule),
+		index: newScheduleIndex(slots), byOperation: make(operationIndex), attention: attention.New(slots),
+		prunedDependents: make(map[string]struct{}),
 	}
 }
 
@@ -46,74 +45,135 @@ func (t *scheduleTable) publish(sc *Schedule) {
 	t.emit(Event{Kind: EventScheduleSet, Schedule: sc})
 }
 
-// set stores a schedule without emitting an event, so the dispatcher is not notified.
+// set stores a schedule or a tombstone in place of any with its ID, which must have the
+// same number. It emits no event, so the dispatcher is not notified.
 func (t *scheduleTable) set(sc *Schedule) {
-	t.put(sc)
 	t.dirty.Schedules[sc.ID] = sc
-}
 
-// put stores and indexes a schedule in memory, without marking it for writing to disk.
-func (t *scheduleTable) put(sc *Schedule) {
-	t.putEntry(sc, &scheduleEntry{sc: sc})
-}
-
-// putEntry is like put, and stores sc in the form of entry.
-func (t *scheduleTable) putEntry(sc *Schedule, entry *scheduleEntry) {
-	old := t.byID[sc.ID]
-	t.byID[sc.ID] = entry
-	t.byOperation.move(sc.ID, old.operation(sc.ID), sc.operation())
-	was := old.names()
-	t.index.update(sc.ID, was, entry.names(), sc.Paused)
-	t.attention.Put(sc.Number, sc.summary(), was.Task, sc.Spec.Task)
-	if old == nil && sc.mayHaveLapsed() {
-		t.attention.MarkUnverified(sc.Number)
-	}
-	_ = t.graph.set(sc.ID, sc.Trigger.After) // cycles were already rejected
-	if sc.Skips >= ManySkips {
-		t.stalled.Add(sc.ID)
+	var old scheduleEntry
+	ref := t.slots.Find(sc.ID)
+	if ref != 0 {
+		old = t.entry(ref)
 	} else {
-		t.stalled.Remove(sc.ID)
+		ref = t.add(sc)
 	}
-	if len(sc.Live) > 0 || sc.Failing > 0 {
-		t.active[sc.ID] = struct{}{}
+	was, now := old.keys(), sc.keys()
+
+	t.decoded[ref] = sc
+	if was.exists {
+		t.size--
+	}
+	t.update(ref, sc.CreatedAt, &schedtable.Slot{Next: sc.Next, Done: sc.Done, Failing: sc.Failing, Skips: sc.Skips}, sc.flags()|schedtable.Decoded)
+	t.index.update(ref, was, now)
+	t.indexRare(ref, sc, old.operation())
+
+	if !now.exists {
+		t.attention.Deleted(ref, was.Task)
+		return
+	}
+	t.attention.Changed(ref, was.Task, now.Task)
+	if !was.exists && sc.mayHaveLapsed() {
+		t.attention.MarkUnverified(ref)
+	}
+}
+
+func (t *scheduleTable) add(sc *Schedule) schedtable.Ref {
+	ref, err := t.slots.Add(sc.Number, sc.ID)
+	if err != nil {
+		panic("store: add schedule: " + err.Error()) // numbers are never reused
+	}
+	return ref
+}
+
+// update sets the slot of a schedule that is not counted in t.size.
+func (t *scheduleTable) update(ref schedtable.Ref, created int64, slot *schedtable.Slot, flags schedtable.Flags) {
+	t.slots.Update(ref, created, slot, flags)
+	exists := flags&schedtable.Deleted == 0
+	if exists {
+		t.size++
+	}
+	t.deleted.Set(ref, !exists)
+	t.active.Set(ref, exists && (flags&schedtable.Live != 0 || slot.Failing > 0))
+}
+
+// indexRare updates the indexes that most schedules are not in. operation is sc's previous one.
+func (t *scheduleTable) indexRare(ref schedtable.Ref, sc *Schedule, operation RunID) {
+	t.byOperation.move(t.slots, ref, operation, sc.operation())
+
+	after := sc.Trigger.After
+	if sc.Deleted != 0 {
+		after = nil
+	}
+	_ = t.graph.set(sc.ID, after) // cycles were already rejected
+
+	if sc.prunedDependent() {
+		t.prunedDependents[sc.ID] = struct{}{}
 	} else {
-		delete(t.active, sc.ID)
+		delete(t.prunedDependents, sc.ID)
 	}
 }
 
-func (t *scheduleTable) remove(tombstone *Schedule) {
-	was := t.byID[tombstone.ID].names()
-	t.index.update(tombstone.ID, was, scheduleNames{}, false)
-	t.attention.Remove(tombstone.Number, was.Task)
-	t.byOperation.move(tombstone.ID, t.byID[tombstone.ID].operation(tombstone.ID), RunID{})
-	delete(t.byID, tombstone.ID)
-	t.stalled.Remove(tombstone.ID)
-	delete(t.active, tombstone.ID)
-	_ = t.graph.set(tombstone.ID, nil)
-	t.setDeleted(tombstone)
+func (sc *Schedule) prunedDependent() bool {
+	return sc.Pruned != nil && sc.Trigger.Kind == TriggerAfterAll
 }
 
-func (t *scheduleTable) setDeleted(tombstone *Schedule) {
-	t.putDeleted(tombstone)
-	t.dirty.Schedules[tombstone.ID] = tombstone
-}
-
-func (t *scheduleTable) putDeleted(tombstone *Schedule) {
-	t.byOperation.move(tombstone.ID, t.deleted[tombstone.ID].operation(), tombstone.operation())
-	t.deleted[tombstone.ID] = tombstone
-	if tombstone.Pruned != nil && tombstone.Trigger.Kind == TriggerAfterAll {
-		t.prunedDependents[tombstone.ID] = struct{}{}
-	}
-}
-
+// forgetDeleted removes a tombstone from memory, unless a schedule has replaced it.
 func (t *scheduleTable) forgetDeleted(id string) {
-	t.byOperation.move(id, t.deleted[id].operation(), RunID{})
-	delete(t.deleted, id)
+	ref := t.slots.Find(id)
+	if !t.deleted.Has(ref) {
+		return
+	}
+	e := t.entry(ref)
+	t.byOperation.move(t.slots, ref, e.operation(), RunID{})
+	t.deleted.Set(ref, false)
 	delete(t.prunedDependents, id)
+	delete(t.decoded, ref)
+	t.slots.Remove(ref)
+}
+
+// find returns the slot of a schedule, or 0 if it does not exist or is deleted.
+func (t *scheduleTable) find(id string) schedtable.Ref {
+	if ref := t.slots.Find(id); ref != 0 && t.slots.Flags(ref)&schedtable.Deleted == 0 {
+		return ref
+	}
+	return 0
+}
+
+// at returns the schedule or tombstone in a slot, or nil if ref is 0.
+func (t *scheduleTable) at(ref schedtable.Ref) *Schedule {
+	if ref == 0 {
+		return nil
+	}
+	e := t.entry(ref)
+	return e.schedule()
+}
+
+// each yields the schedules or tombstones in the given slots.
+func (t *scheduleTable) each(refs iter.Seq[schedtable.Ref]) iter.Seq[*Schedule] {
+	return func(yield func(*Schedule) bool) {
+		for ref := range refs {
+			if !yield(t.at(ref)) {
+				return
+			}
+		}
+	}
+}
+
+// sorted returns the slots of the schedules and of the tombstones, each by ID.
+func (t *scheduleTable) sorted() (schedules, tombstones iter.Seq[schedtable.Ref]) {
+	var refs, deleted []schedtable.Ref
+	for ref := range t.slots.Sorted() {
+		if t.deleted.Has(ref) {
+			deleted = append(deleted, ref)
+		} else {
+			refs = append(refs, ref)
+		}
+	}
+	return slices.Values(refs), slices.Values(deleted)
 }
 
 // Schedule returns a schedule by ID, or nil.
-func (t *scheduleTable) Schedule(id string) *Schedule { return t.byID[id].schedule(id) }
+func (t *scheduleTable) Schedule(id string) *Schedule { return t.at(t.find(id)) }
 
 // A ScheduleRef is an immutable view of a schedule that is decoded on demand.
 type ScheduleRef struct {
@@ -122,28 +182,19 @@ type ScheduleRef struct {
 	current scheduleNames // with those that it inherits
 }
 
-func (t *scheduleTable) ref(id string, entry *scheduleEntry) ScheduleRef {
-	return ScheduleRef{id, entry, t.defaults.currentNames(entry)}
+func (t *scheduleTable) ref(ref schedtable.Ref) ScheduleRef {
+	e := t.entry(ref)
+	return ScheduleRef{string(e.rec.ID()), &e, t.defaults.currentNames(&e)}
 }
 
 // Schedule returns the schedule, decoding it if needed. It does not need the state's lock.
-func (r ScheduleRef) Schedule() *Schedule { return r.schedule(r.id) }
+func (r ScheduleRef) Schedule() *Schedule { return r.schedule() }
 
 // Declared reports whether the schedule was declared in code. It decodes nothing.
-func (r ScheduleRef) Declared() bool {
-	if r.sc != nil {
-		return r.sc.Declared != 0
-	}
-	return r.row[0]&flagDeclared != 0
-}
+func (r ScheduleRef) Declared() bool { return r.flags&schedtable.Declared != 0 }
 
 // Paused reports whether the schedule is paused. It decodes nothing.
-func (r ScheduleRef) Paused() bool {
-	if r.sc != nil {
-		return r.sc.Paused
-	}
-	return r.row[0]&flagPaused != 0
-}
+func (r ScheduleRef) Paused() bool { return r.flags&schedtable.Paused != 0 }
 
 // Names returns the schedule's ID and the names in the options of its runs. It decodes nothing.
 func (r ScheduleRef) Names() (id, task, queue, tenant string) {
@@ -153,8 +204,8 @@ func (r ScheduleRef) Names() (id, task, queue, tenant string) {
 // Schedules yields all schedules, in no order.
 func (t *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 	return func(yield func(ScheduleRef) bool) {
-		for id, entry := range t.byID {
-			if !yield(t.ref(id, entry)) {
+		for ref := range t.slots.All() {
+			if t.slots.Flags(ref)&schedtable.Deleted == 0 && !yield(t.ref(ref)) {
 				return
 			}
 		}
@@ -162,18 +213,23 @@ func (t *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 }
 
 // NumSchedules returns the number of schedules, excluding deleted ones.
-func (t *scheduleTable) NumSchedules() int { return len(t.byID) }
+func (t *scheduleTable) NumSchedules() int { return t.size }
 
 // DeletedSchedule returns a deleted schedule's tombstone, which retains its
 // trigger, version and tick state, or nil.
-func (t *scheduleTable) DeletedSchedule(id string) *Schedule { return t.deleted[id] }
+func (t *scheduleTable) DeletedSchedule(id string) *Schedule {
+	if ref := t.slots.Find(id); t.deleted.Has(ref) {
+		return t.at(ref)
+	}
+	return nil
+}
 
 // ScheduleTombstones yields the tombstones of deleted schedules, in no order.
-func (t *scheduleTable) ScheduleTombstones() iter.Seq[*Schedule] { return maps.Values(t.deleted) }
+func (t *scheduleTable) ScheduleTombstones() iter.Seq[*Schedule] { return t.each(t.deleted.All()) }
 
 // DeletedSchedules returns all tombstones in order of deletion.
 func (t *scheduleTable) DeletedSchedules() []*Schedule {
-	return slices.SortedFunc(maps.Values(t.deleted), func(a, b *Schedule) int {
+	return slices.SortedFunc(t.ScheduleTombstones(), func(a, b *Schedule) int {
 		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
 	})
 }
@@ -182,8 +238,8 @@ func (t *scheduleTable) DeletedSchedules() []*Schedule {
 // ones are kept encoded to save space; see [State.Armed].
 func (t *scheduleTable) Awake() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for _, entry := range t.byID {
-			if entry.sc != nil && !yield(entry.sc) {
+		for _, sc := range t.decoded {
+			if sc.Deleted == 0 && !yield(sc) {
 				return
 			}
 		}
@@ -204,12 +260,13 @@ type Armed struct {
 // schedules that are already decoded.
 func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
-		for number, s := range t.attention.All() {
-			if entry := t.byID[s.ID]; s.Next == 0 || s.Paused || entry == nil || entry.sc != nil {
+		for ref := range t.slots.All() {
+			rec, _, flags := t.slots.Get(ref)
+			if rec.Next == 0 || flags&(schedtable.Deleted|schedtable.Paused|schedtable.Decoded) != 0 {
 				continue
 			}
-			armed := Armed{s.ID, number, s.Next, Wall}
-			if s.Elapsed {
+			armed := Armed{string(rec.ID()), rec.Number, rec.Next, Wall}
+			if flags&schedtable.Elapsed != 0 {
 				armed.Clock = Elapsed
 			}
 			if !yield(armed) {
@@ -237,11 +294,11 @@ func (t *scheduleTable) Limited() iter.Seq[*Schedule] {
 // affect is considered. All others are skipped without the cost of decoding them.
 func (t *scheduleTable) rearmable(matches func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for id, entry := range t.byID {
-			if !entry.mayRearm() {
+		for ref := range t.slots.All() {
+			if t.slots.Flags(ref)&(schedtable.MayRearm|schedtable.Deleted) != schedtable.MayRearm {
 				continue
 			}
-			if sc := entry.schedule(id); matches(sc) && !yield(sc) {
+			if sc := t.at(ref); matches(sc) && !yield(sc) {
 				return
 			}
 		}
@@ -265,75 +322,31 @@ func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
 }
 
 func (t *scheduleTable) silencedAfter(id string) string {
-	for next := range sortedset.Union([]*sortedset.Set{&t.stalled}, id+"\x00") {
-		return next
+	for next := range t.slots.Union(id+"\x00", &t.index.stalled) {
+		return string(t.slots.ID(next))
 	}
 	return ""
 }
 
 // NumSilenced returns the number of schedules that [State.Silenced] yields.
-func (t *scheduleTable) NumSilenced() int { return t.stalled.Len() }
+func (t *scheduleTable) NumSilenced() int { return t.index.stalled.Len() }
 
 // ActiveSchedules yields, in no order, the schedules that have an unfinished run or
 // have failed since their last success. It does not scan the others.
-func (t *scheduleTable) ActiveSchedules() iter.Seq[*Schedule] {
-	return func(yield func(*Schedule) bool) {
-		for id := range t.active {
-			if !yield(t.Schedule(id)) {
-				return
-			}
-		}
-	}
-}
-
-// installPacked saves memory by swapping idle schedules for the serialized copies in f.
-// If a schedule has changed since f was created, its copy is stale and is ignored.
-func (t *scheduleTable) installPacked(f *Flush) {
-	for id, entry := range f.packed {
-		if current := t.byID[id]; current != nil && current.sc == f.Schedules[id] {
-			t.byID[id] = entry
-		}
-	}
-}
-
-// load adds a schedule that was read from disk to the table. A schedule with no work
-// now or soon (see [Schedule.idle]) is kept in serialized form to save memory.
-func (t *scheduleTable) load(row []byte) error {
-	sc, e := new(Schedule), &t.encoder
-	id, spec, n, fields, err := splitScheduleRow(row)
-	if err == nil {
-		e.buf = append(msgp.AppendMapHeader(e.buf[:0], n), fields...)
-		_, err = sc.UnmarshalMsg(e.buf)
-	}
-	if err == nil && (sc.Deleted == 0 || spec != nil) {
-		sc.Spec, err = t.specs.Intern(spec)
-	}
-	if err != nil {
-		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, id, err)
-	}
-
-	sc.ID = string(id)
-	if sc.Canary != nil {
-		sc.Canary.Spec = t.specs.internSpec(sc.Canary.Spec)
-	}
-	if sc.DeletedBy != nil {
-		sc.DeletedBy.Saved.Spec = t.specs.internSpec(sc.DeletedBy.Saved.Spec)
-	}
-	switch {
-	case sc.Deleted != 0:
-		t.putDeleted(sc)
-	case sc.idle(&t.meta):
-		t.putEntry(sc, e.entry(sc, n, fields))
-	default:
-		t.put(sc)
-	}
-	return nil
-}
+func (t *scheduleTable) ActiveSchedules() iter.Seq[*Schedule] { return t.each(t.active.All()) }
 
 // scheduleOf returns a run's schedule, or nil if it has none or it was deleted.
 func (t *scheduleTable) scheduleOf(r *Run) *Schedule {
-	if r.More == nil {
+	if r.More == nil || r.More.Schedule == "" {
 		return nil
 	}
 	return t.Schedule(r.More.Schedule)
+}
+
+// tombstoneOf returns the tombstone of a run's schedule, or nil.
+func (t *scheduleTable) tombstoneOf(r *Run) *Schedule {
+	if r.More == nil || r.More.Schedule == "" {
+		return nil
+	}
+	return t.DeletedSchedule(r.More.Schedule)
 }

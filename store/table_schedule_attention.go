@@ -10,14 +10,6 @@ import (
 // stored, and [State.Apply] never reads it.
 func (t *scheduleTable) Attention() *attention.Index { return t.attention }
 
-func (sc *Schedule) summary() attention.Summary {
-	return attention.Summary{
-		ID: sc.ID, Next: sc.Next, Done: sc.Done, Created: sc.CreatedAt, Failing: sc.Failing, Skips: sc.Skips,
-		Elapsed: sc.Trigger.TickClock() == Elapsed, Custom: sc.Trigger.Kind == TriggerCustom,
-		Paused: sc.Paused, Declared: sc.Declared != 0, Live: len(sc.Live) > 0,
-	}
-}
-
 // mayHaveLapsed is false if sc has never ticked, or if the run of its last tick succeeded.
 func (sc *Schedule) mayHaveLapsed() bool {
 	spans, loose := sc.Decided, sc.Loose
@@ -26,7 +18,7 @@ func (sc *Schedule) mayHaveLapsed() bool {
 	}
 	var last int64
 	for _, s := range spans {
-		if s.From < s.To || len(loose) > 0 { // otherwise it only marks the start of a trigger
+		if s.hasTicks() || len(loose) > 0 {
 			last = max(last, s.To)
 		}
 	}
@@ -35,6 +27,9 @@ func (sc *Schedule) mayHaveLapsed() bool {
 	}
 	return last != 0 && last != sc.Done
 }
+
+// hasTicks is false for a decided span that only marks the start of a trigger.
+func (s Span) hasTicks() bool { return s.From < s.To }
 
 // Lapsed reports whether t's ticks were skipped, missed or blocked.
 func (t *Tick) Lapsed() bool {

@@ -122,7 +122,7 @@ func (t *scheduleTable) Lacks() iter.Seq[Lack] {
 	var missing []Lack // the graph must not change while its edges are yielded
 	if t.graph.graph != nil {
 		for e := range t.graph.graph.Edges() {
-			if t.byID[e.From] == nil {
+			if t.find(e.From) == 0 {
 				missing = append(missing, Lack{Schedule: e.To, After: e.From})
 			}
 		}

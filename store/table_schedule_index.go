@@ -6,68 +6,120 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/sortedset"
+	"github.com/escapement-go/scheduler/internal/schedtable"
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
-// A scheduleIndex orders the IDs of schedules for listings. Every node maintains it, so
+// A scheduleIndex orders schedules by ID for listings. Every node maintains it, so
 // an election does not rebuild it. To save memory, it has no set of all schedules,
 // which is the union of byTask, and none for unindexedQueue.
 type scheduleIndex struct {
+	slots                     *schedtable.Table
 	byTask, byTenant, byQueue scheduleSets
-	paused                    sortedset.Set
+	paused                    schedtable.Set
+	stalled                   schedtable.Set // see [State.Silenced]
 }
 
 // unindexedQueue is the queue of most schedules.
 const unindexedQueue = "default"
 
-func newScheduleIndex() scheduleIndex {
-	return scheduleIndex{byTask: make(scheduleSets), byTenant: make(scheduleSets), byQueue: make(scheduleSets)}
+func newScheduleIndex(slots *schedtable.Table) scheduleIndex {
+	return scheduleIndex{slots: slots, byTask: make(scheduleSets), byTenant: make(scheduleSets), byQueue: make(scheduleSets)}
 }
 
-// update records a change of a schedule. from is zero if it is new, and to if it was deleted.
-func (x *scheduleIndex) update(id string, from, to scheduleNames, paused bool) {
-	if paused {
-		x.paused.Add(id)
-	} else {
-		x.paused.Remove(id)
+// scheduleKeys determine the sets that a schedule is in. They are zero for a tombstone.
+type scheduleKeys struct {
+	scheduleNames
+	exists, paused, stalled bool
+}
+
+func (sc *Schedule) keys() scheduleKeys {
+	if sc.Deleted != 0 {
+		return scheduleKeys{}
 	}
+	return scheduleKeys{scheduleNames{sc.Spec.Task, sc.Spec.Queue, sc.Spec.Tenant}, true, sc.Paused, sc.Skips >= ManySkips}
+}
+
+func (e *scheduleEntry) keys() scheduleKeys {
+	if !e.rec.Used() || e.flags&schedtable.Deleted != 0 {
+		return scheduleKeys{}
+	}
+	return scheduleKeys{e.names(), true, e.flags&schedtable.Paused != 0, e.rec.Skips >= ManySkips}
+}
+
+func (k *scheduleKeys) hasIndexedQueue() bool { return k.exists && k.Queue != unindexedQueue }
+
+// update records a change of a schedule.
+func (x *scheduleIndex) update(ref schedtable.Ref, from, to scheduleKeys) {
 	if from == to {
 		return
 	}
+	x.toggle(&x.paused, ref, from.paused, to.paused)
+	x.toggle(&x.stalled, ref, from.stalled, to.stalled)
+	x.move(x.byTask, ref, setName{from.Task, from.exists}, setName{to.Task, to.exists})
+	x.move(x.byTenant, ref, setName{from.Tenant, from.exists}, setName{to.Tenant, to.exists})
+	x.move(x.byQueue, ref, setName{from.Queue, from.hasIndexedQueue()}, setName{to.Queue, to.hasIndexedQueue()})
+}
 
-	if from != (scheduleNames{}) {
-		x.byTask.remove(from.Task, id)
-		x.byTenant.remove(from.Tenant, id)
-		x.byQueue.remove(from.Queue, id)
+// append adds a schedule whose ID is greater than all others.
+func (x *scheduleIndex) append(ref schedtable.Ref, k scheduleKeys) {
+	x.byTask.ensure(k.Task).Append(ref)
+	x.byTenant.ensure(k.Tenant).Append(ref)
+	if k.hasIndexedQueue() {
+		x.byQueue.ensure(k.Queue).Append(ref)
 	}
-	if to != (scheduleNames{}) {
-		x.byTask.add(to.Task, id)
-		x.byTenant.add(to.Tenant, id)
-		if to.Queue != unindexedQueue {
-			x.byQueue.add(to.Queue, id)
+	if k.paused {
+		x.paused.Append(ref)
+	}
+	if k.stalled {
+		x.stalled.Append(ref)
+	}
+}
+
+func (x *scheduleIndex) toggle(set *schedtable.Set, ref schedtable.Ref, was, is bool) {
+	switch {
+	case was == is:
+	case is:
+		set.Add(x.slots, ref)
+	default:
+		set.Remove(x.slots, ref)
+	}
+}
+
+// A setName is a key of [scheduleSets], if it is valid.
+type setName struct {
+	name  string
+	valid bool
+}
+
+func (x *scheduleIndex) move(sets scheduleSets, ref schedtable.Ref, from, to setName) {
+	if from == to {
+		return
+	}
+	if from.valid {
+		sets[from.name].Remove(x.slots, ref)
+		if sets[from.name].Len() == 0 {
+			delete(sets, from.name)
 		}
 	}
-}
-
-// scheduleSets holds the IDs of schedules by the name of their task, tenant or queue.
-type scheduleSets map[string]*sortedset.Set
-
-func (m scheduleSets) add(name, id string) {
-	if m[name] == nil {
-		m[name] = new(sortedset.Set)
-	}
-	m[name].Add(id)
-}
-
-func (m scheduleSets) remove(name, id string) {
-	m[name].Remove(id)
-	if m[name].Len() == 0 {
-		delete(m, name)
+	if to.valid {
+		sets.ensure(to.name).Add(x.slots, ref)
 	}
 }
 
-func (m scheduleSets) named(names []string) (sets []*sortedset.Set) {
+// scheduleSets holds schedules by the name of their task, tenant or queue.
+type scheduleSets map[string]*schedtable.Set
+
+func (m scheduleSets) ensure(name string) *schedtable.Set {
+	set := m[name]
+	if set == nil {
+		set = new(schedtable.Set)
+		m[name] = set
+	}
+	return set
+}
+
+func (m scheduleSets) named(names []string) (sets []*schedtable.Set) {
 	for _, name := range names {
 		sets = append(sets, m[name])
 	}
@@ -96,12 +148,13 @@ var schedulePageSize = threshold.New(1024, 1)
 // set to next, even if the page is empty.
 func (t *scheduleTable) SchedulePage(q *ScheduleQuery) (page []ScheduleRef, next string) {
 	examined := 0
-	for id := range sortedset.Union(t.candidates(q), max(q.Prefix, q.After+"\x00")) {
+	for ref := range t.slots.Union(max(q.Prefix, q.After+"\x00"), t.candidates(q)...) {
+		id := string(t.slots.ID(ref))
 		if !strings.HasPrefix(id, q.Prefix) {
 			break
 		}
-		if t.matches(q, id) {
-			page = append(page, t.ref(id, t.byID[id]))
+		if t.matches(q, ref, id) {
+			page = append(page, t.ref(ref))
 		}
 		examined++
 		if examined == schedulePageSize.Get() {
@@ -112,9 +165,9 @@ func (t *scheduleTable) SchedulePage(q *ScheduleQuery) (page []ScheduleRef, next
 }
 
 // candidates returns the smallest part of the index that contains all matches of q.
-func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*sortedset.Set) {
-	least := len(t.byID)
-	consider := func(sets ...*sortedset.Set) {
+func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*schedtable.Set) {
+	least := t.size
+	consider := func(sets ...*schedtable.Set) {
 		size := 0
 		for _, s := range sets {
 			size += s.Len()
@@ -135,10 +188,10 @@ func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*sortedset.Set) {
 
 	// Keeping the active schedules in order would slow every tick. A few are quickly
 	// sorted, and a scan soon finds a page among many.
-	if q.Active && len(t.active) < min(least, 4*schedulePageSize.Get()) {
-		active := new(sortedset.Set)
-		for id := range t.active {
-			active.Add(id)
+	if q.Active && t.active.Len() < min(least, 4*schedulePageSize.Get()) {
+		active := new(schedtable.Set)
+		for ref := range t.active.All() {
+			active.Add(t.slots, ref)
 		}
 		consider(active)
 	}
@@ -151,24 +204,25 @@ func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*sortedset.Set) {
 
 // withHeirs returns the sets of index with the given names, and those of the tasks whose
 // schedules may inherit one of the names. A deploy thus changes no index.
-func (t *scheduleTable) withHeirs(index scheduleSets, names []string, name func(task *Spec) string) []*sortedset.Set {
+func (t *scheduleTable) withHeirs(index scheduleSets, names []string, name func(task *Spec) string) []*schedtable.Set {
 	if len(names) == 0 {
 		return nil
 	}
 	sets := index.named(names)
-	for task, ids := range t.index.byTask {
+	for task, set := range t.index.byTask {
 		if _, inherited := slices.BinarySearch(names, name(t.defaults.TaskDefaults(task, 0).options())); inherited {
-			sets = append(sets, ids)
+			sets = append(sets, set)
 		}
 	}
 	return sets
 }
 
-func (t *scheduleTable) matches(q *ScheduleQuery, id string) bool {
-	if _, active := t.active[id]; q.Active && !active {
+func (t *scheduleTable) matches(q *ScheduleQuery, ref schedtable.Ref, id string) bool {
+	if q.Active && !t.active.Has(ref) {
 		return false
 	}
-	if q.Paused != nil && *q.Paused != t.index.paused.Has(id) {
+	e := t.entry(ref)
+	if q.Paused != nil && *q.Paused != (e.flags&schedtable.Paused != 0) {
 		return false
 	}
 
@@ -179,6 +233,6 @@ func (t *scheduleTable) matches(q *ScheduleQuery, id string) bool {
 	hasText := func(s string) bool {
 		return q.Text == "" || strings.Contains(strings.ToLower(s), strings.ToLower(q.Text))
 	}
-	spec := t.defaults.currentNames(t.byID[id])
+	spec := t.defaults.currentNames(&e)
 	return among(q.Tenants, spec.Tenant) && among(q.Tasks, spec.Task) && among(q.Queues, spec.Queue) && (hasText(id) || hasText(spec.Task))
 }

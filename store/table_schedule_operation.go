@@ -1,18 +1,18 @@
 package store
 
-import "github.com/escapement-go/scheduler/internal/sortedset"
+import "github.com/escapement-go/scheduler/internal/schedtable"
 
-// An operationIndex holds the IDs of the schedules and tombstones that each bulk operation
+// An operationIndex holds the schedules and tombstones that each bulk operation
 // has left paused or deleted, so that an undo costs only what the operation changed.
-type operationIndex map[RunID]*sortedset.Set
+type operationIndex map[RunID]*schedtable.Set
 
-// move records that the operation of schedule id has changed. Either one may be zero.
-func (x operationIndex) move(id string, from, to RunID) {
+// move records that the operation of a schedule has changed. Either one may be zero.
+func (x operationIndex) move(slots *schedtable.Table, ref schedtable.Ref, from, to RunID) {
 	if from == to {
 		return
 	}
 	if set := x[from]; set != nil {
-		set.Remove(id)
+		set.Remove(slots, ref)
 		if set.Len() == 0 {
 			delete(x, from)
 		}
@@ -21,9 +21,9 @@ func (x operationIndex) move(id string, from, to RunID) {
 		return
 	}
 	if x[to] == nil {
-		x[to] = new(sortedset.Set)
+		x[to] = new(schedtable.Set)
 	}
-	x[to].Add(id)
+	x[to].Add(slots, ref)
 }
 
 // operation returns the bulk operation that deleted a tombstone or paused a schedule. It is
@@ -40,24 +40,24 @@ func (sc *Schedule) operation() RunID {
 }
 
 // operation is like [Schedule.operation], and decodes the schedule only if it has one.
-func (e *scheduleEntry) operation(id string) RunID {
-	if e == nil || e.sc == nil && e.row[0]&flagBulkPaused == 0 {
+func (e *scheduleEntry) operation() RunID {
+	if e.flags&schedtable.Operation == 0 {
 		return RunID{}
 	}
-	return e.schedule(id).operation()
+	return e.schedule().operation()
 }
 
 // OperationPage returns, by ID, a bounded number of the schedules and tombstones that are
 // still paused or deleted by a bulk operation, and whose IDs are greater than after. The page
 // is empty only at the end. A tombstone has the names with which it would return.
 func (t *scheduleTable) OperationPage(operation RunID, after string) (page []ScheduleRef) {
-	for id := range sortedset.Union([]*sortedset.Set{t.byOperation[operation]}, after+"\x00") {
-		if entry := t.byID[id]; entry != nil {
-			page = append(page, t.ref(id, entry))
+	for ref := range t.slots.Union(after+"\x00", t.byOperation[operation]) {
+		if e := t.entry(ref); e.flags&schedtable.Deleted == 0 {
+			page = append(page, t.ref(ref))
 		} else {
-			tombstone := t.deleted[id]
-			names := t.defaults.currentNames(&scheduleEntry{sc: &Schedule{Spec: tombstone.DeletedBy.Saved.Spec}})
-			page = append(page, ScheduleRef{id, &scheduleEntry{sc: tombstone}, names})
+			e.sc = e.schedule()
+			names := t.defaults.currentNames(&scheduleEntry{sc: &Schedule{Spec: e.sc.DeletedBy.Saved.Spec}})
+			page = append(page, ScheduleRef{e.sc.ID, &e, names})
 		}
 		if len(page) == schedulePageSize.Get() {
 			break

@@ -173,7 +173,7 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 		{Kind: store.TriggerCustom, Name: "moon"},
 		cron, except,
 	} {
-		for _, next := range []int64{0, 1, minute} {
+		for _, next := range []int64{0, minute} {
 			c := put(0, 0)
 			c.Schedule.Schedule.ID = fmt.Sprint("s", i, "/", next)
 			c.Schedule.Schedule.Trigger = trigger

@@ -8,7 +8,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/internal/sortedset"
+	"github.com/escapement-go/scheduler/internal/schedtable"
 )
 
 // Time alone cannot tell a task that a release dropped from one whose workers were scaled
@@ -96,8 +96,8 @@ type DroppedTask struct {
 // cost does not depend on the number of schedules.
 func (s *State) DroppedTasks(since int64) iter.Seq[DroppedTask] {
 	return func(yield func(DroppedTask) bool) {
-		for task, ids := range s.scheduleTable.index.byTask {
-			if s.TaskDropped(task, since) && s.mayTick(ids) && !yield(DroppedTask{task, ids.Len()}) {
+		for task, set := range s.scheduleTable.index.byTask {
+			if s.TaskDropped(task, since) && s.mayTick(set) && !yield(DroppedTask{task, set.Len()}) {
 				return
 			}
 		}
@@ -123,18 +123,18 @@ func (s *State) TaskDropped(task string, since int64) bool {
 
 // mayTick reports whether one of the schedules is neither paused nor finished. It examines
 // a bounded number, and assumes that one of the others is.
-func (t *scheduleTable) mayTick(ids *sortedset.Set) bool {
+func (t *scheduleTable) mayTick(set *schedtable.Set) bool {
 	const maxExamined = 256
 	examined := 0
-	for id := range sortedset.Union([]*sortedset.Set{ids}, "") {
+	for ref := range t.slots.Union("", set) {
 		if examined == maxExamined {
 			return true
 		}
 		examined++
-		if t.index.paused.Has(id) {
+		if t.slots.Flags(ref)&schedtable.Paused != 0 {
 			continue
 		}
-		if sc := t.Schedule(id); sc.Next != 0 || len(sc.Live)+len(sc.Waiting) > 0 || sc.Trigger.Kind == TriggerAfterAll {
+		if sc := t.at(ref); sc.Next != 0 || len(sc.Live)+len(sc.Waiting) > 0 || sc.Trigger.Kind == TriggerAfterAll {
 			return true
 		}
 	}

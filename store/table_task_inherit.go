@@ -4,7 +4,8 @@ import "github.com/escapement-go/scheduler/internal/storebridge"
 
 var _ = storebridge.Register(func(st any, id string) (uint8, string) {
 	s := st.(*State)
-	priority, follows := s.currentPriority(s.scheduleTable.byID[id].options())
+	e := s.scheduleTable.entry(s.scheduleTable.find(id))
+	priority, follows := s.currentPriority(e.options())
 	return uint8(priority), follows
 })
 

@@ -3,116 +3,108 @@
 // turns it into verdicts.
 package attention
 
-import (
-	"sync"
+import "github.com/escapement-go/scheduler/internal/schedtable"
 
-	"github.com/escapement-go/scheduler/internal/sortedset"
-)
-
-// An Index holds a [Summary] of each schedule, and the set of those that need attention:
-// the unpaused schedules that have a failure streak or a lapse. A lapse is a tick that
+// An Index gives a [Summary] of each schedule in a table, and holds the set of those that need
+// attention: the unpaused schedules that have a failure streak or a lapse. A lapse is a tick that
 // was skipped, missed or blocked. It ends when the run of that or a later tick succeeds.
 //
 // Lapses are not stored. After loading, a schedule that may have one is unverified, until
 // a reader has looked at its tick history and called [Index.Verify].
 //
-// An Index is safe for concurrent use. Its lock follows the state's.
+// An Index is safe for concurrent use. It uses the table's lock, which follows the state's.
 type Index struct {
-	mu         sync.Mutex
-	pages      map[uint64]*page          // by schedule number / pageSize
-	byTask     map[string]*sortedset.Set // IDs of the schedules that need attention
-	unverified map[uint64]struct{}       // schedule numbers
+	table *schedtable.Table
+
+	digests            []pageDigest               // by page of the table; may be shorter
+	lapses             map[schedtable.Ref]int64   // tick of the latest lapse
+	byTask             map[string]*schedtable.Set // the schedules that need attention
+	listed, unverified schedtable.Bits            // listed is the union of byTask
 }
 
-// New returns an empty index.
-func New() *Index {
-	return &Index{pages: make(map[uint64]*page), byTask: make(map[string]*sortedset.Set), unverified: make(map[uint64]struct{})}
+// New returns the index of an empty table.
+func New(table *schedtable.Table) *Index {
+	return &Index{table: table, lapses: make(map[schedtable.Ref]int64), byTask: make(map[string]*schedtable.Set)}
 }
 
-// Put adds or replaces the summary of the schedule with the given number. oldTask is
-// its task before the change.
-func (x *Index) Put(number uint64, s Summary, oldTask, task string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	p := x.pages[number/pageSize]
-	if p == nil {
-		p = new(page)
-		x.pages[number/pageSize] = p
-	}
-	p.valid = false
-	row := &p.rows[number%pageSize]
+// Changed records that a schedule was added to the table or updated. oldTask is its task
+// before the change.
+func (x *Index) Changed(r schedtable.Ref, oldTask, task string) {
+	x.table.Lock()
+	defer x.table.Unlock()
+	x.invalidateLocked(r)
 	if oldTask != task {
-		x.setListedLocked(row, oldTask, false)
+		x.setListedLocked(r, oldTask, false)
 	}
-	s.lapse, s.listed = row.lapse, row.listed
-	*row = s
-	x.setListedLocked(row, task, row.needsAttention())
+	x.setListedLocked(r, task, x.needsAttentionLocked(r))
 }
 
-// Remove removes a schedule.
-func (x *Index) Remove(number uint64, task string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	row := x.rowLocked(number)
-	x.setListedLocked(row, task, false)
-	*row = Summary{}
-	delete(x.unverified, number)
-	if p := x.pages[number/pageSize]; p != nil {
-		p.pageDigest = pageDigest{}
-		if *p == (page{}) {
-			delete(x.pages, number/pageSize)
-		}
-	}
+// Deleted records that a schedule has become a tombstone.
+func (x *Index) Deleted(r schedtable.Ref, task string) {
+	x.table.Lock()
+	defer x.table.Unlock()
+	x.invalidateLocked(r)
+	x.setListedLocked(r, task, false)
+	x.unverified.Set(r, false)
+	delete(x.lapses, r)
 }
 
-// Lapse records that a tick did not run. A call of Put must follow.
+// Lapse records that a tick did not run. A call of Changed must follow.
 func (x *Index) Lapse(number uint64, tick int64) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	row := x.rowLocked(number)
-	row.lapse = max(row.lapse, tick)
+	x.table.Lock()
+	defer x.table.Unlock()
+	x.addLapseLocked(x.findLocked(number), tick)
 }
 
-// Succeed records that the run of a tick succeeded. A call of Put must follow.
+func (x *Index) addLapseLocked(r schedtable.Ref, tick int64) {
+	if r != 0 && tick > x.lapses[r] {
+		x.lapses[r] = tick
+	}
+}
+
+// Succeed records that the run of a tick succeeded. A call of Changed must follow.
 func (x *Index) Succeed(number uint64, tick int64) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if row := x.rowLocked(number); tick >= row.lapse {
-		row.lapse = 0
+	x.table.Lock()
+	defer x.table.Unlock()
+	r := x.table.At(number)
+	if lapse, ok := x.lapses[r]; !ok || tick < lapse {
+		return
+	}
+	delete(x.lapses, r)
+	if len(x.lapses) == 0 {
+		x.lapses = make(map[schedtable.Ref]int64) // a map never shrinks
 	}
 }
 
 // MarkUnverified records that a schedule may have had a lapse before it was added.
-func (x *Index) MarkUnverified(number uint64) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.unverified[number] = struct{}{}
+func (x *Index) MarkUnverified(r schedtable.Ref) {
+	x.table.Lock()
+	defer x.table.Unlock()
+	x.unverified.Set(r, true)
 }
 
 // Unverified returns the IDs of up to limit unverified schedules.
 func (x *Index) Unverified(limit int) (ids []string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for number := range x.unverified {
+	x.table.Lock()
+	defer x.table.Unlock()
+	for r := range x.unverified.All() {
 		if len(ids) == limit {
 			break
 		}
-		ids = append(ids, x.rowLocked(number).ID)
+		ids = append(ids, string(x.table.ID(r)))
 	}
 	return ids
 }
 
 // Verify sets the lapse of an unverified schedule, which is 0 if it has none.
 func (x *Index) Verify(number uint64, task string, lapse int64) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	delete(x.unverified, number)
-	if len(x.unverified) == 0 {
-		x.unverified = make(map[uint64]struct{}) // a map never shrinks
+	x.table.Lock()
+	defer x.table.Unlock()
+	if r := x.findLocked(number); r != 0 {
+		x.unverified.Set(r, false)
+		x.addLapseLocked(r, lapse)
+		x.setListedLocked(r, task, x.needsAttentionLocked(r))
 	}
-	row := x.rowLocked(number)
-	row.lapse = max(row.lapse, lapse)
-	x.setListedLocked(row, task, row.needsAttention())
 }
 
 // A Group describes the schedules of one task that need attention.
@@ -123,16 +115,16 @@ type Group struct {
 
 // Groups returns the schedules that need attention, by task, with up to limit IDs each.
 func (x *Index) Groups(limit int) map[string]Group {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+	x.table.Lock()
+	defer x.table.Unlock()
 	groups := make(map[string]Group)
 	for task, set := range x.byTask {
 		g := Group{Count: set.Len()}
-		for id := range sortedset.Union([]*sortedset.Set{set}, "") {
+		for r := range x.table.Union("", set) {
 			if len(g.IDs) == limit {
 				break
 			}
-			g.IDs = append(g.IDs, id)
+			g.IDs = append(g.IDs, string(x.table.ID(r)))
 		}
 		groups[task] = g
 	}
@@ -141,32 +133,38 @@ func (x *Index) Groups(limit int) map[string]Group {
 
 // Has reports whether a schedule of task needs attention.
 func (x *Index) Has(task, id string) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.byTask[task] != nil && x.byTask[task].Has(id)
+	x.table.Lock()
+	defer x.table.Unlock()
+	r := x.table.Find(id)
+	return x.listed.Has(r) && x.byTask[task].Has(x.table, r)
 }
 
-// rowLocked returns a schedule's summary, or a placeholder if there is no such schedule.
-func (x *Index) rowLocked(number uint64) *Summary {
-	if p := x.pages[number/pageSize]; p != nil && p.rows[number%pageSize].ID != "" {
-		return &p.rows[number%pageSize]
+// findLocked returns the schedule with the given number, or 0 if it does not exist or is deleted.
+func (x *Index) findLocked(number uint64) schedtable.Ref {
+	if r := x.table.At(number); r != 0 && x.table.Flags(r)&schedtable.Deleted == 0 {
+		return r
 	}
-	return new(Summary)
+	return 0
 }
 
-func (x *Index) setListedLocked(row *Summary, task string, listed bool) {
-	if row.listed == listed {
+func (x *Index) needsAttentionLocked(r schedtable.Ref) bool {
+	rec, _, flags := x.table.Get(r)
+	return flags&schedtable.Paused == 0 && (rec.Failing > 0 || x.lapses[r] != 0)
+}
+
+func (x *Index) setListedLocked(r schedtable.Ref, task string, listed bool) {
+	if x.listed.Has(r) == listed {
 		return
 	}
-	row.listed = listed
+	x.listed.Set(r, listed)
 	if x.byTask[task] == nil {
-		x.byTask[task] = new(sortedset.Set)
+		x.byTask[task] = new(schedtable.Set)
 	}
 	if listed {
-		x.byTask[task].Add(row.ID)
+		x.byTask[task].Add(x.table, r)
 		return
 	}
-	x.byTask[task].Remove(row.ID)
+	x.byTask[task].Remove(x.table, r)
 	if x.byTask[task].Len() == 0 {
 		delete(x.byTask, task)
 	}

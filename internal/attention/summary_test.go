@@ -9,22 +9,24 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/attention"
+	"github.com/escapement-go/scheduler/internal/schedtable"
 )
 
 func TestIndex_SkippingPagesMatchesFullScan(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	x, model := attention.New(), make(map[uint64]attention.Summary)
+	table := schedtable.New()
+	x, model := attention.New(table), make(map[uint64]attention.Summary)
 	for step := range 1500 {
 		number := random.Uint64N(400)
 		if random.IntN(2) == 0 {
-			x.Remove(number, "task")
+			remove(table, x, number)
 			delete(model, number)
 		} else {
 			model[number] = attention.Summary{
 				ID: strconv.FormatUint(number, 10), Next: random.Int64N(100),
 				Elapsed: random.IntN(2) == 0, Paused: random.IntN(4) == 0, Live: random.IntN(40) == 0,
 			}
-			x.Put(number, model[number], "task", "task")
+			put(table, x, number, model[number])
 		}
 
 		shift := random.Int64N(20) - 10
@@ -52,5 +54,33 @@ func TestIndex_SkippingPagesMatchesFullScan(t *testing.T) {
 		if !maps.Equal(got, active) {
 			t.Fatalf("step %d: active = %v, want %v", step, got, active)
 		}
+	}
+}
+
+func put(table *schedtable.Table, x *attention.Index, number uint64, s attention.Summary) {
+	r := table.At(number)
+	if r == 0 {
+		r, _ = table.Add(number, s.ID)
+	}
+	var flags schedtable.Flags
+	for flag, set := range map[schedtable.Flags]bool{schedtable.Elapsed: s.Elapsed, schedtable.Paused: s.Paused, schedtable.Live: s.Live} {
+		if set {
+			flags |= flag
+		}
+	}
+	table.Update(r, s.Created, &schedtable.Slot{Next: s.Next}, flags)
+	x.Changed(r, "task", "task")
+}
+
+// remove leaves a tombstone for some numbers.
+func remove(table *schedtable.Table, x *attention.Index, number uint64) {
+	r := table.At(number)
+	if r == 0 {
+		return
+	}
+	table.Update(r, 0, new(schedtable.Slot), schedtable.Deleted)
+	x.Deleted(r, "task")
+	if number%3 != 0 {
+		table.Remove(r)
 	}
 }

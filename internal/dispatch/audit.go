@@ -278,7 +278,7 @@ func (a *timerQueue) auditAgainst(rebuilt *timerQueue, st *store.State) error {
 			}
 		case tickDue, startDue:
 			number := t.schedule()
-			sc := st.Schedule(rebuilt.schedules.id(number))
+			sc := numberedSchedule(st, number)
 			if !got[t] && !a.awaitsTrigger(sc) {
 				return fmt.Errorf("schedule %q has no timer for its next tick or queued run", sc.ID)
 			}

@@ -155,7 +155,6 @@ func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerEval
 		}
 		queried = again
 		a.queries.pending[triggerEvalKey{sc.Number, kind}] = queried
-		a.schedules.setID(sc.Number, sc.ID)
 		a.sendQuery(st, sc, kind, queried)
 	}
 	return queried.result
@@ -219,7 +218,7 @@ func (a *timerQueue) retryQueries(e *logEntryBuilder) {
 			q.retryAt = min(q.retryAt, queried.retryAt)
 			continue
 		}
-		if sc := e.st.Schedule(a.schedules.id(key.number)); sc != nil && sc.Number == key.number && queryNeeded(sc, key.kind) {
+		if sc := numberedSchedule(e.st, key.number); sc != nil && queryNeeded(sc, key.kind) {
 			a.sendQuery(e.st, sc, key.kind, queried)
 		} else {
 			delete(q.pending, key)

@@ -72,7 +72,6 @@ func (a *timerQueue) turnBack(e *logEntryBuilder) {
 }
 
 func (a *timerQueue) recompute(sc *store.Schedule) {
-	a.schedules.setID(sc.Number, sc.ID)
 	a.toRecompute = append(a.toRecompute, sc.Number)
 }
 
@@ -97,8 +96,8 @@ func (a *timerQueue) recomputeAll(e *logEntryBuilder) {
 			left = append(left, number)
 			continue
 		}
-		sc := e.st.Schedule(a.schedules.id(number))
-		if sc == nil || sc.Number != number || sc.Next != 0 && sc.Next <= e.on(sc.Trigger.TickClock()) {
+		sc := numberedSchedule(e.st, number)
+		if sc == nil || sc.Next != 0 && sc.Next <= e.on(sc.Trigger.TickClock()) {
 			continue
 		}
 		if next, ok := a.nextTick(e, sc); ok && next != sc.Next {

@@ -1,66 +1,54 @@
 package dispatch
 
-// A scheduleTable maps each schedule number to its ID and next tick. Numbers are dense,
-// so fixed-size pages take half the memory of a plain map. Empty pages are freed.
+import "github.com/escapement-go/scheduler/store"
+
+// A scheduleTable maps each schedule number to the tick that has a timer, or to deciding
+// if it is proposed. Numbers are dense, so fixed-size pages take a third of the memory of a
+// plain map. Empty pages are freed.
 type scheduleTable map[uint64]*scheduleTablePage
 
-const pageSize = 256
+// pageSize makes a page fill a size class of 512 bytes.
+const pageSize = 63
 
 type scheduleTablePage struct {
-	schedules [pageSize]scheduleTimerState
-	n         int // rows in use
+	ticks [pageSize]int64
+	n     int // nonzero ticks
 }
 
-type scheduleTimerState struct {
-	id    string
-	armed int64 // the tick that has a timer; deciding if proposed; 0 if none
-}
-
-func (r scheduleTable) get(number uint64) scheduleTimerState {
+// armed returns 0 if the schedule has no timer.
+func (r scheduleTable) armed(number uint64) int64 {
 	if p := r[number/pageSize]; p != nil {
-		return p.schedules[number%pageSize]
+		return p.ticks[number%pageSize]
 	}
-	return scheduleTimerState{}
+	return 0
 }
 
-func (r scheduleTable) set(number uint64, s scheduleTimerState) {
+// arm records the tick for which a schedule's timer is set; 0 clears it.
+func (r scheduleTable) arm(number uint64, tick int64) {
 	p := r[number/pageSize]
 	if p == nil {
-		if s == (scheduleTimerState{}) {
+		if tick == 0 {
 			return
 		}
 		p = new(scheduleTablePage)
 		r[number/pageSize] = p
 	}
-	place := &p.schedules[number%pageSize]
-	if *place != (scheduleTimerState{}) {
+	place := &p.ticks[number%pageSize]
+	if *place != 0 {
 		p.n--
 	}
-	if s != (scheduleTimerState{}) {
+	if tick != 0 {
 		p.n++
 	}
-	*place = s
+	*place = tick
 	if p.n == 0 {
 		delete(r, number/pageSize)
 	}
 }
 
-func (r scheduleTable) id(number uint64) string   { return r.get(number).id }
-func (r scheduleTable) armed(number uint64) int64 { return r.get(number).armed }
+func (r scheduleTable) disarm() { clear(r) }
 
-func (r scheduleTable) setID(number uint64, id string) {
-	r.set(number, scheduleTimerState{id, r.armed(number)})
-}
-
-// arm records the tick for which a schedule's timer is set; 0 clears it.
-func (r scheduleTable) arm(number uint64, tick int64) {
-	r.set(number, scheduleTimerState{r.id(number), tick})
-}
-
-func (r scheduleTable) disarm() {
-	for key, p := range r {
-		for i := range p.schedules {
-			r.arm(key*pageSize+uint64(i), 0)
-		}
-	}
+// numberedSchedule returns the schedule with the given number, or nil.
+func numberedSchedule(st *store.State, number uint64) *store.Schedule {
+	return st.Schedule(st.Attention().Get(number).ID)
 }

@@ -26,7 +26,6 @@ func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	}
 	a.disarmWait(sc.Number)
 	a.waits[sc.Number] = due
-	a.schedules.setID(sc.Number, sc.ID)
 	a.wheels[store.Elapsed].Set(due, scheduleTimer(sc.Number, startDue))
 }
 
@@ -59,8 +58,8 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	delete(a.waits, number)
 	delete(a.overQuota, number)
 
-	sc := e.st.Schedule(a.schedules.id(number))
-	if sc == nil || sc.Number != number || sc.Room() == 0 {
+	sc := numberedSchedule(e.st, number)
+	if sc == nil || sc.Room() == 0 {
 		return
 	}
 

@@ -35,7 +35,8 @@ func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 }
 
 func (a *timerQueue) setTick(st *store.State, t store.Armed) {
-	a.schedules.set(t.Number, scheduleTimerState{t.ID, t.Tick})
+	a.summaries = st.Attention()
+	a.schedules.arm(t.Number, t.Tick)
 	a.ticks.set(a.ticks.laneOf(st, t.ID), t)
 }
 
@@ -76,8 +77,8 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 		a.stale-- // the tick was decided or moved
 		return
 	}
-	sc := e.st.Schedule(a.schedules.id(number))
-	if sc == nil || sc.Number != number || sc.Paused || sc.Next != due {
+	sc := numberedSchedule(e.st, number)
+	if sc == nil || sc.Paused || sc.Next != due {
 		return
 	}
 

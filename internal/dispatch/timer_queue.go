@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine"
+	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -30,6 +31,7 @@ type timerQueue struct {
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
 	schedules   scheduleTable
+	summaries   *attention.Index                // of the state; set with each tick timer
 	waits       map[uint64]int64                // timer of the first pending start (elapsed ns), by schedule number
 	overQuota   map[uint64]QuotaBlockedSchedule // by schedule number; a subset of waits
 	held        []deferredTick                  // ticks that must not be decided early
@@ -344,5 +346,4 @@ func (a *timerQueue) scheduleGone(sc *store.Schedule) {
 	a.disarmWait(sc.Number)
 	a.triggers.forget(sc.Number)
 	a.queries.forget(sc.Number)
-	a.schedules.set(sc.Number, scheduleTimerState{})
 }

@@ -46,7 +46,7 @@ func (d *Dispatcher) Upcoming(lead time.Duration) (u UpcomingTimers) {
 		limit := len(u.Schedules) + maxUpcoming
 		for t := range q.dueBy(now.on(q.clock) + int64(lead)) {
 			if d.timers.schedules.armed(t.number) == t.due {
-				u.Schedules = append(u.Schedules, d.timers.schedules.id(t.number))
+				u.Schedules = append(u.Schedules, d.timers.summaries.Get(t.number).ID)
 			}
 			if len(u.Schedules) == limit {
 				break

@@ -356,6 +356,10 @@ const OncePerPeriod Gate = 7
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7
 
+// SchedulePages lets a node store schedules in pages of slots and definitions. Before, each had a
+// row that every tick rewrote, and that earlier releases read from snapshots and backups.
+const SchedulePages Gate = 7
+
 // StepsTask names the built-in task that every node handles, and that only declares steps.
 const StepsTask = "schedule.steps"
 

@@ -133,7 +133,8 @@ func checksumMismatch(path string) error {
 
 // neededToStart reports whether a node reads the bucket at path when it starts.
 func neededToStart(path string) bool {
-	return path == sealedBucket || path != versionsBucket && slices.Contains(liveBuckets, path)
+	optional := path == sealedBucket || path == definitionsBucket || path == slotsBucket
+	return optional || path != versionsBucket && slices.Contains(liveBuckets, path)
 }
 
 // copyChanges brings the rows named in changes up to date with from.

@@ -13,7 +13,11 @@
 //	sealed    the list of sealed files, with the IDs deleted from each
 //	counts    the run counts of each sealed file
 //
-// Schedules, queues, sessions, uniques, tasks, segments, calendars, records,
+// From format level 7, schedules are in pages of 32 consecutive numbers. A page has one row in
+// "slots", with what ticks change, and one in "definitions". At earlier levels, and if it is
+// large, a schedule has a row in "schedules".
+//
+// Queues, sessions, uniques, tasks, segments, calendars, records,
 // versions, arrivals and paces each have a bucket with one row per record.
 //
 // # Blocks
@@ -40,7 +44,8 @@
 // buckets. Versions and history rows are verified on read, along with the rows next
 // to the range, since a corrupt key may have moved a row out of it. A corrupt block
 // makes its few dozen runs unreadable, and fails any commit that modifies it.
-// [Store.RepairRuns] rewrites such blocks of live runs.
+// [Store.RepairRuns] rewrites such blocks of live runs. A corrupt page of schedules also
+// fails the commits that modify it.
 //
 // A power loss leaves the file at the last commit or the previous one, because
 // bbolt writes its meta page last. A corrupt newest meta page is indistinguishable

@@ -65,6 +65,21 @@ func (s *Store) MaintainNow(ctx context.Context) error {
 	}
 }
 
+// ScheduleMigration returns a function that takes one step of moving schedules to pages,
+// and reports whether more may follow.
+func (s *Store) ScheduleMigration() func(context.Context) (more bool, err error) {
+	m := newMaintainer(s)
+	return func(ctx context.Context) (bool, error) {
+		err := s.maintain(ctx, m.migrateSchedules)
+		return !m.schedules.finished, err
+	}
+}
+
+// ScheduleForms returns the number of schedules in rows and in pages.
+func (s *Store) ScheduleForms() (rows, paged int) {
+	return int(s.checksumOf(schedulesBucket).rows), int(s.checksumOf(slotsBucket).runs)
+}
+
 // SealAll seals every finished run.
 func (s *Store) SealAll(ctx context.Context) error {
 	return s.maintain(ctx, func(ctx context.Context) error {

@@ -27,11 +27,12 @@ func (s *Store) Image() (*store.Image, error) {
 	}
 
 	meta := s.header.meta
-	return &store.Image{
+	schedules := scheduleReader{s, meta.Index}
+	img := &store.Image{
 		Meta:      meta,
 		Runs:      iterateRuns(s, meta.Index),
 		ScanRuns:  scanLiveRuns(s, meta.Index),
-		Schedules: iterateBodies(s, meta.Index, schedulesBucket), NumSchedules: int(s.header.sums[schedulesBucket].rows),
+		Schedules: schedules.encoded, NumSchedules: int(s.header.sums[schedulesBucket].rows + s.header.sums[slotsBucket].runs),
 		Queues:    iterateRecords[store.Queue](s, meta.Index, queuesBucket),
 		Sessions:  iterateRecords[store.Session](s, meta.Index, sessionsBucket),
 		Uniques:   iterateRecords[store.Unique](s, meta.Index, uniquesBucket),
@@ -44,7 +45,11 @@ func (s *Store) Image() (*store.Image, error) {
 			name, err := verifyRow(tasksBucket, key, row)
 			return string(name), err
 		}),
-	}, nil
+	}
+	if s.opts.ScanSchedules {
+		img.ScanSchedules = schedules.scan
+	}
+	return img, nil
 }
 
 func iterateRecords[T any, P msgpUnmarshaler[T]](s *Store, index uint64, bucket string) func(func(*T) error) error {
@@ -124,7 +129,12 @@ type rowReader[T any] struct {
 	resident int // bytes read since the mapped pages were released
 }
 
+// read reads the next chunk of b, which is nil if the bucket has not been created.
 func (r *rowReader[T]) read(b *bbolt.Bucket) error {
+	if b == nil {
+		r.chunk, r.done = nil, true
+		return nil
+	}
 	c := b.Cursor()
 	k, row := c.First()
 	if r.after != nil {

@@ -39,6 +39,10 @@ const (
 	sealedBucket = "sealed"
 	countsBucket = "counts"
 
+	// The buckets with pages of schedules exist only from format level 7.
+	definitionsBucket = "definitions"
+	slotsBucket       = "slots"
+
 	talliesBucket = "tallies" // a cache of earlier releases, which require the bucket
 )
 

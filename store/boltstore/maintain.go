@@ -81,6 +81,7 @@ type maintainer struct {
 	scrubbedAt time.Time     // advances by a share of scrubPeriod for each file
 	checkAt    time.Time     // when to validate the buckets that Open skipped
 	compactAt  time.Time     // zero unless state.db is mostly free
+	schedules  scheduleMigration
 }
 
 // A maintenanceJob is retried on its own, so that a full disk does not delay the jobs that free space.
@@ -105,6 +106,7 @@ func newMaintainer(s *Store) *maintainer {
 		{name: "verify sealed files", run: m.scrub},
 		{name: "seal finished runs", run: m.seal},
 		{name: "convert data of an earlier release", run: m.convert},
+		{name: "move schedules to pages", run: m.migrateSchedules},
 		{name: "rewrite a sealed file", run: m.rewrite},
 		{name: "delete sealed files", run: m.sweep},
 		{name: "compact " + fileName, run: m.compact},

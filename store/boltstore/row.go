@@ -71,7 +71,7 @@ type bucketChecksum struct {
 	rows   uint64
 	bytes  uint64 // of keys and rows
 	digest uint64 // sum of the rows' hashes; a row's checksum covers its key
-	runs   uint64 // number of runs, if the rows are blocks
+	runs   uint64 // number of runs or schedules, if the rows are blocks or slots
 }
 
 const checksumSize = 32

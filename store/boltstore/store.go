@@ -21,11 +21,13 @@ type Store struct {
 	opts  Options
 	files *sealedDir
 
-	// Lock order: maintenance, writeMu, mu.
+	// Lock order: maintenance, scheduleMoves, writeMu, mu.
 	maintenance chansync.Mutex // serializes background work
 	wakeup      chan struct{}  // wakes Maintain
 	maintainers atomic.Int32   // running calls of Maintain
 	onStep      func()         // called between the steps of maintenance; for tests
+
+	scheduleMoves sync.RWMutex // read-locked while an image yields schedules
 
 	writeMu      sync.Mutex // serializes modifying and replacing the file
 	chunks       sync.Pool  // arena chunks, garbage collected while idle

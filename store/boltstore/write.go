@@ -133,7 +133,7 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 // writeRecords writes schedules, queues, sessions and all other current state except runs.
 func (w *stateWriteTransaction) writeRecords(f *store.Flush) error {
 	err := cmp.Or(
-		putAll(w, schedulesBucket, randomFill, f.Schedules, stringKey),
+		w.writeSchedules(f),
 		putAll(w, queuesBucket, randomFill, f.Queues, stringKey),
 		putAll(w, sessionsBucket, randomFill, f.Sessions, numberKey),
 		putAll(w, uniquesBucket, randomFill, f.Uniques, stringKey),

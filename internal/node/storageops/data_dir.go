@@ -118,7 +118,7 @@ func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstor
 	waitCtx, cancel := context.WithTimeout(ctx, cfg.LockTimeout)
 	defer cancel()
 	for first := true; ; first = false {
-		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true})
+		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true, ScanSchedules: true})
 		if !errors.Is(err, boltstore.ErrInUse) {
 			return db, err
 		}

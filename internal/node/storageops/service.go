@@ -93,4 +93,6 @@ const (
 	keyHolder   = "holder"
 	keyWithin   = "within"
 	keyFile     = "file"
+	keyDone     = "done"
+	keyTotal    = "total"
 )

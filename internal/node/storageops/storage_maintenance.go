@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/schedtable"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -20,6 +21,9 @@ func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
 		return
 	}
 	spawn(func(ctx context.Context) {
+		ctx = schedtable.WithMigrationProgress(ctx, func(done, total int) {
+			s.log.Info("moving schedules to the current storage format", keyDone, done, keyTotal, total)
+		})
 		db.Maintain(ctx, func(err error) { s.log.Warn("storage maintenance failed; retrying later", keyError, err) })
 	})
 

@@ -63,7 +63,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node/storageops", May: []string{
 			"internal/postmortem",
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "cluster/seglog", "store", "store/boltstore", "store/memstore",
-			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/throttle",
+			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/schedtable", "internal/throttle",
 		}},
 
 		{Path: "internal/erasure", May: []string{"store", "internal/node", "internal/node/replica", "internal/runspec", "internal/schedule/reconcile"}},
@@ -88,9 +88,9 @@ var Escapement = ImportPolicy{
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
 		{Path: "internal/storebridge", Pure: true},
-		{Path: "internal/sortedset", Pure: true, May: []string{"internal/threshold"}},
-		{Path: "internal/attention", May: []string{"internal/sortedset"}},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/sortedset", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
+		{Path: "internal/schedtable", May: []string{"internal/threshold"}},
+		{Path: "internal/attention", May: []string{"internal/schedtable"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
@@ -100,7 +100,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/inputlimit", May: []string{"store"}},
 
 		// Components.
-		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts"}},
+		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts", "internal/schedtable"}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},

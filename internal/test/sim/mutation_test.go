@@ -216,8 +216,8 @@ var mutants = []struct {
 		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || IsQueued(sc, at) {`, `if mayHaveRun(at) && false || IsQueued(sc, at) {`},
 	}},
 	{"calendar change does not rearm ticks", singleNode, []patch{
-		{"internal/dispatch/rearm.go", `	a.schedules.setID(sc.Number, sc.ID)
-	a.toRecompute = append(a.toRecompute, sc.Number)`, ``},
+		{"internal/dispatch/rearm.go", `a.queries.invalidate(sc.Number)
+		a.recompute(sc)`, `a.queries.invalidate(sc.Number)`},
 		{"internal/dispatch/catch_up.go", `done || excluded {`, `done {`},
 	}},
 	{"rollback version is off by one", singleNode, []patch{

@@ -1,0 +1,261 @@
+// Package schedtable holds schedules in packed form, in memory and on disk.
+//
+// A schedule is split into a [Slot], with the numbers that ticks change, and a definition.
+// The definition is a template, which similar schedules share, and the values that fill
+// its holes. The package works on the encoding of store.Schedule and keeps every field
+// that it does not know in the definition, so a new field cannot be lost.
+//
+// A template holds only bytes that all its users have. Removing the last of them therefore
+// removes all its data.
+package schedtable
+
+import (
+	"encoding/binary"
+	"errors"
+	"iter"
+
+	"github.com/tinylib/msgp/msgp"
+)
+
+// A Slot holds the fields of a schedule that change when it ticks or a run finishes.
+type Slot struct {
+	Next, Done     int64
+	Decided        int64 // end of the last decided span
+	Fired          uint64
+	Live           [16]byte // the only unfinished run, or zero
+	Failing, Skips uint32
+}
+
+// The keys of the encoded fields that are not part of a template.
+const (
+	keyID      = "i"
+	keySpec    = "p"
+	keyNumber  = "#"
+	keyCreated = "b"
+	keyNext    = "x"
+	keyDone    = "dn"
+	keyDecided = "s"
+	keyFired   = "fd"
+	keyLive    = "l"
+	keyFailing = "fl"
+	keySkips   = "sk"
+
+	keyTenant = "n" // in the run options
+	keyFrom   = "f" // in a span
+	keyTo     = "t"
+)
+
+// A Record is a packed schedule or tombstone. Its layout is part of the disk format.
+// All lengths and counts are uvarints.
+type Record struct {
+	Number  uint64
+	Created int64
+	Slot
+
+	// Template holds the encoded run options with an empty tenant, after their length, which
+	// is 0 in a tombstone. The number of other fields follows, and then their encoding as
+	// alternating literals and holes. A literal follows its length. A hole is holeEnd,
+	// holeVariable, or holeVariable plus its size.
+	Template string
+
+	// Values holds the ID and the tenant, each after its length, the number of decided
+	// spans, their bounds except for Slot.Decided, and the contents of the holes.
+	Values []byte
+}
+
+const (
+	holeEnd      = iota
+	holeVariable // its contents follow their length
+)
+
+var errMalformed = errors.New("malformed packed schedule")
+
+// ID returns the schedule's ID. It aliases r.Values.
+func (r *Record) ID() []byte { return idOf(r.Values) }
+
+func idOf(values []byte) []byte {
+	in := reader[[]byte]{rest: values}
+	return in.sized()
+}
+
+// Tenant returns the tenant that replaces the one in [Record.Spec], unless it is empty.
+func (r *Record) Tenant() []byte {
+	in := reader[[]byte]{rest: r.Values}
+	in.sized()
+	return in.sized()
+}
+
+// Spec returns the encoded run options that the schedule shares with others.
+func (r *Record) Spec() string {
+	in := reader[string]{rest: r.Template}
+	return in.sized()
+}
+
+// Spans yields the bounds of the decided spans.
+func (r *Record) Spans() iter.Seq2[int64, int64] {
+	return func(yield func(from, to int64) bool) {
+		bounds, _ := r.cutValues()
+		for ; len(bounds) > 0; bounds = bounds[min(16, len(bounds)):] {
+			to := r.Decided
+			if len(bounds) > 8 {
+				to = int64(binary.LittleEndian.Uint64(bounds[8:]))
+			}
+			if !yield(int64(binary.LittleEndian.Uint64(bounds)), to) {
+				return
+			}
+		}
+	}
+}
+
+// cutValues returns the bounds of the decided spans, and a reader of the holes' contents.
+func (r *Record) cutValues() (bounds []byte, holes reader[[]byte]) {
+	in := reader[[]byte]{rest: r.Values}
+	in.sized()
+	in.sized()
+	if spans := in.uvarint(); spans > 0 {
+		bounds = in.take(min(spans, uint64(len(r.Values)))*16 - 8)
+	}
+	return bounds, in
+}
+
+// AppendRow appends the encoded schedule. Its fields may be in another order than before
+// it was split, except for the first two.
+func (r *Record) AppendRow(b []byte) []byte {
+	b, header := beginMap(b)
+	b = msgp.AppendStringFromBytes(msgp.AppendString(b, keyID), r.ID())
+	b = msgp.AppendString(b, keySpec)
+
+	spec := []byte(r.Spec())
+	if from, to, ok := findTenant(spec); ok && len(r.Tenant()) > 0 {
+		spec = append(msgp.AppendStringFromBytes(spec[:from:from], r.Tenant()), spec[to:]...)
+	}
+	if len(spec) == 0 {
+		b = msgp.AppendNil(b)
+	} else {
+		b = msgp.AppendBytes(b, spec)
+	}
+	return r.appendFields(b, header, 2)
+}
+
+// AppendFields is like [Record.AppendRow], but omits the ID and the run options.
+func (r *Record) AppendFields(b []byte) []byte {
+	b, header := beginMap(b)
+	return r.appendFields(b, header, 0)
+}
+
+// beginMap appends the header of a map whose 16-bit size is then stored at the offset size.
+func beginMap(b []byte) (_ []byte, size int) {
+	const map16 = 0xde
+	return append(b, map16, 0, 0), len(b) + 1
+}
+
+// appendFields completes a map that has n fields so far.
+func (r *Record) appendFields(b []byte, size int, n uint64) []byte {
+	for _, f := range [...]struct {
+		key   string
+		value int64
+	}{{keyCreated, r.Created}, {keyNext, r.Next}, {keyDone, r.Done}} {
+		if f.value != 0 {
+			b, n = msgp.AppendInt64(msgp.AppendString(b, f.key), f.value), n+1
+		}
+	}
+	for _, f := range [...]struct {
+		key   string
+		value uint64
+	}{{keyNumber, r.Number}, {keyFired, r.Fired}, {keyFailing, uint64(r.Failing)}, {keySkips, uint64(r.Skips)}} {
+		if f.value != 0 {
+			b, n = msgp.AppendUint64(msgp.AppendString(b, f.key), f.value), n+1
+		}
+	}
+	if r.Live != [16]byte{} {
+		b, n = msgp.AppendBytes(msgp.AppendArrayHeader(msgp.AppendString(b, keyLive), 1), r.Live[:]), n+1
+	}
+
+	bounds, holes := r.cutValues()
+	if len(bounds) > 0 {
+		b, n = msgp.AppendArrayHeader(msgp.AppendString(b, keyDecided), uint32(len(bounds)+8)/16), n+1
+		for from, to := range r.Spans() {
+			b = msgp.AppendInt64(msgp.AppendString(msgp.AppendMapHeader(b, 2), keyFrom), from)
+			b = msgp.AppendInt64(msgp.AppendString(b, keyTo), to)
+		}
+	}
+
+	template := reader[string]{rest: r.Template}
+	template.sized()
+	n += template.uvarint()
+	for more := true; more; {
+		b = append(b, template.sized()...)
+		var value []byte
+		value, more = nextHole(&template, &holes)
+		b = append(b, value...)
+	}
+	binary.BigEndian.PutUint16(b[size:], uint16(n))
+	return b
+}
+
+func nextHole(template *reader[string], holes *reader[[]byte]) (value []byte, ok bool) {
+	switch hole := template.uvarint(); hole {
+	case holeEnd:
+		return nil, false
+	case holeVariable:
+		return holes.sized(), true
+	default:
+		return holes.take(hole - holeVariable), true
+	}
+}
+
+// check reports whether the values fill the template exactly.
+func (r *Record) check() error {
+	_, holes := r.cutValues()
+	template := reader[string]{rest: r.Template}
+	template.sized()
+	template.uvarint()
+	for more := true; more; {
+		template.sized()
+		_, more = nextHole(&template, &holes)
+	}
+	if !template.finished() || !holes.finished() {
+		return errMalformed
+	}
+	return nil
+}
+
+// A reader decodes packed data. After an error it returns zeros.
+type reader[T string | []byte] struct {
+	rest      T
+	malformed bool
+}
+
+func (r *reader[T]) finished() bool { return !r.malformed && len(r.rest) == 0 }
+
+func (r *reader[T]) take(n uint64) (b T) {
+	if n > uint64(len(r.rest)) {
+		r.rest, r.malformed = b, true
+		return b
+	}
+	b, r.rest = r.rest[:n], r.rest[n:]
+	return b
+}
+
+func (r *reader[T]) sized() T { return r.take(r.uvarint()) }
+
+func (r *reader[T]) uvarint() (v uint64) {
+	for i := range min(len(r.rest), binary.MaxVarintLen64) {
+		v |= uint64(r.rest[i]&0x7f) << (7 * i)
+		if r.rest[i] < 0x80 {
+			r.rest = r.rest[i+1:]
+			return v
+		}
+	}
+	r.rest, r.malformed = r.rest[:0], true
+	return 0
+}
+
+func (r *reader[T]) varint() int64 {
+	v := r.uvarint()
+	return int64(v>>1) ^ -int64(v&1)
+}
+
+func appendSized[T string | []byte](b []byte, value T) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(value))), value...)
+}

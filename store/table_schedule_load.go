@@ -1,0 +1,130 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/schedtable"
+)
+
+// A scheduleLoader fills an empty table from an [Image].
+type scheduleLoader struct {
+	*scheduleTable
+	buf  []byte
+	page uint64 // of the last packed schedule
+}
+
+func (t *scheduleTable) load(img *Image) (err error) {
+	l := &scheduleLoader{scheduleTable: t}
+	if img.ScanSchedules != nil {
+		err = img.ScanSchedules(l.addRow, l.addPacked)
+	} else {
+		err = img.Schedules(l.addRow)
+	}
+	if err != nil {
+		return err
+	}
+	t.slots.Tidy()
+
+	// Sorting once is much faster than inserting each schedule into each index.
+	for ref := range t.slots.Sorted() {
+		if e := t.entry(ref); e.flags&schedtable.Deleted == 0 {
+			keys := e.keys()
+			t.index.append(ref, keys)
+			if e.rec.Failing > 0 {
+				t.attention.Changed(ref, keys.Task, keys.Task)
+			}
+		}
+	}
+	return nil
+}
+
+// addRow adds an encoded schedule, which it validates by decoding it.
+func (l *scheduleLoader) addRow(row []byte) error {
+	rec, buf, err := l.splitter.Split(l.buf[:0], row)
+	if err != nil {
+		return fmt.Errorf("%w: schedule: %w", ErrFormat, err)
+	}
+	l.buf = buf
+	return l.add(&rec, false)
+}
+
+func (l *scheduleLoader) addPacked(rec *schedtable.Record) error {
+	if page := rec.Number / schedtable.PageSize; page != l.page {
+		l.page = page
+		l.slots.Tidy()
+	}
+	return l.add(rec, true)
+}
+
+// add decodes the schedule unless it is trusted and another one has had its plain template.
+func (l *scheduleLoader) add(rec *schedtable.Record, trusted bool) error {
+	ref, stored, err := l.slots.Load(rec)
+	var template *scheduleTemplate
+	if err == nil {
+		template, err = l.derive(stored, rec)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, rec.ID(), err)
+	}
+	if trusted && template.plain {
+		l.addPlain(ref, rec, template.flags)
+		return nil
+	}
+
+	sc, err := template.decode(rec)
+	if err == nil && sc.Spec == nil && sc.Deleted == 0 {
+		err = errors.New("it has no run options")
+	}
+	if err != nil {
+		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, rec.ID(), err)
+	}
+	if trusted && sc.plain(rec) {
+		template.plain, template.flags = true, sc.flags()&^schedtable.Live
+	}
+	l.addDecoded(ref, rec, sc)
+	return nil
+}
+
+// plain reports whether rec, the packed form of sc, has everything that the table needs to
+// know in its slot, its decided spans and its template. That then holds for all its template's users.
+func (sc *Schedule) plain(rec *schedtable.Record) bool {
+	liveInSlot := len(sc.Live) == 0 || rec.Live != RunID{}
+	return liveInSlot && sc.packable() && sc.operation().IsZero() && len(sc.Loose) == 0 && sc.Other == nil &&
+		len(sc.Trigger.After) == 0 && len(sc.Trigger.Except) == 0
+}
+
+func (l *scheduleLoader) addPlain(ref schedtable.Ref, rec *schedtable.Record, flags schedtable.Flags) {
+	if rec.Live != (RunID{}) {
+		flags |= schedtable.Live
+	}
+	l.update(ref, rec.Created, &rec.Slot, flags)
+
+	var last int64
+	for from, to := range rec.Spans() {
+		if (Span{from, to}).hasTicks() {
+			last = max(last, to)
+		}
+	}
+	if flags&schedtable.Deleted == 0 && last != 0 && last != rec.Done { // as in mayHaveLapsed
+		l.attention.MarkUnverified(ref)
+	}
+}
+
+func (l *scheduleLoader) addDecoded(ref schedtable.Ref, rec *schedtable.Record, sc *Schedule) {
+	flags := sc.flags()
+	if !sc.packable() {
+		if sc.Spec != nil {
+			sc.Spec = l.specs.share(sc.Spec)
+		}
+		if sc.Canary != nil {
+			sc.Canary.Spec = l.specs.internSpec(sc.Canary.Spec)
+		}
+		l.decoded[ref], flags = sc, flags|schedtable.Decoded
+	}
+	l.update(ref, rec.Created, &rec.Slot, flags)
+	l.indexRare(ref, sc, RunID{})
+	if sc.Deleted == 0 && sc.mayHaveLapsed() {
+		l.attention.MarkUnverified(ref)
+	}
+}
