@@ -145,6 +145,18 @@ func ExampleBetween() {
 	// Sun Jan 11 00:00:00 UTC 2026
 }
 
+func ExampleOncePerMonth() {
+	// A customer who moves on the 15th is neither billed twice nor skipped.
+	bill := scheduler.Cron("0 9 15 * *", scheduler.Zone("Asia/Tokyo"), scheduler.OncePerMonth())
+	show(bill, 1)
+
+	_, err := scheduler.Cron("0 9 1,15 * *", scheduler.OncePerMonth()).Next(time.Now(), 1)
+	fmt.Println(errors.Is(err, scheduler.ErrInvalid))
+	// Output:
+	// Thu Jan 15 09:00:00 JST 2026
+	// true
+}
+
 func ExampleHashKey() {
 	// H picks a stable minute for each key, which spreads out the load.
 	a, err := scheduler.Cron("H * * * *", scheduler.HashKey("report/a")).Next(time.Now(), 1)

@@ -21,7 +21,7 @@ type TickOutcome uint8
 const (
 	TickRan     TickOutcome = iota + 1 // created the run Tick.Run
 	TickSkipped                        // an earlier run, Tick.Run, was unfinished
-	TickMerged                         // merged into a later tick's run, or into the earlier run Tick.Run if that is set
+	TickMerged                         // covered by a later tick's run, by the earlier run Tick.Run if that is set, or by its period's tick; see [OncePerMonth]
 	TickMissed                         // too late to run; see Tick.Reason
 	TickPaused                         // fell in a pause and was not caught up
 	TickBlocked                        // could not be processed; see Tick.Reason

@@ -262,6 +262,7 @@ func (t Trigger) DescribeIn(lang cron.Lang) string {
 	if len(except) > 0 {
 		text += fmt.Sprintf(w.except, len(except))
 	}
+	text += w.oncePer[t.data.OncePer]
 	return text
 }
 
@@ -295,6 +296,8 @@ func (t Trigger) describe(lang cron.Lang, w triggerDescriptionFormats) string {
 type triggerDescriptionFormats struct {
 	every, after, afterAll, times, custom string // one per trigger kind
 	zone, jitter, except, workingDays     string // suffixes
+
+	oncePer map[store.Period]string
 }
 
 func descriptionFormats(lang cron.Lang) triggerDescriptionFormats {
@@ -302,11 +305,13 @@ func descriptionFormats(lang cron.Lang) triggerDescriptionFormats {
 		return triggerDescriptionFormats{
 			every: "每 %s", after: "上次运行结束 %s后", afterAll: "在 %s 全部成功之后", times: "在 %d 个给定时间", custom: "由触发器 %s 决定",
 			zone: "（%s）", jitter: "，最多推迟 %s", except: "，有 %d 项排除", workingDays: "，含调休工作日",
+			oncePer: map[store.Period]string{store.PeriodDay: "，每天最多一次", store.PeriodWeek: "，每周最多一次", store.PeriodMonth: "，每月最多一次"},
 		}
 	}
 	return triggerDescriptionFormats{
 		every: "every %s", after: "%s after the previous run finishes", afterAll: "once %s have succeeded", times: "at given times (%d)", custom: "on custom trigger %s",
 		zone: " (%s)", jitter: ", delayed by up to %s", except: ", exclusions: %d", workingDays: ", and on extra working days",
+		oncePer: map[store.Period]string{store.PeriodDay: ", at most once per day", store.PeriodWeek: ", at most once per week", store.PeriodMonth: ", at most once per month"},
 	}
 }
 

@@ -63,6 +63,8 @@ type triggerPreviewRequest struct {
 	triggerFields
 	From time.Time `json:"from,omitzero"`   // start of the preview; default: now
 	N    int       `json:"ticks,omitempty"` // number of ticks; default 5, at most 100
+
+	Schedule string `json:"schedule,omitempty"` // with cron and once_per: begin with the tick that this schedule would have after the edit
 }
 
 // triggerFields holds the timing fields of a schedule file.
@@ -78,6 +80,7 @@ type triggerFields struct {
 	Jitter  string      `json:"jitter,omitempty"`
 	Start   time.Time   `json:"start,omitzero"`
 	End     time.Time   `json:"end,omitzero"`
+	OncePer string      `json:"once_per,omitempty"` // day, week or month
 }
 
 // A TriggerPreview holds a trigger's description and next ticks, or its validation error.

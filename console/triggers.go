@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"time"
@@ -11,7 +12,7 @@ import (
 
 // preview returns a trigger's description and next ticks. Validation errors are
 // part of a successful response, since editors call it as the user types.
-func (h *tickHTTPHandler) preview(_ *apiRequest, in triggerPreviewInput) (TriggerPreview, error) {
+func (h *tickHTTPHandler) preview(q *apiRequest, in triggerPreviewInput) (TriggerPreview, error) {
 	from := in.Body.From
 	if from.IsZero() {
 		from = time.Now()
@@ -29,6 +30,16 @@ func (h *tickHTTPHandler) preview(_ *apiRequest, in triggerPreviewInput) (Trigge
 		return invalidTriggerPreview(err), nil
 	}
 
+	if in.Body.Schedule != "" && in.Body.OncePer != "" && in.Body.Cron != "" {
+		next, err = h.ticksAfterEdit(q, &in.Body, trigger)
+		if errors.Is(err, scheduler.ErrInvalid) {
+			return invalidTriggerPreview(err), nil
+		}
+		if err != nil {
+			return TriggerPreview{}, err
+		}
+	}
+
 	out := TriggerPreview{Says: describeTrigger(trigger), Next: next}
 	if len(next) > 0 {
 		out.Zone = next[0].Location().String()
@@ -37,6 +48,29 @@ func (h *tickHTTPHandler) preview(_ *apiRequest, in triggerPreviewInput) (Trigge
 		out.Findings = append(out.Findings, newFinding(f))
 	}
 	return out, nil
+}
+
+// ticksAfterEdit returns the ticks of the schedule that in names, if it had the given trigger.
+// Which period comes first depends on its earlier ticks.
+func (h *tickHTTPHandler) ticksAfterEdit(q *apiRequest, in *triggerPreviewRequest, trigger scheduler.Trigger) ([]time.Time, error) {
+	target, err := (&schedulePathParams{ID: in.Schedule}).load(q, h.sched)
+	if err := cmp.Or(q.authorize(Read, target), err); err != nil {
+		return nil, err
+	}
+
+	edit := in.triggerFields
+	if edit.HashKey == in.Schedule { // the default
+		edit.HashKey = ""
+	}
+	fields, err := encodeJSON(edit)
+	if err != nil {
+		return nil, err
+	}
+	first, err := internals.Reconciler(h.sched).FirstTickAfterChange(q.ctx(), in.Schedule, fields)
+	if err != nil || first == 0 {
+		return nil, internals.Error(err, "preview schedule %q", in.Schedule)
+	}
+	return trigger.Next(time.Unix(0, first).Add(-2*time.Second), clampOrDefault(in.N, 5, 100)) // it can be a second late
 }
 
 func invalidTriggerPreview(err error) TriggerPreview {
@@ -93,6 +127,10 @@ var dstPolicies = map[string]cron.DSTPolicy{
 	"run-once": scheduler.DSTRunOnce, "skip": scheduler.DSTSkip, "shift": scheduler.DSTShift, "both": scheduler.DSTBoth,
 }
 
+var periodOptions = map[string]scheduler.TriggerOption{
+	"day": scheduler.OncePerDay(), "week": scheduler.OncePerWeek(), "month": scheduler.OncePerMonth(),
+}
+
 func (t *triggerFields) applyOptions(trigger scheduler.Trigger, jitter time.Duration) (scheduler.Trigger, error) {
 	if t.Zone != "" {
 		trigger = trigger.With(scheduler.Zone(t.Zone))
@@ -121,6 +159,14 @@ func (t *triggerFields) applyOptions(trigger scheduler.Trigger, jitter time.Dura
 	}
 	if !t.Start.IsZero() || !t.End.IsZero() {
 		trigger = trigger.With(scheduler.Between(t.Start, t.End))
+	}
+
+	if t.OncePer != "" {
+		option, ok := periodOptions[t.OncePer]
+		if !ok {
+			return trigger, invalid("once_per must be day, week or month, got %q", t.OncePer)
+		}
+		trigger = trigger.With(option)
 	}
 	return trigger, nil
 }

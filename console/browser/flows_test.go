@@ -174,6 +174,23 @@ func TestEditor_WarnsBeforeRemovingCalendars(t *testing.T) {
 	}
 }
 
+func TestEditor_KeepsOneTickPerPeriod(t *testing.T) {
+	send := scheduler.NewJob[string]("email.send")
+	_, address := serve(t, console.Config{}, scheduler.WithFunc(send, func(context.Context, string) error { return nil }),
+		scheduler.WithSchedule("bill", scheduler.Cron("0 9 15 * *"), send.With("")))
+	p := open(t, address)
+	p.visit("schedules/bill/edit")
+	p.selectOption("When the time or zone changes", "Keep one tick per month")
+	p.waitForText("at most once per month")
+	p.fill("Cron expression", "0 9 * * MON")
+	p.waitForText("several ticks in one month")
+	p.fill("Cron expression", "0 10 15 * *")
+	p.waitForText("at 10:00")
+	p.press("Save as version 2")
+	p.waitForText("Each period keeps one tick")
+	p.waitForText("at most once per month")
+}
+
 func TestEditor_LocatesErrorsInSteps(t *testing.T) {
 	send := scheduler.NewJob[string]("email.send")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(send, func(context.Context, string) error { return nil }))

@@ -20,7 +20,7 @@ const missedAfter = int64(10 * time.Second)
 //   - A calendar excludes it, which the caller indicates by passing excluded.
 //   - It was already run or skipped, before the clock was set back.
 func decision(rule CompiledTrigger, sc *store.Schedule, now, queued int64, excluded bool) (t *store.TickCommand, next int64) {
-	if _, done := sc.DecidedAt(sc.Next); done || excluded {
+	if _, done := sc.DecidedAt(sc.Next); done || excluded && !isOwedTick(sc) {
 		next = nextUndecided(rule, sc, sc.Next)
 		if next == 0 || next > now {
 			return nil, next
@@ -40,6 +40,7 @@ func decision(rule CompiledTrigger, sc *store.Schedule, now, queued int64, exclu
 // overlap policy is enforced later, by State.Apply.
 func verdict(rule CompiledTrigger, sc *store.Schedule, now, queued int64) *store.TickCommand {
 	t := &store.TickCommand{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next}
+	defer blameEdit(sc, t)
 	last := sc.Next
 	if sc.Next <= now {
 		last = lastUndecided(rule, sc, now)

@@ -60,6 +60,9 @@ type Config struct {
 	Now func() (wall, elapsed int64)
 	// Compile compiles a schedule's trigger.
 	Compile func(*store.State, *store.Schedule) (CompiledTrigger, error)
+	// PlanPeriods returns the plan by which put replaces the trigger of old, or nil if the
+	// new trigger cannot be compiled.
+	PlanPeriods func(st *store.State, old *store.Schedule, put *store.PutSchedule, now store.Moment) *store.PeriodPlan
 	// Query starts evaluating a custom trigger and must eventually cause a call to
 	// [Dispatcher.Deliver]. It is called under locks and must not block. If nil,
 	// custom triggers use Compile.

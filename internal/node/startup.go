@@ -59,19 +59,20 @@ func (n *Node) openLog(ctx context.Context) error {
 		voters = n.voters
 	}
 	cfg := dispatch.Config{
-		Voters:    voters,
-		Kick:      func() { n.Replica.Raft().Kick() },
-		Flush:     func() { chansync.Notify(n.flushWanted) },
-		Now:       func() (wall, elapsed int64) { return n.Replica.Raft().Now() },
-		Compile:   n.Triggers.compile,
-		Query:     n.Triggers.evaluator.Begin,
-		Random:    rand.Uint64,
-		Repaired:  n.tel.DispatcherRebuilt,
-		Steady:    clock.Steady(n.cfg.Clock),
-		Alarm:     n.alarm,
-		Logger:    n.log,
-		Retention: n.cfg.Retention,
-		LostAfter: workerLossTimeout,
+		Voters:      voters,
+		Kick:        func() { n.Replica.Raft().Kick() },
+		Flush:       func() { chansync.Notify(n.flushWanted) },
+		Now:         func() (wall, elapsed int64) { return n.Replica.Raft().Now() },
+		Compile:     n.Triggers.compile,
+		PlanPeriods: n.Triggers.planPeriods,
+		Query:       n.Triggers.evaluator.Begin,
+		Random:      rand.Uint64,
+		Repaired:    n.tel.DispatcherRebuilt,
+		Steady:      clock.Steady(n.cfg.Clock),
+		Alarm:       n.alarm,
+		Logger:      n.log,
+		Retention:   n.cfg.Retention,
+		LostAfter:   workerLossTimeout,
 	}
 	if n.cfg.AdjustDispatch != nil {
 		n.cfg.AdjustDispatch(&cfg)

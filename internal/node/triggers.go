@@ -83,6 +83,20 @@ func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (dispatch.
 	return compiled, nil
 }
 
+// planPeriods implements [dispatch.Config].PlanPeriods.
+func (t *TriggerService) planPeriods(st *store.State, old *store.Schedule, put *store.PutSchedule, now store.Moment) *store.PeriodPlan {
+	change := trigger.PeriodChange{
+		Old: old, Calendar: st.Calendar, Cache: &t.calendars, Returns: trigger.Returns(old, put, now.Elapsed), Wall: now.Wall, Elapsed: now.Elapsed,
+	}
+	if sc := &put.Schedule; sc.Trigger.OncePer != 0 {
+		var err error
+		if change.New, err = trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil)); err != nil {
+			return nil
+		}
+	}
+	return change.Plan()
+}
+
 // FirstTick returns the time at which a new schedule's custom trigger first fires.
 // Errors: [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
 func (t *TriggerService) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {

@@ -261,6 +261,7 @@ export type Fields = {
   max_runs?: number;
   meta?: Record<string, string>;
   note?: string;
+  once_per?: "day" | "week" | "month";
   overlap?: string;
   pause_on_failure?: string;
   paused?: boolean;
@@ -319,6 +320,7 @@ export type FieldsPatch = {
   max_runs?: unknown;
   meta?: unknown;
   note?: unknown;
+  once_per?: unknown;
   overlap?: unknown;
   pause_on_failure?: unknown;
   paused?: unknown;
@@ -1283,6 +1285,8 @@ export type TriggerQuestion = {
   from?: string;
   hash_key?: string;
   jitter?: string;
+  once_per?: string;
+  schedule?: string;
   start?: string;
   ticks?: number;
   times?: Array<string>;

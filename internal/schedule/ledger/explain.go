@@ -68,6 +68,8 @@ func (r *TickReader) explainAbsence(at int64) string {
 		return r.explainNoTick(at)
 	case wait != nil:
 		return message.TickQueued + r.explainQueueDelay()
+	case r.closed(at) && at > sc.Period.Tick:
+		return r.explainClosed()
 	case at < sc.CreatedAt+now-r.Wall:
 		return fmt.Sprintf(message.ScheduleCreatedLater, r.formatTime(sc.CreatedAt))
 	case sc.Next == 0 && sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns:

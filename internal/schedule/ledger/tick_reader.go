@@ -110,7 +110,7 @@ func (r *TickReader) readHistory(number uint64, from, to int64) iter.Seq2[store.
 				yield(store.Tick{}, err)
 				return
 			}
-			if !expander.addRow(row) {
+			if !r.withdrawn(row) && !expander.addRow(row) {
 				return
 			}
 		}

@@ -47,7 +47,7 @@ func (d *ScheduleDefinition) Check() error {
 	if err := runspec.CheckName("schedule ID", sc.ID); err != nil {
 		return err
 	}
-	if err := CheckTrigger(&sc.Trigger); err != nil {
+	if err := cmp.Or(CheckTrigger(&sc.Trigger), trigger.CheckPeriod(&sc.Trigger, sc.ID)); err != nil {
 		return err
 	}
 

@@ -54,6 +54,7 @@ type TriggerFields struct {
 	Jitter   string               `json:"jitter,omitempty"`
 	Start    time.Time            `json:"start,omitzero"`
 	End      time.Time            `json:"end,omitzero"`
+	OncePer  string               `json:"once_per,omitempty"`
 }
 
 type customTriggerFields struct {
@@ -64,7 +65,7 @@ type customTriggerFields struct {
 // TriggerFieldsOf converts t to the schedule file format, omitting its exclusions.
 func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 	f := TriggerFields{
-		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey,
+		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey, OncePer: t.OncePer.String(),
 		Jitter: durationOrEmpty(t.Jitter), Start: timeOrZero(t.From), End: timeOrZero(t.Until),
 	}
 	if t.Kind == store.TriggerCron && cron.Dialect(t.Dialect) != defaultCronDialect {

@@ -197,6 +197,12 @@ func (p *schedulePatch) applyTrigger(sc *store.Schedule) error {
 		t.DST = uint8(policies[i])
 	}
 
+	if p.Has("once_per") {
+		if t.OncePer, err = trigger.ParsePeriod(p.OncePer); err != nil {
+			return p.FieldError("once_per", err)
+		}
+	}
+
 	// [Fields] renders an empty zone as UTC, which must round-trip unchanged.
 	if p.Has("zone") && !(p.Zone == "UTC" && p.old != nil && p.old.Trigger.Zone == "") {
 		t.Zone = p.Zone
@@ -272,6 +278,7 @@ func (p *schedulePatch) triggerError(field string, err error) error {
 // replacement t, if t's kind of trigger supports them.
 func inheritTriggerOptions(t, old *store.Trigger) {
 	t.Jitter, t.From, t.Until = old.Jitter, old.From, old.Until
+	t.OncePer = old.OncePer // always, so that an unsuitable trigger is rejected instead of losing it
 	wallClock := followsWallClock(t)
 	if wallClock {
 		t.Zone, t.DST, t.Except = old.Zone, old.DST, old.Except

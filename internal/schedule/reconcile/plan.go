@@ -157,6 +157,9 @@ type proposedSchedule struct {
 	env  trigger.CompileDependencies
 	old  *store.Schedule // the stored schedule, if any
 	errs []error         // validation errors, excluding those of the trigger
+
+	replaces    *store.Schedule // old or its tombstone, if that affects the first tick
+	oldCalendar func(name string) *store.Calendar
 }
 
 // unchanged reports whether the schedule's definition in code or a file is the same
@@ -186,7 +189,7 @@ func (u *proposedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
 	sc := forecast.Schedule{Schedule: &u.sc, Where: u.position(), Shift: wall - now}
 	sc.Rule, sc.RuleErr = triggereval.Compile(&u.sc.Trigger, u.env)
 	if sc.Rule != nil && u.sc.Next == 0 && (u.sc.MaxRuns == 0 || u.sc.Fired < u.sc.MaxRuns) {
-		u.sc.Next = sc.Rule.Next(now)
+		u.sc.Next = u.firstTick(sc.Rule, wall, elapsed)
 	}
 	return sc
 }
@@ -218,6 +221,9 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 			p.def, p.old = d, st.Schedule(d.Schedule.ID)
 			p.sc = d.scheduleToStore(p.old)
 			p.env = r.node.Triggers.Env(st.Calendar, &p.sc, q)
+			if old := findWithDeleted(st, p.sc.ID); old.NeedsPeriodPlan(&p.sc.Trigger) {
+				p.replaces, p.oldCalendar = old, r.node.Triggers.Env(st.Calendar, old, nil).Calendar
+			}
 
 			fromFile := d.At.File != ""
 			if (fromFile || c.ofWorker) && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {

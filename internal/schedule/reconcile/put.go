@@ -64,7 +64,7 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 
 	wall, elapsed := r.node.Replica.Now()
 	put.Next = rule.Next(selectClock(put.Schedule.Trigger.TickClock(), wall, elapsed))
-	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put, Guard: d.guard})
+	err = r.propose(ctx, &put, d.guard)
 	finished := put.Next == 0 && put.Schedule.Trigger.Kind != store.TriggerAfterAll // whose ticks follow other schedules
 	if err == nil && finished && !put.Again(old) {                                  // not an error: code may declare a finished schedule
 		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
@@ -126,7 +126,7 @@ func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, guar
 		}
 		put.Next = next
 	}
-	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put, Guard: guard})
+	return r.propose(ctx, put, guard)
 }
 
 // Change updates or creates a schedule from a JSON object of schedule file fields.

@@ -112,8 +112,11 @@ func CheckTrigger(t *store.Trigger) error {
 		return fmt.Errorf("the start %v is not before the end %v: %w", timeOrZero(t.From), timeOrZero(t.Until), store.ErrInvalid)
 	}
 
-	_, err := triggereval.Compile(t, validationEnv(""))
-	return err
+	// The periods of listed times depend on the zone, which a later option may set.
+	if _, err := triggereval.Compile(t, validationEnv("")); err != nil || t.Kind == store.TriggerTimes {
+		return err
+	}
+	return trigger.CheckPeriod(t, "")
 }
 
 // CheckFires rejects a cron expression that never matches.

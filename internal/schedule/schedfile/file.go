@@ -73,6 +73,7 @@ type Schedule struct {
 	Custom                  *CustomTrigger
 	ID, Cron, Dialect       string
 	Zone, DST, HashKey      string
+	OncePer                 string
 	Every, After, Jitter    time.Duration
 	Times                   []time.Time
 	AfterAll                []string
@@ -194,7 +195,8 @@ func (p *parser) parseSchedule(n *yaml.Node, required ...string) *Schedule {
 		"every": duration(&s.Every), "after": duration(&s.After), "jitter": duration(&s.Jitter), "start": timestamp(&s.Start), "end": timestamp(&s.End),
 		"overlap": text(&s.Overlap), "catch_up": text(&s.CatchUp), "catch_up_age": duration(&s.CatchUpAge),
 		"catch_up_count": count(&s.CatchUpCount), "catch_up_pace": duration(&s.CatchUpPace), "max_runs": count(&s.MaxRuns),
-		"paused": func(n *yaml.Node) { s.Paused = p.parseBool(n) }, "note": text(&s.Note),
+		"once_per": text(&s.OncePer),
+		"paused":   func(n *yaml.Node) { s.Paused = p.parseBool(n) }, "note": text(&s.Note),
 		"custom":       func(n *yaml.Node) { s.Custom = p.parseCustomTrigger(n) },
 		"canary":       func(n *yaml.Node) { s.Canary = p.parseCanary(n) },
 		"after_all":    func(n *yaml.Node) { s.AfterAll = parseList(p, n, p.parseString) },

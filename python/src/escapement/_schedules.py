@@ -80,6 +80,7 @@ class ScheduleOptions(ScheduledRunOptions, total=False):
     start: datetime
     end: datetime
     jitter: Duration
+    once_per: Literal["day", "week", "month"]
     except_: Sequence[Period]
     working_days: Sequence[Period]
 

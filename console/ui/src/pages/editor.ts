@@ -23,7 +23,7 @@ type Form = Record<string, string>; // fields of a schedule file as they are wri
 
 const kinds = ['cron', 'every', 'after'] as const;
 const ways: Record<string, Key> = { cron: 'Cron', every: 'Interval', after: 'Delay after last run' };
-const plain = ['id', 'cron', 'every', 'after', 'zone', 'jitter', 'overlap', 'catch_up', 'task', 'queue', 'timeout'];
+const plain = ['id', 'cron', 'every', 'after', 'zone', 'jitter', 'once_per', 'overlap', 'catch_up', 'task', 'queue', 'timeout'];
 const calendars = ['except', 'working_days']; // the editor can only remove them
 
 const formOf = (d: Definition): Form => ({
@@ -42,8 +42,10 @@ const meant = (f: Form, kind: string, steps: boolean): Form => ({
   ...f,
   ...(steps ? { task: '', input: '' } : { steps: '' }),
   ...Object.fromEntries(kinds.filter(k => kind && k !== kind).map(k => [k, ''])),
-  ...(kind && kind !== 'cron' && { zone: '', except: '', working_days: '' }),
+  ...(kind && kind !== 'cron' && { zone: '', once_per: '', except: '', working_days: '' }),
 });
+
+const periods: [string, Key][] = [['', 'A tick may repeat or be lost'], ['day', 'Keep one tick per day'], ['week', 'Keep one tick per week'], ['month', 'Keep one tick per month']];
 
 const trials: Record<string, { name: Key; canary?: object }> = {
   '': { name: 'All ticks' },
@@ -58,7 +60,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
   const form = useSignal(before);
   const kind = useSignal<string>(kinds.find(k => before[k]) ?? '');
   const refused = useSignal<{ field?: string; text: string } | null>(null);
-  const preview = usePreview(form.value, kind.value);
+  const preview = usePreview(form.value, kind.value, read?.id);
   const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
   const inSteps = useSignal(!!before.steps);
   const stepsField = useRef<HTMLTextAreaElement>(null);
@@ -92,7 +94,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
       const made = read
         ? await call<Schedule>('PUT', `schedules/${encodeURIComponent(read.id)}`, body, { headers: { 'If-Match': `"${read.version}"` } })
         : await call<Schedule>('POST', 'schedules', body, { headers: { 'If-None-Match': '*' } });
-      toast(t(!read ? 'Schedule created.' : made.trial ? 'Version {n} is running as a canary' : 'Saved. The next tick is computed from the current time.', { n: made.trial ?? 0 }));
+      toast(t(!read ? 'Schedule created.' : made.trial ? 'Version {n} is running as a canary' : f.once_per ? 'Saved. Each period keeps one tick.' : 'Saved. The next tick is computed from the current time.', { n: made.trial ?? 0 }));
       await reload?.();
       go(made.trial ? to('schedules', made.id, 'versions') : to('schedules', made.id));
     } catch (err) {
@@ -131,6 +133,8 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
       kind.value ? whenField(kind, f, set, preview) : note('', 'note', t('This trigger is defined in code and cannot be edited here.')),
       calendars.some(k => before[k] && !f[k]) && note('amber', 'warn', t('Intervals do not support holidays, blackouts or working days. Saving removes them from this schedule.')),
       h('div.pair', kind.value === 'cron' && choice('Time zone', 'zone', f, zones(f.zone!), set), field('Maximum jitter', 'jitter', f, set, faults, { placeholder: '0s' })),
+      kind.value === 'cron' && choice('When the time or zone changes', 'once_per', f, periods, set),
+      before.once_per && kind.value && kind.value !== 'cron' && note('amber', 'warn', t('Intervals cannot be limited to one tick per period. Saving removes that limit.')),
       h(
         'div.pair',
         choice('Overlap policy', 'overlap', f, [['', 'Skip the tick'], ['allow', 'Run concurrently'], ['replace', 'Cancel the previous run'], ['queue(1)', 'Wait for the previous run']], set),
@@ -297,7 +301,7 @@ function whenField(kind: Signal<string>, f: Form, set: (k: string) => (v: string
   );
 }
 
-function usePreview(f: Form, kind: string): TriggerPreview | undefined {
+function usePreview(f: Form, kind: string, edited?: string): TriggerPreview | undefined {
   const answer = useSignal<TriggerPreview | undefined>(undefined);
   const clock = kind === 'cron';
   const ask = JSON.stringify({
@@ -305,6 +309,8 @@ function usePreview(f: Form, kind: string): TriggerPreview | undefined {
     zone: (clock && f.zone) || undefined,
     jitter: f.jitter || undefined,
     hash_key: ((clock || f.jitter) && f.id) || undefined,
+    once_per: (clock && f.once_per) || undefined,
+    schedule: (clock && f.once_per && edited) || undefined,
     ticks: 5,
   });
   useEffect(() => {

@@ -317,7 +317,15 @@ func drawSchedule(p *plan) func(*world) {
 	overlap := pick(p, scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapReplace, scheduler.OverlapQueue(2))
 	catchUp := scheduler.CatchUp{Policy: pick(p, scheduler.CatchUpLatest, scheduler.CatchUpNone, scheduler.CatchUpAll)}
 	return func(w *world) {
-		err := w.client().Schedule(w.context(), id, when, c.bind(""), scheduler.Overlap(overlap), catchUp, scheduler.MaxRuns(5))
+		set := func(when scheduler.Trigger) error {
+			return w.client().Schedule(w.context(), id, when, c.bind(""), scheduler.Overlap(overlap), catchUp, scheduler.MaxRuns(5))
+		}
+		var err error
+		if c.n%4 == 0 {
+			err = w.setAndMoveTick(id, c.n/4, set)
+		} else {
+			err = set(when)
+		}
 		if w.accepted(nil, fmt.Sprintf("Schedule %s, overlap %v: %v", id, overlap, c), err, scheduler.ErrInvalid, scheduler.ErrOverloaded) || errors.Is(err, scheduler.ErrOutcomeUnknown) {
 			w.schedules = append(w.schedules, schedule{id, c.opts.text("tenant"), overlap})
 		}

@@ -33,6 +33,7 @@ var traceCheckers = map[string]func(*world){
 	"debounce":       (*world).checkDebounce,
 	"exclusive":      (*world).checkExclusive,
 	"failure pauses": (*world).checkFailurePauses,
+	"periods":        (*world).checkPeriods,
 	"identity":       (*world).checkIdentity,
 	"limits":         (*world).checkLimits,
 	"order":          (*world).checkOrder,

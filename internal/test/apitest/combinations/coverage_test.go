@@ -75,9 +75,10 @@ var guarantees = map[string]guarantee{
 	"ValidateAfterReturn": notDrawn("it concerns only signals that cannot be decoded"),
 
 	// Schedule options.
-	"Overlap": {checker: "overlap", drawnAs: "schedule"},
-	"MaxRuns": {reason: onlyTicks, drawnAs: "schedule"},
-	"Paused":  notDrawn("a paused schedule has no runs"),
+	"Overlap":    {checker: "overlap", drawnAs: "schedule"},
+	"MaxRuns":    {reason: onlyTicks, drawnAs: "schedule"},
+	"OncePerDay": {checker: "periods", drawnAs: "schedule"}, "OncePerWeek": {checker: "periods", drawnAs: "schedule"}, "OncePerMonth": {checker: "periods", drawnAs: "schedule"},
+	"Paused": notDrawn("a paused schedule has no runs"),
 
 	"Queue.Limit": checkedBy("limits"), "Queue.KeyLimit": checkedBy("limits"),
 	"Queue.Rate": checkedBy("rates"), "Queue.KeyRate": checkedBy("rates"), "Queue.StrictRate": checkedBy("rates"),
@@ -164,7 +165,7 @@ func returnsOption(f *ast.FuncDecl) bool {
 		return false
 	}
 	result, ok := f.Type.Results.List[0].Type.(*ast.Ident)
-	return ok && slices.Contains([]string{"Option", "RunOption", "StepOption", "ScheduleOption"}, result.Name)
+	return ok && slices.Contains([]string{"Option", "RunOption", "StepOption", "ScheduleOption"}, result.Name) || strings.HasPrefix(f.Name.Name, "OncePer")
 }
 
 func TestOptions_HaveGuarantees(t *testing.T) {

@@ -31,20 +31,21 @@ type world struct {
 	trace
 	observed map[string]string // guarded by trace.mu; see [world.observe]
 
-	t          *testing.T
-	choices    *rand.Rand // for decisions that depend on what has happened
-	net        *sim.Network
-	disks      map[string]*sim.Disk
-	dir        string
-	release    *release
-	generation uint64
-	processes  []*process // by host; written under trace.mu
-	site       *process   // of siteHost
-	exiting    sync.WaitGroup
-	poisoned   chan *process // see [world.requestCrash]
-	schedules  []schedule
-	everStrict bool
-	watchers   []*watcher
+	t                *testing.T
+	choices          *rand.Rand // for decisions that depend on what has happened
+	net              *sim.Network
+	disks            map[string]*sim.Disk
+	dir              string
+	release          *release
+	generation       uint64
+	processes        []*process // by host; written under trace.mu
+	site             *process   // of siteHost
+	exiting          sync.WaitGroup
+	poisoned         chan *process // see [world.requestCrash]
+	schedules        []schedule
+	limitedSchedules []string // IDs of those with one tick per period
+	everStrict       bool
+	watchers         []*watcher
 
 	// Half of the seeds have each of these features.
 	taskDefaults   bool // handlers are declared with defaults, which calls get by name

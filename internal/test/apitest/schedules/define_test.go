@@ -63,7 +63,7 @@ func options() []scheduler.ScheduleOption {
 		scheduler.CatchUp{Policy: scheduler.CatchUpNone},
 		scheduler.CatchUp{MaxAge: time.Hour},
 		scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: 7, Pace: time.Second},
-		scheduler.MaxRuns(12), scheduler.Paused(),
+		scheduler.MaxRuns(12), scheduler.Paused(), scheduler.OncePerDay(), scheduler.OncePerMonth(),
 	}
 }
 

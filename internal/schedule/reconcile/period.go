@@ -1,0 +1,47 @@
+package reconcile
+
+import (
+	"context"
+
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxReplans limits how often a put is repeated for a new [store.PeriodPlan].
+const maxReplans = 32
+
+// propose applies put. It sends it again if a concurrent tick or edit outdates the leader's
+// plan for the schedule's periods.
+func (r *Reconciler) propose(ctx context.Context, put *store.PutSchedule, guard *store.ScheduleGuard) error {
+	for replans := 0; ; replans++ {
+		res, err := r.node.Replica.Propose(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: new(*put), Guard: guard})
+		if err != nil {
+			return err
+		}
+		if outdated := res.Code == store.CodeConflict && res.N == 1; !outdated || replans == maxReplans {
+			return r.node.Replica.ResultError(res)
+		}
+	}
+}
+
+// firstTick returns the tick with which rule, the compiled trigger of u, would begin.
+func (u *proposedSchedule) firstTick(rule *trigger.CompiledTrigger, wall, elapsed int64) int64 {
+	if u.sc.Trigger.OncePer == 0 || u.replaces == nil {
+		return rule.Next(selectClock(u.sc.Trigger.TickClock(), wall, elapsed))
+	}
+	change := trigger.PeriodChange{Old: u.replaces, New: rule, Calendar: u.oldCalendar, Cache: u.env.Cache, Wall: wall, Elapsed: elapsed}
+	change.Returns = trigger.Returns(u.replaces, &u.def.PutSchedule, elapsed)
+	return change.Plan().Next
+}
+
+// FirstTickAfterChange returns the next tick that the schedule id would have after
+// [Reconciler.Change] with the given fields, or 0. It may be in the past.
+func (r *Reconciler) FirstTickAfterChange(ctx context.Context, id string, fields []byte) (int64, error) {
+	d, _, err := r.Draft(id, 0, fields)
+	if err != nil {
+		return 0, err
+	}
+	wall, elapsed := r.node.Replica.Now()
+	sc := r.checkDefinitions(ctx, r.cfg, []*ScheduleDefinition{d}, true)[0].toForecast(wall, elapsed)
+	return sc.Next, sc.RuleErr
+}
