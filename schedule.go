@@ -461,7 +461,11 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 	if err := s.check(); err != nil {
 		return err
 	}
-	return componentsOf(s).reconciler.StopTicks(ctx, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}})
+	c := store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}}
+	if ctx, err = joinOperation(ctx, s, &c); err != nil {
+		return err
+	}
+	return componentsOf(s).reconciler.StopTicks(ctx, c)
 }
 
 // RunNow starts a manual run of a schedule, even a paused one, subject to its

@@ -18,6 +18,10 @@ type operationKey struct{}
 // ID are undone together. They return [ErrFormatLevel] below format level 7.
 //
 // Without it, each call gets a new ID, which the audit log reports as [Event].Operation.
+//
+// For a selection that no filter expresses, pass the context to [Scheduler.PauseSchedule] for
+// each schedule. Those pauses share one audit log entry, as do calls of
+// [Scheduler.ResumeSchedule]. A resume, or the pause of a declared schedule, cannot be undone.
 func AsOperation(ctx context.Context, id RunID) context.Context {
 	return context.WithValue(ctx, operationKey{}, id)
 }
@@ -35,6 +39,19 @@ func operationID(ctx context.Context, s *Scheduler, action reconcile.Action) (st
 		return store.RunID{}, fmt.Errorf("operation ID must not be zero: %w", ErrInvalid)
 	}
 	return store.RunID(id), r.RequireUndo(ctx)
+}
+
+// joinOperation makes c, which pauses or resumes one schedule, part of the operation
+// of [AsOperation], if ctx has one.
+func joinOperation(ctx context.Context, s *Scheduler, c *store.Command) (_ context.Context, err error) {
+	id, given := ctx.Value(operationKey{}).(RunID)
+	if !given {
+		return ctx, nil
+	}
+	if c.Pause.Paused {
+		c.Operation, err = operationID(ctx, s, reconcile.Pause)
+	}
+	return componentsOf(s).node.Replica.PartOfOperation(ctx, store.RunID(id)), err
 }
 
 // UndoSchedules reverts a bulk pause or deletion of schedules, made through any node and any

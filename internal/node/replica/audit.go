@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"iter"
 	"maps"
@@ -22,11 +23,20 @@ const maxAuditFilter = 512
 // BulkOperation returns a context whose changes share one audit log record. filter
 // holds the parameters that selected the runs; empty values are skipped.
 func (r *Replica) BulkOperation(ctx context.Context, filter map[string][]string) context.Context {
+	return r.withOperation(ctx, rand.Uint64(), describeFilter(filter))
+}
+
+// PartOfOperation is like [Replica.BulkOperation] for an operation that spans several calls.
+func (r *Replica) PartOfOperation(ctx context.Context, id store.RunID) context.Context {
+	return r.withOperation(ctx, binary.BigEndian.Uint64(id[:8])^binary.LittleEndian.Uint64(id[8:]), "")
+}
+
+func (r *Replica) withOperation(ctx context.Context, number uint64, filter string) context.Context {
 	author := store.Author{Name: r.cfg.App}
 	if by := cluster.AuthorOf(ctx); by != nil {
 		author = *by
 	}
-	author.Operation, author.Filter = rand.Uint64()|1, describeFilter(filter)
+	author.Operation, author.Filter = number|1, filter
 	return cluster.By(ctx, &author)
 }
 

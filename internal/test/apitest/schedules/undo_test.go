@@ -220,3 +220,21 @@ func BenchmarkUndoSchedules(b *testing.B) {
 	measure("delete", func() (scheduler.ScheduleCounts, error) { return s.DeleteSchedules(ctx, all) })
 	measure("undo-delete", undo)
 }
+
+func TestAsOperation_JoinsPausesByID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, id := apitest.Start(t, handlesEcho), scheduler.NewRunID()
+		scheduleFor(t, s, "ash", "a", "b", "opted-out", "other")
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "opted-out"))
+		for _, name := range []string{"a", "b", "opted-out"} {
+			apitest.NoError(t, s.PauseSchedule(scheduler.AsOperation(t.Context(), id), name))
+		}
+
+		audit := apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"changed"}}))
+		if last := audit[len(audit)-1]; last.Count != 2 || last.Operation != id {
+			t.Errorf("last audit entry = %+v, want one for both pauses", last)
+		}
+		wantUndo(t, s, id, scheduler.ScheduleCounts{Changed: 2})
+		apitest.WantEqual(t, "still paused", len(apitest.Collect(t, s.FindSchedules(t.Context(), onlyPaused))), 1)
+	})
+}
