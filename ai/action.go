@@ -2,6 +2,7 @@ package ai
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,12 +11,23 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An Action is a one-time operation on runs or a schedule.
+// An Action is a one-time operation on runs or schedules.
 type Action struct {
 	Do   string            `json:"do"`             // retry or cancel runs; pause, resume, run or backfill a schedule
 	Runs []scheduler.RunID `json:"runs,omitempty"` // at most 100
 	From time.Time         `json:"from,omitzero"`  // backfill range
 	To   time.Time         `json:"to,omitzero"`
+
+	// Filter selects up to 5,000 schedules to pause or resume, instead of [Draft].Schedule.
+	// It is a JSON object with at least one of the conditions "tenants", "tasks", "queues",
+	// "prefix", "text" and "failing", as in [scheduler.ScheduleFilter]. The lists "except"
+	// (schedule IDs) and "except_tenants" leave out some of the matches:
+	//
+	//	{"tasks": ["weekly-report"], "except_tenants": ["acme"]}
+	//
+	// An empty value, or an exception that matches nothing, is invalid. Declared
+	// schedules are skipped.
+	Filter json.RawMessage `json:"filter,omitempty"`
 }
 
 const maxActionRuns = 100
@@ -33,15 +45,19 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 		if len(act.Runs) == 0 || len(act.Runs) > maxActionRuns || p.Schedule != "" {
 			return fmt.Errorf("action %s must list between 1 and %d runs and must not name a schedule: %w", act.Do, maxActionRuns, scheduler.ErrInvalid)
 		}
+		var warnings []string
 		for _, id := range act.Runs {
 			r, err := pl.sched.Get(ctx, id)
 			if err != nil {
 				return err
 			}
 			p.Evidence = append(p.Evidence, Fact{id.String(), r.Task + ", " + r.State.String()})
+			if outcomeUnknown(&r) {
+				warnings = append(warnings, fmt.Sprintf("run %v: its outcome is unknown, so it may have taken effect; check that before retrying", id))
+			}
 		}
 		if act.Do == "retry" {
-			return pl.planRetries(ctx, p)
+			return pl.planRetries(ctx, p, warnings)
 		}
 		return nil
 
@@ -60,8 +76,9 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 }
 
 // planRetries records the retry plans of p's runs, as far as its author may see them.
-func (pl *proposalPlanner) planRetries(ctx context.Context, p *Proposal) error {
-	var warnings, steps []string
+// They follow the given warnings.
+func (pl *proposalPlanner) planRetries(ctx context.Context, p *Proposal, warnings []string) error {
+	var steps []string
 	omitted := 0
 	for _, id := range p.Action.Runs {
 		var plan struct {

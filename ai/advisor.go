@@ -82,7 +82,7 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.history = &statsHistory{sched: s}
 	a.history.hours = newRollupStore(s, "advisor.hours", hourRetention, 0, a.history.computeHour)
 	a.history.days = newRollupStore(s, "advisor.days", dayRetention, dayFinalAfter, a.history.computeDay)
-	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
+	a.proposals = newProposalStore(s, c.Logger)
 	a.analyzer = &ruleBasedAnalyzer{
 		sched: s, log: c.Logger, budget: a.budget, passes: a.background, redact: redact,
 		console: reader, history: a.history, proposals: a.proposals,
@@ -109,7 +109,7 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	}
 	a.api = &httpAPI{
 		cfg: c, redact: redact, proposals: a.proposals, analyzer: a.analyzer, reports: a.reports,
-		reviewer: a.reviewer, assistant: a.assistant,
+		planner: a.planner, reviewer: a.reviewer, assistant: a.assistant,
 	}
 	return a
 }
@@ -213,8 +213,8 @@ func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, err
 
 // Propose validates a change, predicts its effect and stores it for review.
 //
-// For an existing schedule, only execution options, the cron minute and the zone may change,
-// and an explicitly set number may at most be doubled or halved. A new schedule needs a
+// For an existing schedule, only its timing and execution options may change, and an
+// explicitly set execution option may at most be doubled or halved. A new schedule needs a
 // known task and an input that its handler accepts, and starts paused.
 //
 // Propose simulates the change on last week's ticks, and rejects it
@@ -222,14 +222,14 @@ func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, err
 //
 // Propose returns [scheduler.ErrInvalid], [scheduler.ErrNotFound],
 // [scheduler.ErrConflict] if the schedule is not at the draft's version, or
-// [scheduler.ErrOverloaded] if 100 proposals are open.
+// [scheduler.ErrOverloaded] if 100 proposals of the author are open, or 500 in all.
 func (a *Advisor) Propose(ctx context.Context, d Draft) (p Proposal, err error) {
 	return a.planner.propose(ctx, d)
 }
 
 // Proposal returns the proposal with the given ID, or [scheduler.ErrNotFound].
 func (a *Advisor) Proposal(ctx context.Context, id string) (Proposal, error) {
-	return a.proposals.get(ctx, id)
+	return a.planner.review(ctx, Caller{}, id)
 }
 
 // Proposals yields the proposals in any of the given states, or all if none is
@@ -242,7 +242,10 @@ func (a *Advisor) Proposals(ctx context.Context, states ...State) iter.Seq2[Prop
 // reviewer saw. by names the approver, who cannot be the author.
 //
 // [Advisor.Run] then monitors the change for at least a day and reverts it if
-// failures increase.
+// failures increase. It never reverts a change of timing other than the minute, zone or jitter.
+//
+// An [Action] with a filter changes only the previewed schedules that nobody has changed
+// since. If Approve is interrupted, the proposal stays [Watched] until Run completes it.
 //
 // Approve returns [ErrDigest], [ErrStale] if the schedule's version has changed,
 // [scheduler.ErrConflict] if the proposal is not open or the schedule has another
@@ -269,7 +272,16 @@ func (a *Advisor) Reject(ctx context.Context, id, by, why string) (Proposal, err
 	return a.reviewer.reject(ctx, id, by, why)
 }
 
-// Revert undoes an applied change.
+// Withdraw closes an open proposal on behalf of its author, whose name and tenant by must have.
+//
+// It returns [scheduler.ErrInvalid] for another caller, [scheduler.ErrConflict] if the
+// proposal is not open, or [scheduler.ErrNotFound].
+func (a *Advisor) Withdraw(ctx context.Context, id string, by Caller) (Proposal, error) {
+	return a.reviewer.withdraw(ctx, id, by)
+}
+
+// Revert undoes an applied change. It reverts a pause by filter, even an unfinished one, with
+// [scheduler.Scheduler.UndoSchedules]. No other [Action] can be reverted.
 //
 // It returns [ErrStale] if the schedule has changed again, [scheduler.ErrConflict]
 // if the proposal was not applied or is already reverted, or [scheduler.ErrNotFound].
@@ -308,10 +320,10 @@ func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.Ra
 //	GET  forecast?days=7
 //	GET  analyze?task=…  (or schedule, queue, run)
 //	GET  proposals?state=open, proposals/{id}
-//	POST proposals/{id}/approve {"digest"}, …/try {"digest"}, …/reject {"why"}, …/revert
+//	POST proposals/{id}/approve {"digest"}, …/try {"digest"}, …/reject {"why"}, …/revert, …/withdraw
 //	POST ask {"text", "before"} or {"run"}
 //
-// To POST to a proposal, the caller needs the [Decide] permission. "digest" is the
+// To POST to a proposal, the caller needs [Decide], or [Propose] to withdraw. "digest" is the
 // [Proposal]'s Digest. The try endpoint tests the change on some runs; see [Advisor.Try].
 //
 // The ask endpoint queries the language model; "before" is the conversation so far. Each

@@ -21,6 +21,9 @@ type proposalApplier struct {
 // activate applies an approved change to its schedule or queue. It is idempotent.
 func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Proposal]) (Proposal, error) {
 	p := &r.Value
+	if p.hasFilter() {
+		return ca.applyFilter(ctx, r)
+	}
 	set, as := p.Set, "applied as version"
 	version, err := 1, error(nil)
 	if p.Watch.Trial {
@@ -30,24 +33,22 @@ func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Propos
 		}
 	}
 	if p.Queue != "" { // queues have no versions
-		as, err = "applied as change", ca.setLimit(ctx, p, p.Back, p.Set, "proposal "+p.ID, p.Watch.By)
+		as, err = "applied as change", ca.setLimit(ctx, p, p.Back, p.Set, p.note(), p.Watch.By)
 	} else {
-		version, err = ca.changeSchedule(ctx, p, p.Version, set, "proposal "+p.ID, p.Watch.By)
+		version, err = ca.changeSchedule(ctx, p, p.Version, set, p.note(), p.Watch.By)
 	}
 	switch {
 	case errors.Is(err, ErrStale):
 		return ca.proposals.closeStale(ctx, r, err)
-	case errors.Is(err, scheduler.ErrInvalid): // retrying cannot help, so reopen the proposal
-		p.State, p.Watch = Open, nil
-		what := "cannot be applied: " + err.Error()
-		r, opErr := ca.proposals.write(ctx, r, "advisor", ca.redact.excerpt(what, maxWhy))
-		return r.Value, errors.Join(err, opErr)
+	case errors.Is(err, scheduler.ErrInvalid):
+		return ca.reopen(ctx, r, err)
 	case err != nil:
 		return *p, err // the next cycle retries
 	}
 
 	p.Watch.Version = version
-	if p.Version == 0 && p.Queue == "" { // a new schedule starts paused, so there is nothing to monitor
+	isNew := p.Version == 0 && p.Queue == "" // it starts paused, so there is nothing to monitor
+	if isNew || !p.isTuning() {
 		p.State = Kept
 	}
 	r, err = ca.proposals.write(ctx, r, p.Watch.By, fmt.Sprintf("%s %d", as, version))
@@ -57,6 +58,13 @@ func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Propos
 		}
 	}
 	return r.Value, err
+}
+
+// reopen returns a proposal to review after an error that retrying cannot fix.
+func (ca *proposalApplier) reopen(ctx context.Context, r records.Record[Proposal], cause error) (Proposal, error) {
+	r.Value.State, r.Value.Watch = Open, nil
+	r, err := ca.proposals.write(ctx, r, "advisor", ca.redact.excerpt("cannot be applied: "+cause.Error(), maxWhy))
+	return r.Value, errors.Join(cause, err)
 }
 
 // revert undoes a proposal's schedule or queue change and closes the proposal.

@@ -9,6 +9,12 @@ import (
 
 type definitionFields map[string]json.RawMessage
 
+// fieldsOf decodes a JSON object that the scheduler has encoded.
+func fieldsOf(object json.RawMessage) (fields definitionFields) {
+	_ = json.Unmarshal(object, &fields) // always valid
+	return fields
+}
+
 // effectiveDefinition returns the definition of sc with the options that it takes from its
 // task. Rules judge this one; writing it back would make those options the schedule's own.
 func effectiveDefinition(sc *scheduler.Schedule) json.RawMessage {

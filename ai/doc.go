@@ -9,7 +9,7 @@
 //
 //	Open ── Approve ─▶ Watched ── no regression ─▶ Kept
 //	  │                   └─────── regression ───▶ Reverted
-//	  └─▶ Rejected, Expired or Stale
+//	  └─▶ Rejected, Withdrawn, Expired or Stale
 //
 // A proposal is applied exactly as reviewed, and only to the schedule version it
 // was created for. The advisor is never on the execution path of a run.

@@ -98,3 +98,8 @@ func LimitScans(n int) (restore func()) {
 	maxScannedSchedules = n
 	return func() { maxScannedSchedules = previous }
 }
+
+// ApproveByPolicy offers p to [Config.Approve] as if a rule had made it.
+func ApproveByPolicy(ctx context.Context, a *Advisor, p Proposal) (Proposal, error) {
+	return a.suggester.approveByPolicy(ctx, p, nil, time.Now())
+}

@@ -24,6 +24,7 @@ type httpAPI struct {
 	proposals *proposalStore
 	analyzer  *ruleBasedAnalyzer
 	reports   *reportBuilder
+	planner   *proposalPlanner
 	reviewer  *proposalReviewer
 	assistant *llmAssistant
 }
@@ -46,6 +47,7 @@ func (h *httpAPI) handler(who func(r *http.Request) (Caller, error)) http.Handle
 	route("GET /analyze", Read, withInput(h.serveAnalysis))
 	route("GET /proposals", Read, withInput(h.serveProposals))
 	route("GET /proposals/{id}", Read, withInput(h.serveProposal))
+	route("POST /proposals/{id}/withdraw", Propose, withInput(h.serveWithdrawal))
 	route("POST /proposals/{id}/{what}", Decide, withInput(h.serveDecision))
 	mux.HandleFunc("POST /ask", func(w http.ResponseWriter, r *http.Request) { h.serveAsk(w, r, who) })
 
@@ -108,10 +110,10 @@ type listProposalsQuery struct {
 	States []string `query:"state"`
 }
 
-func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in listProposalsQuery) (any, error) {
+func (h *httpAPI) serveProposals(ctx context.Context, c Caller, in listProposalsQuery) (any, error) {
 	var states []State
 	for _, name := range in.States {
-		if !slices.Contains([]State{Open, Watched, Kept, Reverted, Rejected, Expired, Stale}, State(name)) {
+		if !slices.Contains([]State{Open, Watched, Kept, Reverted, Rejected, Expired, Stale, Withdrawn}, State(name)) {
 			return nil, fmt.Errorf("unknown state %.40q: %w", name, scheduler.ErrInvalid)
 		}
 		states = append(states, State(name))
@@ -119,17 +121,17 @@ func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in listProposals
 
 	var out struct {
 		resultPage[Proposal]
-		Model bool `json:"model"` // whether a model is configured
+		Model  bool   `json:"model"` // whether a model is configured
+		Caller string `json:"caller,omitzero"`
 	}
-	out.List, out.Model = []Proposal{}, h.cfg.Model != nil
+	out.List, out.Model, out.Caller = []Proposal{}, h.cfg.Model != nil, c.Name
 	for p, err := range h.proposals.list(ctx, states...) {
 		if err != nil {
 			return nil, err
 		}
-		if len(out.List) == 100 {
-			break
+		if len(out.List) < 100 || p.State == Open { // one author's proposals must not hide the others
+			out.List = append(out.List, p)
 		}
-		out.List = append(out.List, p)
 	}
 	return out, nil
 }
@@ -138,8 +140,17 @@ type proposalPathParams struct {
 	ID string `path:"id"`
 }
 
-func (h *httpAPI) serveProposal(ctx context.Context, _ Caller, in proposalPathParams) (any, error) {
-	return h.proposals.get(ctx, in.ID)
+func (h *httpAPI) serveProposal(ctx context.Context, c Caller, in proposalPathParams) (any, error) {
+	return h.planner.review(ctx, c, in.ID)
+}
+
+type withdrawalInput struct {
+	proposalPathParams
+	Body struct{} `body:""`
+}
+
+func (h *httpAPI) serveWithdrawal(ctx context.Context, c Caller, in withdrawalInput) (any, error) {
+	return h.reviewer.withdraw(ctx, in.ID, c)
 }
 
 // authorize identifies the caller. It returns a forbiddenError if the caller lacks
@@ -184,7 +195,7 @@ func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in proposalReview
 	case "revert":
 		return h.reviewer.revert(ctx, in.ID, c.Name)
 	default:
-		return nil, fmt.Errorf("unknown decision %.40q: want approve, try, reject or revert: %w", in.Decision, scheduler.ErrNotFound)
+		return nil, fmt.Errorf("unknown decision %.40q: want approve, try, reject, revert or withdraw: %w", in.Decision, scheduler.ErrNotFound)
 	}
 }
 

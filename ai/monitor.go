@@ -20,6 +20,9 @@ type Watch struct {
 	By      string    `json:"by"`               // the approver
 	Before  Health    `json:"before"`           // baseline from the preceding week
 	Looked  int       `json:"looked,omitzero"`  // sample size at the last comparison
+
+	// Operation identifies a pause or resume by filter; see [scheduler.Scheduler.UndoSchedules].
+	Operation scheduler.RunID `json:"operation,omitzero"`
 }
 
 // Health holds the failure and skip rates of a schedule or queue.
@@ -61,6 +64,9 @@ func (m *regressionMonitor) checkAll(ctx context.Context, now time.Time) (err er
 
 func (m *regressionMonitor) check(ctx context.Context, r records.Record[Proposal], now time.Time) error {
 	p := &r.Value
+	if p.hasFilter() && now.Sub(r.Changed) < takeoverDelay {
+		return nil
+	}
 	if p.Watch.Version == 0 {
 		_, err := m.applier.activate(ctx, r)
 		return err

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -35,9 +34,12 @@ func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, er
 		Schedule: d.Schedule, Queue: d.Queue, Version: d.Version, Set: d.Set, Action: d.Action, Evidence: d.Evidence, Author: d.By, Tenant: d.Tenant,
 		Why: pl.redact.excerpt(d.Why, maxWhy), Created: now, Expires: now.Add(reviewPeriod), State: Open,
 	}
+	var selected *selection
 	switch {
 	case d.By == "" || (d.Set == nil) == (d.Action == nil):
 		err = fmt.Errorf("Draft.By and exactly one of Draft.Set and Draft.Action are required: %w", scheduler.ErrInvalid)
+	case p.hasFilter():
+		selected, err = pl.planFilter(ctx, &p)
 	case d.Queue != "":
 		err = pl.planQueue(ctx, &p)
 	case d.Action != nil:
@@ -45,34 +47,26 @@ func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, er
 	default:
 		err = pl.planChange(ctx, &p)
 	}
+	if subject := d.Schedule + d.Queue; err != nil && subject != "" {
+		return Proposal{}, fmt.Errorf("ai: propose for %q: %w", subject, err)
+	}
 	if err != nil {
-		return Proposal{}, fmt.Errorf("ai: propose for %q: %w", d.Schedule+d.Queue, err)
+		return Proposal{}, fmt.Errorf("ai: propose: %w", err)
 	}
 
-	open := 0
-	for _, err := range pl.proposals.list(ctx, Open) {
-		if err != nil {
-			return Proposal{}, err
-		}
-		open++
+	if err := pl.proposals.checkRoom(ctx, Caller{Name: d.By, Tenant: d.Tenant}); err != nil {
+		return Proposal{}, err
 	}
-	if open >= maxOpen {
-		return Proposal{}, fmt.Errorf("ai: propose: %d proposals are open; review them first: %w", open, scheduler.ErrOverloaded)
+	if p, err = pl.proposals.create(ctx, p, selected); err != nil {
+		return p, err
 	}
-	return pl.proposals.create(ctx, p)
-}
-
-// tunableFields are the schedule fields that a proposal may change. It may not
-// change the task, input, tenant or the days on which the schedule runs. No rule proposes
-// a zone, so [Config.Approve] never sees one.
-var tunableFields = []string{
-	"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "overlap", "catch_up", "catch_up_age", "catch_up_count",
-	"catch_up_pace", "cron", "zone",
+	p.Runs = pl.describeRuns(ctx, &p)
+	return p, nil
 }
 
 // numericFields are the schedule fields whose explicit values a proposal may at
 // most double or halve, which limits the damage of a bad change.
-var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
+var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "catch_up_age", "catch_up_count", "catch_up_pace"}
 
 // builtInRetry holds the defaults of [scheduler.Backoff]. Any other retry policy is
 // explicit, even if the schedule takes it from its task.
@@ -101,14 +95,9 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 		if _, findings, err = pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, json.RawMessage("{}")); err != nil {
 			return err
 		}
-		var own map[string]json.RawMessage
-		if err := cmp.Or(json.Unmarshal(effectiveDefinition(&prev), &before), json.Unmarshal(prev.Definition(), &own)); err != nil {
+		if err := json.Unmarshal(effectiveDefinition(&prev), &before); err != nil {
 			return fmt.Errorf("decode schedule definition: %w", err)
 		}
-		if err := checkTunable(before, set); err != nil {
-			return err
-		}
-		p.Back = previousValues(own, set)
 		if prev.Declared {
 			p.Evidence = slices.Concat(p.Evidence, declarationHints(set))
 		}
@@ -124,6 +113,12 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	preview, after, err := pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, p.Set)
 	if err != nil {
 		return err
+	}
+	if exists {
+		if err := checkProposable(&prev, &preview, set); err != nil {
+			return err
+		}
+		p.Back = previousValues(&prev, &preview, set)
 	}
 	p.Effect.New, p.Effect.Gone = subtractFindings(after, findings), subtractFindings(findings, after)
 	if p.Changes, err = diffDefinitions(before, effectiveDefinition(&preview)); err != nil {
@@ -150,6 +145,9 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 
 	p.MayTry = exists && !slices.ContainsFunc(p.Changes, func(c Change) bool { return !slices.Contains(canaryFields, c.Field) })
 	p.Effect.Next, _ = preview.Trigger.Next(time.Now(), 12) // fails for custom triggers and named calendars
+	if len(p.Effect.Next) == 0 && !preview.Next.IsZero() {
+		p.Effect.Next = []time.Time{preview.Next}
+	}
 	if !exists || set["timeout"] == nil && set["overlap"] == nil {
 		return nil
 	}
@@ -170,28 +168,6 @@ func (pl *proposalPlanner) taskChoices(ctx context.Context, tenant string) strin
 		}
 	}
 	return pl.redact.clean(fmt.Sprintf("known tasks include %q", names))
-}
-
-func checkTunable(before, set map[string]json.RawMessage) error {
-	for _, name := range slices.Sorted(maps.Keys(set)) {
-		if !slices.Contains(tunableFields, name) {
-			return fmt.Errorf("a proposal cannot change field %s; allowed fields are %s: %w", name, strings.Join(tunableFields, ", "), scheduler.ErrInvalid)
-		}
-	}
-	var overlap, from, to string
-	_ = json.Unmarshal(set["overlap"], &overlap) // the scheduler rejects other types
-	if overlap == "allow" || overlap == "replace" {
-		return fmt.Errorf("a proposal cannot set the overlap policy to %q; use skip or queue(n): %w", overlap, scheduler.ErrInvalid)
-	}
-	if set["cron"] == nil {
-		return nil
-	}
-	_ = json.Unmarshal(before["cron"], &from)
-	_ = json.Unmarshal(set["cron"], &to)
-	if !sameExceptMinute(from, to) {
-		return fmt.Errorf("a proposal can change only the minute field of cron expression %q: %w", from, scheduler.ErrInvalid)
-	}
-	return nil
 }
 
 // checkMagnitude rejects a proposal that more than doubles or halves a numeric
@@ -239,20 +215,6 @@ func numericValue(value json.RawMessage) (n int64) {
 	}
 	_ = json.Unmarshal(value, &n)
 	return n
-}
-
-// sameExceptMinute reports whether two cron expressions differ at most in the minute.
-func sameExceptMinute(from, to string) bool {
-	a, b := strings.Fields(from), strings.Fields(to)
-	minute := 0
-	if len(a) > 5 {
-		minute = 1 // skip the seconds field
-	}
-	if len(a) != len(b) || len(a) < 5 {
-		return false
-	}
-	a[minute] = b[minute]
-	return slices.Equal(a, b)
 }
 
 // subtractFindings returns the messages of the lint findings in found whose rule
@@ -310,14 +272,12 @@ func (pl *proposalPlanner) replay(ctx context.Context, p *Proposal, prev *schedu
 	return nil
 }
 
-// previousValues returns the current values of the schedule fields named in set,
-// with null for defaults.
-func previousValues(before map[string]json.RawMessage, set map[string]json.RawMessage) json.RawMessage {
-	old := make(map[string]json.RawMessage, len(set))
-	for name := range set {
-		if old[name] = before[name]; old[name] == nil {
-			old[name] = json.RawMessage("null")
-		}
+// previousValues returns the patch that leads from next back to prev, with null for
+// defaults. It may have more fields than set, since a new trigger replaces the old one.
+func previousValues(prev, next *scheduler.Schedule, set definitionFields) json.RawMessage {
+	before, old := fieldsOf(prev.Definition()), make(definitionFields)
+	for _, name := range touchedFields(prev, next, set) {
+		old[name] = before[name] // nil is encoded as null
 	}
 	data, err := json.Marshal(old)
 	if err != nil {

@@ -22,6 +22,8 @@ const (
 	Rejected State = "rejected"
 	Expired  State = "expired" // not reviewed within two weeks
 	Stale    State = "stale"   // the schedule changed before it was applied
+
+	Withdrawn State = "withdrawn" // by its author, before review
 )
 
 // A Proposal is a reviewable schedule change, queue limit change or one-time action.
@@ -47,6 +49,10 @@ type Proposal struct {
 	State State   `json:"state"`
 	Log   []Entry `json:"log,omitempty"`
 	Watch *Watch  `json:"watch,omitempty"`
+
+	// Runs describes the runs of an open retry or cancellation as they are now. It is not
+	// stored, so that it ends with the runs, and listings of proposals omit it.
+	Runs []AffectedRun `json:"runs,omitempty"`
 }
 
 // A Change is the current and proposed value of a schedule or queue field.
@@ -67,6 +73,11 @@ type Effect struct {
 	// Retry describes the plan of a retry when it was proposed: any refusal, and whether
 	// each step of a workflow is kept, resumed or repeated. A long plan is cut short.
 	Retry []string `json:"retry,omitempty"`
+
+	// Count is the number of schedules that an [Action] with a filter changes, and Sample
+	// holds the first ten IDs. The proposal's evidence has the effect of catch-up.
+	Count  int      `json:"count,omitzero"`
+	Sample []string `json:"sample,omitempty"`
 }
 
 // An Entry is an event in a proposal's history, such as its approval.
@@ -94,14 +105,16 @@ const (
 	repeatCooldown    = 30 * 24 * time.Hour // before a rule may repeat a decided proposal
 	proposalRetention = 400 * 24 * time.Hour
 	maxProposals      = 1000
-	maxOpen           = 100
-	maxWhy            = 2000 // bytes
+	maxOpen           = 500
+	maxOpenPerAuthor  = 100
+	maxWhy            = 2000     // bytes
+	maxProposalBytes  = 56 << 10 // leaves room in a record for the log
 )
 
 // digest hashes the immutable proposal fields that a reviewer approves.
 func (p *Proposal) digest() string {
 	shown := *p
-	shown.Digest, shown.State, shown.Log, shown.Watch = "", "", nil, nil
+	shown.Digest, shown.State, shown.Log, shown.Watch, shown.Runs = "", "", nil, nil, nil
 	data, err := json.Marshal(shown)
 	if err != nil {
 		panic(fmt.Sprintf("ai: compute digest of proposal %s: %v", p.ID, err)) // unreachable: the raw fields were validated
@@ -109,3 +122,15 @@ func (p *Proposal) digest() string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
+
+// hasFilter reports whether p pauses or resumes schedules by filter.
+func (p *Proposal) hasFilter() bool { return p.Action != nil && p.Action.Filter != nil }
+
+// isPending reports whether p awaits review, or is being applied or monitored.
+func (p *Proposal) isPending() bool { return p.State == Open || p.State == Watched }
+
+// isBy reports whether c is p's author. Names are unique only within a tenant.
+func (p *Proposal) isBy(c Caller) bool { return p.Author == c.Name && p.Tenant == c.Tenant }
+
+// note returns the note on the changes that p makes.
+func (p *Proposal) note() string { return "proposal " + p.ID }

@@ -3,6 +3,7 @@ package ai
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -20,34 +21,101 @@ type proposalStore struct {
 	sched *scheduler.Scheduler
 	log   *slog.Logger
 
-	records *records.Space[Proposal]
+	records    proposalRecords
+	selections *records.Space[selection] // by proposal ID
 }
 
-func (ps *proposalStore) create(ctx context.Context, p Proposal) (Proposal, error) {
+func newProposalStore(s *scheduler.Scheduler, log *slog.Logger) *proposalStore {
+	return &proposalStore{
+		sched: s, log: log,
+		records:    proposalRecords{records.Open[Proposal](s, "advisor.proposals"), records.Open[Proposal](s, "advisor.filter-proposals")},
+		selections: records.Open[selection](s, "advisor.selections"),
+	}
+}
+
+// checkRoom returns [scheduler.ErrOverloaded] if c may not open another proposal.
+func (ps *proposalStore) checkRoom(ctx context.Context, c Caller) error {
+	own, all, err := ps.countOpen(ctx, c)
+	switch {
+	case err != nil:
+		return err
+	case own >= maxOpenPerAuthor:
+		return fmt.Errorf("ai: propose: %q has %d open proposals, the limit per author; withdraw some or wait for their review. "+
+			"One proposal with a filter can pause or resume many schedules: %w", c.Name, own, scheduler.ErrOverloaded)
+	case all >= maxOpen:
+		return fmt.Errorf("ai: propose: %d proposals are open, the limit for all authors; review them first: %w", all, scheduler.ErrOverloaded)
+	}
+	return nil
+}
+
+// countOpen returns the number of c's open proposals, and of everyone's.
+func (ps *proposalStore) countOpen(ctx context.Context, c Caller) (own, all int, err error) {
+	for p, err := range ps.list(ctx, Open) {
+		if err != nil {
+			return 0, 0, err
+		}
+		if time.Now().After(p.Expires) { // without [Advisor.Run], nothing closes it
+			continue
+		}
+		all++
+		if p.isBy(c) {
+			own++
+		}
+	}
+	return own, all, nil
+}
+
+// create stores p under a new ID. selected is nil unless p has a filter.
+func (ps *proposalStore) create(ctx context.Context, p Proposal, selected *selection) (Proposal, error) {
+	if data, _ := json.Marshal(p); len(data) > maxProposalBytes { // digest reports an invalid one
+		return Proposal{}, fmt.Errorf("ai: propose: the proposal has %d bytes, and the limit is %d: %w", len(data), maxProposalBytes, scheduler.ErrInvalid)
+	}
+
+	var err error
+	if p.ID, err = ps.unusedID(ctx); err != nil {
+		return Proposal{}, err
+	}
+	p.Digest = p.digest()
+	if selected != nil { // first, so that no proposal lacks its selection
+		if _, err := ps.selections.Put(ctx, p.ID, *selected, 0); err != nil {
+			return Proposal{}, err
+		}
+	}
+	if _, err = ps.records.Put(ctx, p.ID, p, 0); err == nil {
+		ps.logUpdate(ctx, &p, p.Author, "proposed")
+	}
+	return p, err
+}
+
+func (ps *proposalStore) unusedID(ctx context.Context) (string, error) {
 	const letters = "23456789abcdefghjkmnpqrstuvwxyz"
 	for {
 		id := []byte("p-")
 		for range 5 {
 			id = append(id, letters[rand.IntN(len(letters))])
 		}
-		p.ID = string(id)
-		p.Digest = p.digest()
-		_, err := ps.records.Put(ctx, p.ID, p, 0)
-		if errors.Is(err, scheduler.ErrConflict) {
-			if _, taken := ps.records.Get(ctx, p.ID); taken == nil {
-				continue
-			}
+		_, err := ps.records.Get(ctx, string(id))
+		if errors.Is(err, scheduler.ErrNotFound) {
+			return string(id), nil
 		}
-		if err == nil {
-			ps.logUpdate(ctx, &p, p.Author, "proposed")
+		if err != nil {
+			return "", err
 		}
-		return p, err
 	}
 }
 
 func (ps *proposalStore) get(ctx context.Context, id string) (Proposal, error) {
 	r, err := ps.records.Get(ctx, id)
 	return r.Value, err
+}
+
+// getVisible is like get, but hides the proposals of other tenants from c.
+func (ps *proposalStore) getVisible(ctx context.Context, c Caller, id string) (Proposal, error) {
+	p, err := ps.get(ctx, id)
+	if errors.Is(err, scheduler.ErrNotFound) || err == nil && c.Tenant != "" && p.Tenant != c.Tenant {
+		return Proposal{}, fmt.Errorf("proposal %q: %w", id, scheduler.ErrNotFound)
+	}
+	return p, err
 }
 
 func (ps *proposalStore) list(ctx context.Context, states ...State) iter.Seq2[Proposal, error] {
@@ -102,6 +170,11 @@ func (ps *proposalStore) write(ctx context.Context, r records.Record[Proposal], 
 func (ps *proposalStore) close(ctx context.Context, r records.Record[Proposal], to State, by, what string) (Proposal, error) {
 	r.Value.State = to
 	r, err := ps.write(ctx, r, by, what)
+	if err == nil && r.Value.hasFilter() {
+		if selected, err := ps.selections.Get(ctx, r.Key); err == nil {
+			_ = ps.selections.Delete(ctx, r.Key, selected.Version) // or else pruneSelections does
+		}
+	}
 	return r.Value, err
 }
 
@@ -140,14 +213,31 @@ func (ps *proposalStore) prune(ctx context.Context, now time.Time) error {
 		p := r.Value
 		var err error
 		switch {
-		case i >= maxProposals || now.Sub(p.Created) > proposalRetention:
-			err = ps.records.Delete(ctx, p.ID, r.Version)
+		case i >= maxProposals && !p.isPending() || now.Sub(p.Created) > proposalRetention:
+			err = ps.records.spaceOf(&p).Delete(ctx, p.ID, r.Version)
 		case p.State == Open && now.After(p.Expires):
 			_, err = ps.close(ctx, r, Expired, "advisor", "expired without review")
 		case p.State == Open && p.Schedule != "" && versions[p.Schedule] != p.Version:
 			_, err = ps.close(ctx, r, Stale, "advisor", "the schedule has changed")
 		}
 		if err != nil && !errors.Is(err, scheduler.ErrConflict) { // a conflict is a concurrent update
+			return err
+		}
+	}
+	return ps.pruneSelections(ctx, now, all)
+}
+
+// pruneSelections deletes the selections that an interrupted call left behind.
+func (ps *proposalStore) pruneSelections(ctx context.Context, now time.Time, all []records.Record[Proposal]) error {
+	for r, err := range ps.selections.All(ctx) {
+		if err != nil {
+			return err
+		}
+		inUse := slices.ContainsFunc(all, func(p records.Record[Proposal]) bool { return p.Key == r.Key && p.Value.isPending() })
+		if inUse || now.Sub(r.Changed) < time.Hour { // its proposal may be about to follow
+			continue
+		}
+		if err := ps.selections.Delete(ctx, r.Key, r.Version); err != nil && !errors.Is(err, scheduler.ErrConflict) {
 			return err
 		}
 	}

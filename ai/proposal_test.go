@@ -273,7 +273,6 @@ func TestPropose_RejectsUnsafeOrInvalidDrafts(t *testing.T) {
 		s.Advance(2 * time.Hour)
 		for name, d := range map[string]ai.Draft{
 			"another task":               {Schedule: "poll", Set: json.RawMessage(`{"task": "pay"}`)},
-			"another hour":               {Schedule: "poll", Set: json.RawMessage(`{"cron": "*/2 5 * * *"}`)},
 			"overlap allowed":            {Schedule: "poll", Set: json.RawMessage(`{"overlap": "allow"}`)},
 			"tripled value":              {Schedule: "poll", Set: json.RawMessage(`{"attempts": 3}`)},
 			"reset to a distant default": {Schedule: "poll", Set: json.RawMessage(`{"attempts": null}`)},

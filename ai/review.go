@@ -53,6 +53,9 @@ func (rv *proposalReviewer) checkNoOtherChange(ctx context.Context, p *Proposal)
 		if err != nil {
 			return err
 		}
+		if !p.isTuning() { // it will not be monitored, and a customer's request cannot wait a week
+			break
+		}
 		if r.Value.State != Watched || r.Value.Schedule != p.Schedule || r.Value.Queue != p.Queue {
 			continue
 		}
@@ -93,11 +96,35 @@ func (rv *proposalReviewer) reject(ctx context.Context, id, by, why string) (Pro
 	return rv.proposals.close(ctx, r, Rejected, by, what)
 }
 
+func (rv *proposalReviewer) withdraw(ctx context.Context, id string, c Caller) (Proposal, error) {
+	ctx = forWrite(ctx)
+	p, err := rv.proposals.getVisible(ctx, c, id)
+	if err != nil {
+		return Proposal{}, err
+	}
+	if !p.isBy(c) {
+		return Proposal{}, fmt.Errorf("ai: withdraw %s: only its author can withdraw a proposal: %w", id, scheduler.ErrInvalid)
+	}
+	r, err := rv.proposals.getOpen(ctx, id, c.Name)
+	if err != nil {
+		return r.Value, err
+	}
+	return rv.proposals.close(ctx, r, Withdrawn, c.Name, "withdrawn")
+}
+
 // apply records a proposal's approval and then applies the change. If the process
 // crashes in between, [Advisor.Run] completes the change later. The schedule's
 // version check prevents applying it twice.
 func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal], by string, try bool) (Proposal, error) {
 	p := &r.Value
+	if p.hasFilter() {
+		p.State, p.Watch = Watched, &Watch{Since: time.Now().UTC().Round(0), By: by, Operation: scheduler.NewRunID()}
+		r, err := rv.proposals.write(ctx, r, by, "approved")
+		if err != nil {
+			return r.Value, err
+		}
+		return rv.applier.activate(ctx, r)
+	}
 	if p.Action != nil {
 		if err := rv.applier.checkUnchanged(ctx, p); errors.Is(err, ErrStale) {
 			return rv.proposals.closeStale(ctx, r, err)
@@ -110,7 +137,7 @@ func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal
 		if err != nil {
 			return r.Value, err
 		}
-		done, opErr := rv.applier.execute(scheduler.By(ctx, by, "proposal "+p.ID), p)
+		done, opErr := rv.applier.execute(scheduler.By(ctx, by, p.note()), p)
 		what := fmt.Sprintf("%d succeeded", done)
 		if opErr != nil {
 			what += ": " + opErr.Error()
@@ -146,7 +173,11 @@ func (rv *proposalReviewer) revert(ctx context.Context, id, by string) (Proposal
 	if by == "" {
 		return *p, fmt.Errorf("ai: revert %s: reviewer name is required: %w", id, scheduler.ErrInvalid)
 	}
-	if p.State != Watched && p.State != Kept || p.Watch == nil || p.Watch.Version == 0 || p.Version == 0 && p.Queue == "" {
+	applied := (p.State == Watched || p.State == Kept) && p.Watch != nil
+	if applied && p.hasFilter() {
+		return rv.applier.revertFilter(ctx, r, by)
+	}
+	if !applied || p.Watch.Version == 0 || p.Version == 0 && p.Queue == "" {
 		return *p, fmt.Errorf("ai: revert %s: no applied change to revert: %w", id, scheduler.ErrConflict)
 	}
 	return rv.applier.revert(ctx, r, by, "reverted")

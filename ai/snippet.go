@@ -14,13 +14,15 @@ import (
 // A change to a declared schedule is lost when its declaration next changes, so
 // proposals include the equivalent Go code and schedule file fields.
 
-// goOptions maps each schedule field to a format string for the Go code that sets it.
+// goOptions maps common schedule fields to a format string for the Go code that sets it.
 var goOptions = map[string]string{
 	"timeout":        "scheduler.Timeout(%s)",
 	"expire_after":   "scheduler.ExpireAfter(%s)",
 	"jitter":         "scheduler.Jitter(%s)",
 	"overlap":        "scheduler.Overlap(%s)",
 	"cron":           "scheduler.Cron(%s)",
+	"every":          "scheduler.Every(%s)",
+	"after":          "scheduler.After(%s)",
 	"zone":           "scheduler.Zone(%s)",
 	"attempts":       "scheduler.Backoff{Attempts: %s}",
 	"backoff":        "scheduler.Backoff{Initial: %s}",
@@ -47,8 +49,13 @@ func declarationHints(set map[string]json.RawMessage) []Fact {
 			code, file = append(code, "no "+name), append(file, "no "+name)
 			continue
 		}
-		code = append(code, fmt.Sprintf(goOptions[name], goValue(name, set[name])))
-		file = append(file, name+": "+string(set[name]))
+		entry := name + ": " + string(set[name])
+		file = append(file, entry)
+		if format, known := goOptions[name]; known {
+			code = append(code, fmt.Sprintf(format, goValue(name, set[name])))
+		} else {
+			code = append(code, "the option for "+entry)
+		}
 	}
 	return []Fact{{"also update the code", strings.Join(code, ", ")}, {"or the schedule file", strings.Join(file, ", ")}}
 }

@@ -2,6 +2,7 @@ package ai
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,6 +55,10 @@ func (sg *fixSuggester) suggest(ctx context.Context, now time.Time) error {
 		if errors.Is(err, scheduler.ErrInvalid) || errors.Is(err, scheduler.ErrConflict) || errors.Is(err, scheduler.ErrNotFound) {
 			continue // the dry run failed, or the schedule was changed or deleted
 		}
+		if errors.Is(err, scheduler.ErrOverloaded) {
+			ruleErr = cmp.Or(ruleErr, err) // another rule may still have room
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -75,7 +80,7 @@ func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []
 			recent++
 		}
 	}
-	if sg.cfg.Approve == nil || recent >= limit || !sg.cfg.Approve(ctx, p) {
+	if sg.cfg.Approve == nil || !p.isTuning() || recent >= limit || !sg.cfg.Approve(ctx, p) {
 		return p, nil
 	}
 

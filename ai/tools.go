@@ -25,8 +25,8 @@ type Right uint8
 // Permission levels, in increasing order.
 const (
 	Read    Right = iota // use read-only tools
-	Propose              // create proposals for review
-	Act                  // retry, cancel, pause, resume, run and backfill without review
+	Propose              // create proposals for review, and withdraw them
+	Act                  // retry, cancel, pause, resume, run and backfill without review, except by filter
 	Decide               // approve, reject and revert through [Advisor.Handler]; no tool does this
 )
 

@@ -12,25 +12,30 @@ import (
 
 // proposalTools create proposals. No tool can approve a schedule change.
 var proposalTools = []Tool{
-	tool("propose_change", Propose, "Propose changing a schedule's timeout, retries, overlap, catch-up, jitter, minute or zone. Needs human approval.",
+	tool("propose_change", Propose, "Propose changing a schedule's timing, timeout, retries, overlap or catch-up. Needs human approval.",
 		(*toolset).proposeChange),
 	tool("propose_schedule", Propose, "Propose a new schedule, created paused. Needs human approval.", (*toolset).proposeSchedule),
 	tool("propose_action", Propose, "Propose a one-time action. Needs human approval unless you have the Act right.", (*toolset).proposeAction),
+	tool("withdraw_proposal", Propose, "Withdraw one of your open proposals, of which you may have 100.", (*toolset).withdrawProposal),
 }
 
 type proposeChangeResult struct {
 	Proposal Proposal `json:"proposal"`
 	Review   string   `json:"review,omitzero"` // URL of the review page
 	Now      string   `json:"now"`
+	Limit    string   `json:"limit,omitzero"`
 }
 
-func (ts *toolset) proposeChangeResult(p Proposal, err error) (any, error) {
+func (ts *toolset) proposeChangeResult(ctx context.Context, p Proposal, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := proposeChangeResult{Proposal: ts.redactProposal(Caller{Name: p.Author, Tenant: p.Tenant}, p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
+	author := Caller{Name: p.Author, Tenant: p.Tenant}
+	out := proposeChangeResult{Proposal: ts.redactProposal(author, p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
 	if p.State != Open {
 		out.Now = "executed; see the log"
+	} else if own, _, err := ts.proposals.countOpen(forWrite(ctx), author); err == nil { // the proposal is stored either way
+		out.Limit = fmt.Sprintf("you have %d of at most %d open proposals", own, maxOpenPerAuthor)
 	}
 	if ts.cfg.ReviewURL != nil {
 		out.Review = ts.cfg.ReviewURL(p.ID)
@@ -48,7 +53,8 @@ func (ts *toolset) proposeChange(ctx context.Context, c Caller, in struct {
 	if _, err := ts.visibleSchedule(ctx, c, in.Schedule); err != nil {
 		return nil, err
 	}
-	return ts.proposeChangeResult(ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Version: in.Version, Set: in.Set, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
+	p, err := ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Version: in.Version, Set: in.Set, Why: in.Why, By: c.Name, Tenant: c.Tenant})
+	return ts.proposeChangeResult(ctx, p, err)
 }
 
 func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
@@ -73,12 +79,14 @@ func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
 		set["tenant"], _ = json.Marshal(c.Tenant)
 		in.Definition, _ = json.Marshal(set)
 	}
-	return ts.proposeChangeResult(ts.planner.propose(ctx, Draft{Schedule: in.ID, Set: in.Definition, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
+	p, err := ts.planner.propose(ctx, Draft{Schedule: in.ID, Set: in.Definition, Why: in.Why, By: c.Name, Tenant: c.Tenant})
+	return ts.proposeChangeResult(ctx, p, err)
 }
 
 func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
 	Do       string            `json:"do" about:"retry or cancel runs; pause, resume, run or backfill a schedule"`
 	Schedule string            `json:"schedule,omitzero"`
+	Filter   json.RawMessage   `json:"filter,omitzero" about:"to pause or resume up to 5000 schedules, always with approval: prefix, text, and lists tasks, tenants, queues, except (IDs), except_tenants"`
 	Runs     []scheduler.RunID `json:"runs,omitzero" about:"100 at most"`
 	From     time.Time         `json:"from,omitzero" about:"backfill range"`
 	To       time.Time         `json:"to,omitzero"`
@@ -97,14 +105,25 @@ func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
 	}
 
 	action := &Action{Do: in.Do, Runs: in.Runs, From: in.From, To: in.To}
+	if string(in.Filter) != "null" {
+		action.Filter = in.Filter
+	}
 	p, err := ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Action: action, Why: in.Why, By: c.Name, Tenant: c.Tenant})
-	if err == nil && c.Right >= Act {
+	if err == nil && c.Right >= Act && !p.hasFilter() {
 		r, err := ts.proposals.records.Get(ctx, p.ID)
 		if err != nil {
 			return nil, err
 		}
 		p, err = ts.reviewer.apply(ctx, r, c.Name, false)
-		return ts.proposeChangeResult(p, err)
+		return ts.proposeChangeResult(ctx, p, err)
 	}
-	return ts.proposeChangeResult(p, err)
+	return ts.proposeChangeResult(ctx, p, err)
+}
+
+func (ts *toolset) withdrawProposal(ctx context.Context, c Caller, in struct {
+	ID string `json:"id"`
+},
+) (any, error) {
+	p, err := ts.reviewer.withdraw(ctx, in.ID, c)
+	return map[string]any{"id": p.ID, "state": p.State}, err
 }

@@ -592,10 +592,7 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 },
 ) (any, error) {
 	if in.ID != "" {
-		p, err := ts.proposals.get(ctx, in.ID)
-		if err == nil && c.Tenant != "" && p.Tenant != c.Tenant {
-			return nil, fmt.Errorf("proposal %q: %w", in.ID, scheduler.ErrNotFound)
-		}
+		p, err := ts.planner.review(ctx, c, in.ID)
 		return ts.redactProposal(c, p), err
 	}
 
@@ -603,6 +600,7 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 		ID       string   `json:"id"`
 		State    State    `json:"state"`
 		Schedule string   `json:"schedule,omitzero"`
+		Do       string   `json:"do,omitzero"`
 		Changes  []Change `json:"changes,omitempty"`
 		Author   string   `json:"author"`
 	}
@@ -612,7 +610,7 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 			return nil, err
 		}
 		if c.Tenant == "" || p.Tenant == c.Tenant {
-			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, ts.redactProposal(c, p).Changes, p.Author})
+			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, cmp.Or(p.Action, &Action{}).Do, ts.redactProposal(c, p).Changes, p.Author})
 		}
 		if len(list) == 20 {
 			break

@@ -24,12 +24,13 @@ var (
 func TestTools_StayWithinSizeBudget(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, _ *schedulertest.Scheduler, a *ai.Advisor) {
 		all, err := json.Marshal(a.Tools(proposer))
-		if err != nil || len(all) > 8<<10 || len(a.Tools(proposer)) != 16 || len(a.Tools(reader)) != 13 {
-			t.Errorf("%d tools to propose and %d to read, %d bytes, %v; want 16, 13 and 8 KiB at most",
+		if err != nil || len(all) > 8<<10 || len(a.Tools(proposer)) != 17 || len(a.Tools(reader)) != 13 {
+			t.Errorf("%d tools to propose and %d to read, %d bytes, %v; want 17, 13 and 8 KiB at most",
 				len(a.Tools(proposer)), len(a.Tools(reader)), len(all), err)
 		}
 		for _, tool := range a.Tools(proposer) {
-			if !strings.HasPrefix(tool.Name, "propose_") != (tool.Right == ai.Read) {
+			writes := strings.HasPrefix(tool.Name, "propose_") || tool.Name == "withdraw_proposal"
+			if writes == (tool.Right == ai.Read) {
 				t.Errorf("tool %s needs the right %d", tool.Name, tool.Right)
 			}
 		}

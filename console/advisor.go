@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"path"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/escapement-go/scheduler"
@@ -54,7 +55,8 @@ func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil && !q.scope.unrestricted() {
 		err = errForbidden
 	}
-	if err == nil && route.action == ChangeSchedule && !strings.HasSuffix(r.URL.Path, "/reject") {
+	onlyCloses := strings.HasSuffix(r.URL.Path, "/reject") || strings.HasSuffix(r.URL.Path, "/withdraw")
+	if err == nil && route.action == ChangeSchedule && !onlyCloses {
 		err = p.authorizeProposal(q) //nolint:contextcheck // q carries the context
 	}
 	if err != nil {
@@ -107,9 +109,11 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 		Schedule, Queue string
 		Set             Fields
 		Action          struct {
-			Do   string
-			Runs []scheduler.RunID
+			Do     string
+			Runs   []scheduler.RunID
+			Filter *proposedFilter
 		}
+		Effect struct{ Count int }
 	}
 	if response.status != http.StatusOK {
 		return fmt.Errorf("fetch proposal: advisor returned status %d", response.status)
@@ -122,6 +126,9 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 		return q.authorize(ChangeQueue, Target{Queue: proposal.Queue})
 	}
 	act := proposal.Action
+	if act.Filter != nil {
+		return p.authorizeFilter(q, act.Filter, proposal.Effect.Count)
+	}
 	if proposal.Schedule != "" {
 		return p.authorizeSchedule(q, proposal.Schedule, proposal.Set, act.Do)
 	}
@@ -143,6 +150,37 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 			err = q.authorize(action, runTarget(&run))
 		}
 		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A proposedFilter selects the schedules that a proposal pauses or resumes. It omits the
+// condition "failing", which a pause ends.
+type proposedFilter struct {
+	Tenants, Tasks, Queues []string
+	Prefix, Text           string
+	Except                 []string
+	ExceptTenants          []string `json:"except_tenants"`
+}
+
+// authorizeFilter requires the permissions of a bulk change, and the right to change each match.
+func (p *aiAdvisorProxy) authorizeFilter(q *apiRequest, f *proposedFilter, count int) error {
+	target := (&schedulesFilter{Tenant: f.Tenants, Task: f.Tasks, Queue: f.Queues}).asTarget()
+	if err := (&Preview{Will: count}).authorize(q, ChangeSchedule, target); err != nil {
+		return err
+	}
+
+	matching := scheduler.ScheduleFilter{Tenants: f.Tenants, Tasks: f.Tasks, Queues: f.Queues, Prefix: f.Prefix, Text: f.Text}
+	for s, err := range internals.OutlineSchedules(q.ctx(), p.sched, matching) {
+		if err != nil {
+			return err
+		}
+		if s.Declared || slices.Contains(f.Except, s.Schedule) || slices.Contains(f.ExceptTenants, s.Tenant) {
+			continue
+		}
+		if err := q.authorize(ChangeSchedule, Target{Schedule: s.Schedule, Task: s.Task, Queue: s.Queue, Tenant: s.Tenant}); err != nil {
 			return err
 		}
 	}
@@ -195,7 +233,8 @@ func withoutInputs(response []byte) []byte {
 }
 
 // redactInputs redacts task inputs in decoded JSON: every "input" field, and the old
-// and new values in a diff of a schedule's "input" or "steps".
+// and new values in a diff of a schedule's "input" or "steps". It also redacts log lines,
+// which need the same permission.
 func redactInputs(v any) {
 	switch v := v.(type) {
 	case []any:
@@ -206,7 +245,7 @@ func redactInputs(v any) {
 		field, _ := v["field"].(string)
 		isInputDiff := strings.EqualFold(field, "input") || strings.EqualFold(field, "steps")
 		for name, value := range v {
-			if strings.EqualFold(name, "input") || isInputDiff && (name == "from" || name == "to") {
+			if strings.EqualFold(name, "input") || name == "last_log" || isInputDiff && (name == "from" || name == "to") {
 				v[name] = masked
 			} else {
 				redactInputs(value)

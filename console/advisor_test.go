@@ -177,9 +177,41 @@ func TestAdvisor_ApprovalRequiresSchedulePermission(t *testing.T) {
 	}, daily)
 }
 
+func TestAdvisor_ApprovalByFilterRequiresEachSchedule(t *testing.T) {
+	var filter string
+	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"action": {"do": "pause", "filter": %s}, "effect": {"count": 7}}`, filter)
+	})
+	var denies func(console.Action, console.Target) bool
+	conf := console.Config{Advisor: advisor, Authorize: func(_ *http.Request, a console.Action, on console.Target) error {
+		if denies(a, on) {
+			return errors.New("denied")
+		}
+		return nil
+	}}
+	withConsole(t, conf, func(w *fixture) {
+		if err := w.s.DefineSchedule(w.Context(), "digest", 0, []byte(`{"task": "greet", "cron": "@daily"}`)); err != nil {
+			w.Fatal(err)
+		}
+		const path = "POST advisor/proposals/p-23456/"
+		var got any
+		filter = `{"prefix": "d"}`
+		for _, denies = range []func(console.Action, console.Target) bool{
+			func(a console.Action, on console.Target) bool { return a == console.Bulk && on.Count == 7 },
+			func(_ console.Action, on console.Target) bool { return on.Schedule == "digest" },
+		} {
+			w.wantProblem(http.StatusForbidden, path+"approve", "{}")
+			w.wantProblem(http.StatusForbidden, path+"revert", "{}")
+			w.mustDo(&got, path+"withdraw", "{}")
+		}
+		filter = `{"prefix": "d", "except": ["digest"]}`
+		w.mustDo(&got, path+"approve", "{}")
+	})
+}
+
 func TestAdvisor_HidesInputs(t *testing.T) {
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"list": [{"set": {"input": {"pay": 4711}, "attempts": 3, "steps": [{"name": "a", "input": 4711}]},
+		fmt.Fprint(w, `{"list": [{"runs": [{"last_log": "paid 4711"}], "set": {"input": {"pay": 4711}, "attempts": 3, "steps": [{"name": "a", "input": 4711}]},
 			"changes": [{"field": "input", "from": "default", "to": "{\"pay\": 4711}"}, {"field": "steps", "from": "default", "to": "4711"}]}]}`)
 	})
 	may := true

@@ -70,7 +70,7 @@ func TestHandler_ServesToolsByRight(t *testing.T) {
 		t.Error("unknown token was accepted")
 	}
 
-	for token, want := range map[string]int{"reads": 13, "proposes": 16} {
+	for token, want := range map[string]int{"reads": 13, "proposes": 17} {
 		session, err := connect(t, url, token)
 		if err != nil {
 			t.Fatal(err)
@@ -80,7 +80,8 @@ func TestHandler_ServesToolsByRight(t *testing.T) {
 			t.Fatalf("token %s sees %+v, %v; want %d tools", token, list, err, want)
 		}
 		for _, tool := range list.Tools {
-			if tool.Annotations.ReadOnlyHint == strings.HasPrefix(tool.Name, "propose_") {
+			writes := strings.HasPrefix(tool.Name, "propose_") || tool.Name == "withdraw_proposal"
+			if tool.Annotations.ReadOnlyHint == writes {
 				t.Errorf("tool %s: read only is %v", tool.Name, tool.Annotations.ReadOnlyHint)
 			}
 		}

@@ -72,6 +72,29 @@ func TestAdvisor_ApprovesDisplayedProposal(t *testing.T) {
 	}
 }
 
+func TestAdvisor_ShowsSelectionAndRuns(t *testing.T) {
+	const run = "00000000000000000000000000000abc"
+	advisor := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/proposals/p-retry" {
+			fmt.Fprintf(w, `{"runs": [{"id": %q, "task": "charge", "tenant": "birch", "state": "failed", "error": "gateway hung up", "last_log": %q, "outcome_unknown": true}]}`, run, hostile)
+			return
+		}
+		fmt.Fprintf(w, `{"caller": "ada", "list": [
+			{"id": "p-pause", "state": "open", "author": "ada", "created": "2026-01-02T03:04:05Z", "effect": {"count": 115, "sample": ["report/ash"]},
+				"action": {"do": "pause", "filter": {"tasks": ["report"], "except_tenants": ["cedar"]}}, "evidence": [{"name": "on resume, run every missed tick", "value": "4"}]},
+			{"id": "p-retry", "state": "open", "author": "agent", "created": "2026-01-02T03:04:05Z", "effect": {}, "action": {"do": "retry", "runs": [%q]}}]}`, run)
+	})
+	_, address := serve(t, console.Config{Advisor: advisor})
+	p := open(t, address)
+	p.visit("advisor")
+	for _, text := range []string{"Pause 115 schedules", "cedar", "report/ash and 114 more", "run every missed tick", "Withdraw", "birch", "gateway hung up", "1 run has an unknown outcome"} {
+		p.waitForText(text)
+	}
+	if eval[bool](p, "!!window.hit") {
+		t.Error("a log line was rendered as markup")
+	}
+}
+
 func TestAdvisor_RendersAnswerAsText(t *testing.T) {
 	_, address := serve(t, console.Config{Advisor: new(fakeAdvisor)})
 	p := open(t, address)

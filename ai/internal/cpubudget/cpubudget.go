@@ -63,6 +63,15 @@ func Derive(ctx context.Context, with func(context.Context) context.Context) con
 	return with(ctx)
 }
 
+// Unmetered returns ctx without its meter, for a bounded amount of work that mostly waits.
+// Goroutines may share the result.
+func Unmetered(ctx context.Context) context.Context {
+	if c, ok := ctx.(*cpuLimitedContext); ok {
+		return c.Context
+	}
+	return ctx
+}
+
 type cpuLimitedContext struct {
 	context.Context //nolint:containedctx // this type is a context
 	budget          *Budget

@@ -1,26 +1,31 @@
 import { call } from '../api';
 import { ask, toast } from '../floats';
-import { h } from '../h';
+import { h, type Kids } from '../h';
 import { useData } from '../live';
-import { button, empty, facts, failed, link, note, pageHead, waiting, when } from '../parts';
+import { button, empty, facts, failed, link, note, pageHead, pending, runID, waiting, when } from '../parts';
 import { sentence } from '../reasons';
-import { to } from '../router';
+import { exactParam, to } from '../router';
 import { can } from '../session';
+import { displayError } from '../stored';
 import { ms, now } from '../time';
-import { type Key, num, t, tx, word } from '../words';
+import type { Preview } from '../types';
+import { type Key, num, t, tn, tx, word } from '../words';
 import { Ask } from './ask';
 import { diff } from './versions';
 
 type Outcome = { ran: number; skipped: number; ended: number };
+type Filter = { tenants?: string[]; tasks?: string[]; queues?: string[]; prefix?: string; text?: string; failing?: boolean; except?: string[]; except_tenants?: string[] };
+type AffectedRun = { id: string; task?: string; tenant?: string; state: string; error?: string; last_log?: string; outcome_unknown?: boolean };
 type Proposal = {
   id: string;
-  state: 'open' | 'watched' | 'kept' | 'reverted' | 'rejected' | 'expired' | 'stale';
+  state: 'open' | 'watched' | 'kept' | 'reverted' | 'rejected' | 'expired' | 'stale' | 'withdrawn';
   schedule?: string;
   queue?: string;
   version?: number;
-  action?: { do: string; runs?: string[] };
+  action?: { do: string; runs?: string[]; filter?: Filter };
+  runs?: AffectedRun[];
   changes?: { field: string; from: string; to: string }[];
-  effect: { next?: string[]; new?: string[]; gone?: string[]; retry?: string[]; before?: Outcome; after?: Outcome };
+  effect: { next?: string[]; new?: string[]; gone?: string[]; retry?: string[]; before?: Outcome; after?: Outcome; count?: number; sample?: string[] };
   evidence?: { name: string; value: string }[];
   why?: string;
   author: string;
@@ -38,12 +43,13 @@ const states: Record<Proposal['state'], Key> = {
   rejected: 'rejected',
   expired: 'expired',
   stale: 'outdated',
+  withdrawn: 'withdrawn',
 };
 
 // Advisor answers what would be better. A person sees the whole change before it is made, and approves what is on the screen: the digest
 // that is sent back is of what was shown.
 export function Advisor() {
-  const data = useData<{ list: Proposal[]; model?: boolean }>('advisor/proposals', '', 10000);
+  const data = useData<{ list: Proposal[]; model?: boolean; caller?: string }>('advisor/proposals', '', 10000);
   const list = data.value?.list;
   if (!list) return waiting(data);
   const open = list.filter(p => p.state === 'open');
@@ -53,7 +59,7 @@ export function Advisor() {
     pageHead(t('Proposals'), h('p.lead', t('Changes suggested by the advisor. Each needs approval before it is applied.'))),
     data.value?.model && can('read_input') && h('div.section', h(Ask)),
     open.length
-      ? h('div.stack.loose', open.map(p => h(One, { key: p.id, proposal: p, reload: data.reload })))
+      ? h('div.stack.loose', open.map(p => h(One, { key: p.id, proposal: p, own: p.author === data.value?.caller, reload: data.reload })))
       : empty(t('No proposals'), t('The advisor proposes a change when the past week’s history shows that it would have helped.')),
     decided.length > 0 &&
       h(
@@ -64,7 +70,7 @@ export function Advisor() {
   );
 }
 
-function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promise<void> }) {
+function One({ proposal: p, own, reload }: { proposal: Proposal; own?: boolean; reload: () => Promise<void> }) {
   const decide = async (what: string, body: unknown, done: string) => {
     try {
       await call('POST', `advisor/proposals/${encodeURIComponent(p.id)}/${what}`, body);
@@ -76,30 +82,36 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
   };
   const { before, after } = p.effect;
   const next = (p.effect.next ?? []).filter(at => ms(at) > now.value); // predicted when the proposal was made
-  const applied = (p.state === 'watched' || p.state === 'kept') && !!p.changes && !!(p.version || p.queue);
+  const filter = p.action?.filter;
+  const revertible = filter ? p.action?.do === 'pause' : !!p.changes && !!(p.version || p.queue);
+  const applied = (p.state === 'watched' || p.state === 'kept') && revertible;
+  const listsRuns = p.state === 'open' && !!p.action?.runs;
+  const evidence = (p.evidence ?? []).filter(e => !listsRuns || !p.action?.runs?.includes(e.name));
   return h(
     'section.panel',
     h(
       'div.panel-head',
-      h('h3', p.schedule ? link(to('schedules', p.schedule), p.schedule, 'id') : p.queue ? link(to('queues', p.queue), p.queue, 'id') : h('span.id', p.action?.do)),
-      h('span.chip', { class: p.state === 'watched' ? 'trial' : '' }, t(states[p.state])),
+      h('h3', filter ? bulkTitle(p) : p.schedule ? link(to('schedules', p.schedule), p.schedule, 'id') : p.queue ? link(to('queues', p.queue), p.queue, 'id') : h('span.id', p.action?.do)),
+      h('span.chip', { class: p.state === 'watched' ? 'trial' : '' }, t(filter && p.state === 'watched' ? 'being applied' : states[p.state])),
       h('span.grow'),
       h('span.faint.small', p.author, ' · ', when(ms(p.created))),
     ),
     h(
       'div.panel-body.stack',
-      p.action && h('p', h('b.id', p.action.do), !!p.action.runs && ` × ${num(p.action.runs.length)}`),
+      filter && selection(p, filter),
+      p.action && !filter && h('p', h('b.id', p.action.do), !!p.action.runs && ` × ${num(p.action.runs.length)}`),
       !!p.changes?.length && diff(p.changes),
       before &&
         after &&
         h('p', tx('Simulated on the past week: skipped ticks {a} → {b}.', { a: h('b.num', num(before.skipped)), b: h('b.num', num(after.skipped)) })),
       (p.effect.new ?? []).map(text => note('amber', 'warn', sentence(text))),
+      listsRuns && h(AffectedRuns, { proposal: p }),
       (p.effect.retry ?? []).map(text => h('p', text)),
       (p.effect.gone ?? []).map(text => h('s', sentence(text))), // what is struck out is found now, and not with the change
-      !!p.evidence?.length &&
+      evidence.length > 0 &&
         h(
           'dl.facts',
-          p.evidence.flatMap(e => [h('dt', { key: e.name }, word(evidenceLabels.get(e.name) ?? e.name)), h('dd', { key: `${e.name}=` }, e.value)]),
+          evidence.flatMap(e => [h('dt', { key: e.name }, word(evidenceLabels.get(e.name) ?? e.name)), h('dd', { key: `${e.name}=` }, e.value)]),
         ),
       p.state === 'open' && facts(next.length > 0 && !!p.changes && ['Upcoming ticks', next.slice(0, 3).map((at, i) => [i > 0 && ', ', when(ms(at), true)])]),
       p.why && h('p.muted', tx('Rationale from {author}: {why}', { author: p.author, why: p.why })),
@@ -112,23 +124,86 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
         can('change_schedule') &&
         h(
           'div.row',
-          button(t('Approve'), () => decide('approve', { digest: p.digest }, t('Change applied')), { kind: 'primary' }),
-          p.may_try && button(t('Start canary'), () => decide('try', { digest: p.digest }, t('Canary started on 50% of runs')), { tip: t('Applies the change to 50% of runs until 20 have finished. It is reverted automatically if they fail more often.') }),
-          button(t('Reject'), () => decide('reject', {}, t('Proposal rejected'))),
+          !own && button(t('Approve'), () => decide('approve', { digest: p.digest }, t('Change applied')), { kind: 'primary' }),
+          !own && p.may_try && button(t('Start canary'), () => decide('try', { digest: p.digest }, t('Canary started on 50% of runs')), { tip: t('Applies the change to 50% of runs until 20 have finished. It is reverted automatically if they fail more often.') }),
+          own ? button(t('Withdraw'), () => decide('withdraw', {}, t('Proposal withdrawn'))) : button(t('Reject'), () => decide('reject', {}, t('Proposal rejected'))),
         ),
       applied &&
         can('change_schedule') &&
         h(
           'div.row',
           button(t('Revert …'), () =>
-            ask(t('Revert this change?'), t('The previous values will be restored.'), t('Revert'), () => decide('revert', {}, t('Change reverted'))),
+            ask(t('Revert this change?'), t(filter ? 'The schedules that it paused resume and catch up. Those that others paused or edited stay paused.' : 'The previous values will be restored.'), t('Revert'), () => decide('revert', {}, t('Change reverted'))),
           ),
         ),
     ),
   );
 }
 
+const bulkTitle = ({ action, effect: { count = 0 } }: Proposal) =>
+  action?.do === 'pause' ? tn('Pause {n} schedule', 'Pause {n} schedules', count) : tn('Resume {n} schedule', 'Resume {n} schedules', count);
+
+// selection shows the filter of a proposal and a sample of its schedules.
+function selection(p: Proposal, f: Filter): Kids {
+  const names = (list: string[]) => list.map((name, i) => [i > 0 && ', ', h('span.id', name)]);
+  const { count = 0, sample = [] } = p.effect;
+  return [
+    facts(
+      f.tasks && ['Task', names(f.tasks)],
+      f.tenants && ['Tenant', names(f.tenants)],
+      f.queues && ['Queue', names(f.queues)],
+      !!f.prefix && ['ID prefix', names([f.prefix])],
+      !!f.text && ['ID or task contains', names([f.text])],
+      f.failing && ['State', t('failing')],
+      f.except && ['Excepted schedules', names(f.except)],
+      f.except_tenants && ['Excepted tenants', names(f.except_tenants)],
+      ['Schedules', [sample.map((id, i) => [i > 0 && ', ', link(to('schedules', id), id, 'id')]), count > sample.length && [' ', t('and {n} more', { n: count - sample.length })]]],
+    ),
+    p.state === 'open' && h('p.muted', t('Schedules that match later, or that change before the approval, are left alone.')),
+    p.state === 'open' && p.action?.do === 'resume' && h(ResumeWarning, { filter: f }),
+  ];
+}
+
+// ResumeWarning lists who paused the matches of a filter, since some may be customers who opted out.
+function ResumeWarning({ filter: f }: { filter: Filter }) {
+  const lists = Object.entries({ tenant: f.tenants, task: f.tasks, queue: f.queues }).flatMap(([key, names = []]) => names.map(name => [exactParam(key), name]));
+  const texts = Object.entries({ action: 'resume', prefix: f.prefix ?? '', text: f.text ?? '' }).filter(([, value]) => value);
+  const groups = useData<Preview>(`schedules/bulk/preview?${new URLSearchParams([...lists, ...texts])}`, '', 600000).value?.paused_by;
+  return [
+    note('amber', 'warn', t('This also ends pauses that customers requested, and cannot be reverted.')),
+    groups && facts(['Paused by, including exceptions', groups.map((g, i) => h('div.break', { key: i }, `${num(g.n)} · ${g.author ?? t('unknown author')}`))]),
+  ];
+}
+
+// AffectedRuns shows the runs of a retry or cancellation as they are now. The list of proposals omits them.
+function AffectedRuns({ proposal: p }: { proposal: Proposal }) {
+  const data = useData<Proposal>(`advisor/proposals/${encodeURIComponent(p.id)}`, '', 60000);
+  if (!data.value) return pending(data);
+  const runs = data.value.runs ?? [];
+  const unknown = runs.filter(r => r.outcome_unknown).length;
+  return h(
+    'div.stack',
+    unknown > 0 &&
+      p.action?.do === 'retry' &&
+      note('ruby', 'warn', tn('{n} run has an unknown outcome and may have taken effect. A retry could repeat it.', '{n} runs have an unknown outcome and may have taken effect. A retry could repeat them.', unknown)),
+    runs.map(r =>
+      h(
+        'div.stack.tight',
+        { key: r.id },
+        h('div.row.wrap', runID(r.id), h('b.id', r.task), h('span.chip', word(r.state)), r.outcome_unknown && h('span.chip.trial', t('outcome unknown'))),
+        facts(!!r.tenant && ['Tenant', h('span.id', r.tenant)], !!r.error && ['Error', displayError(r.error)], !!r.last_log && ['Last log line', h('span.id', r.last_log)]),
+      ),
+    ),
+  );
+}
+
 const evidenceLabels = new Map([
+  ['excluded as exceptions', 'Excluded as exceptions'],
+  ['excluded as declared', 'Excluded as declared'],
+  ['on resume, run every missed tick', 'On resume, run every missed tick'],
+  ['on resume, run the latest missed tick', 'On resume, run the latest missed tick'],
+  ['on resume, run no missed tick', 'On resume, run no missed tick'],
+  ['limit catch-up by age or count', 'Limit catch-up by age or count'],
   ['also update the code', 'Update in code'],
   ['or the schedule file', 'Or in a schedule file'],
 ]);

@@ -1,0 +1,157 @@
+package ai
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler"
+)
+
+const (
+	maxSelected = 5000 // the fingerprints must fit in a record
+	sampleSize  = 10
+)
+
+// A selection holds the schedules that a proposal with a filter previewed, and the progress
+// of changing them. It is stored apart from the proposal, and only until that is closed.
+type selection struct {
+	Fingerprints []byte `json:"fingerprints"`
+	Index        uint64 `json:"index"` // of the last log entry before the preview
+
+	After   string `json:"after,omitzero"`   // the schedules up to this ID are done
+	Changed int    `json:"changed,omitzero"` // how many of those were changed
+}
+
+// A fingerprint identifies a version of a schedule. The queue is part of it because a schedule
+// may take it from its task.
+type fingerprint [8]byte
+
+func fingerprintOf(sc *scheduler.Schedule) fingerprint {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %d %q %t", sc.ID, sc.Version, sc.Created.UnixNano(), sc.Queue, sc.Declared))
+	return fingerprint(sum[:])
+}
+
+func (s *selection) add(sc *scheduler.Schedule) {
+	f := fingerprintOf(sc)
+	s.Fingerprints = append(s.Fingerprints, f[:]...)
+}
+
+func (s *selection) members() map[fingerprint]bool {
+	set := make(map[fingerprint]bool)
+	for f := range slices.Chunk(s.Fingerprints, len(fingerprint{})) {
+		set[fingerprint(f)] = true
+	}
+	return set
+}
+
+// planFilter validates a pause or resume by filter, records its effect in p and returns the
+// schedules that it would change.
+func (pl *proposalPlanner) planFilter(ctx context.Context, p *Proposal) (*selection, error) {
+	act := *p.Action
+	hasOtherTarget := p.Schedule != "" || p.Queue != "" || len(act.Runs) > 0
+	if hasOtherTarget || act.Do != "pause" && act.Do != "resume" {
+		return nil, fmt.Errorf("a filter requires the action pause or resume, and no schedule, queue or runs: %w", scheduler.ErrInvalid)
+	}
+	f, err := parseFilter(act.Filter)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.restrict(p.Tenant); err != nil {
+		return nil, err
+	}
+	if err := f.checkExceptions(ctx, pl.sched); err != nil {
+		return nil, err
+	}
+	act.Filter = f.json()
+	p.Action = &act
+
+	const undoLevel = 7
+	if _, err := pl.sched.StatsFor(ctx); err != nil { // waits for this node to catch up
+		return nil, err
+	}
+	health := pl.sched.Health(ctx)
+	if act.Do == "pause" && health.Level < undoLevel {
+		return nil, fmt.Errorf("a pause by filter could not be reverted below format level %d; upgrade all nodes first: %w", undoLevel, scheduler.ErrFormatLevel)
+	}
+
+	matches, err := pl.findMatches(ctx, p, f)
+	if err != nil {
+		return nil, err
+	}
+	selected := &selection{Index: health.Applied}
+	for i := range matches {
+		selected.add(&matches[i])
+		if i < sampleSize {
+			p.Effect.Sample = append(p.Effect.Sample, matches[i].ID)
+		}
+	}
+	p.Effect.Count = len(matches)
+	p.Evidence = slices.Concat(p.Evidence, catchUpFacts(ctx, matches))
+	return selected, nil
+}
+
+// findMatches returns the schedules that p would change, and adds the number of those that
+// it leaves out to its evidence.
+func (pl *proposalPlanner) findMatches(ctx context.Context, p *Proposal, f *actionFilter) (matches []scheduler.Schedule, _ error) {
+	conditions := f.conditions()
+	conditions.Paused = new(p.Action.Do == "resume")
+	excepted, declared := 0, 0
+	for sc, err := range pl.sched.FindSchedules(ctx, conditions) {
+		switch {
+		case err != nil:
+			return nil, err
+		case f.excepts(&sc):
+			excepted++
+		case sc.Declared:
+			declared++
+		default:
+			matches = append(matches, sc)
+		}
+		if len(matches) > maxSelected || excepted+declared > maxScannedSchedules {
+			return nil, fmt.Errorf("the filter matches more than %s schedules, the limit of one proposal; narrow it, for example by prefix, or ask an operator to run \"escapement schedules %s\": %w",
+				formatCount(maxSelected), p.Action.Do, scheduler.ErrInvalid)
+		}
+	}
+	if len(matches) == 0 {
+		return nil, fmt.Errorf("the filter matches no schedule to %s, apart from %d exceptions and %d declared schedules, which can be changed only by ID: %w",
+			p.Action.Do, excepted, declared, scheduler.ErrInvalid)
+	}
+
+	p.Evidence = slices.Concat(p.Evidence, countFact("excluded as exceptions", excepted), countFact("excluded as declared", declared))
+	return matches, nil
+}
+
+// catchUpFacts counts the schedules by what they do with missed ticks when they resume.
+func catchUpFacts(ctx context.Context, schedules []scheduler.Schedule) []Fact {
+	policies, limited := make(map[string]int), 0
+	for i := range schedules {
+		_ = ctx.Err() // a throttled context pauses in Err
+		var own struct {
+			Policy string `json:"catch_up"`
+			Age    string `json:"catch_up_age"`
+			Count  int    `json:"catch_up_count"`
+		}
+		_ = json.Unmarshal(schedules[i].Definition(), &own) // always valid
+		policies[cmp.Or(own.Policy, scheduler.CatchUpLatest.String())]++
+		if own.Age != "" || own.Count > 0 {
+			limited++
+		}
+	}
+	return slices.Concat(
+		countFact("on resume, run every missed tick", policies[scheduler.CatchUpAll.String()]),
+		countFact("on resume, run the latest missed tick", policies[scheduler.CatchUpLatest.String()]),
+		countFact("on resume, run no missed tick", policies[scheduler.CatchUpNone.String()]),
+		countFact("limit catch-up by age or count", limited),
+	)
+}
+
+func countFact(name string, n int) []Fact {
+	if n == 0 {
+		return nil
+	}
+	return []Fact{{name, formatCount(n)}}
+}
