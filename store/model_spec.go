@@ -242,7 +242,11 @@ func (s *Spec) Copy() *Spec {
 
 // Encode returns the canonical encoding of s. Equal specs produce the same bytes,
 // so the bytes can serve as the spec's identity.
-func (s *Spec) Encode() []byte { return mustEncode((*encodedRunSpec)(s).MarshalMsg(nil)) }
+func (s *Spec) Encode() []byte {
+	var buf [1024]byte // the encoder reserves several times the space that it needs
+	encoded := mustEncode((*encodedRunSpec)(s).MarshalMsg(buf[:0]))
+	return append(make([]byte, 0, len(encoded)), encoded...)
+}
 
 // SpecTask returns the task of an encoded [Spec] without decoding the rest, or "" if
 // raw is malformed.

@@ -77,12 +77,23 @@ func newQueueTable(shared *stateMachineContext) *queueTable {
 }
 
 func (t *queueTable) queuesFor(spec *Spec) queueAndTenantStates {
-	if t.last.spec != spec || t.last.revision != t.revision {
-		queue, tenant := t.ensure(spec.Queue), t.ensure(TenantQueue(spec.Tenant))
-		tenant.effective, tenant.revision = t.limits(tenant), t.revision // cached here because readers call limits concurrently
-		t.last.spec, t.last.revision, t.last.of = spec, t.revision, queueAndTenantStates{queue, tenant}
+	last := &t.last
+	valid := last.spec != nil && last.revision == t.revision
+	if valid && last.spec == spec {
+		return last.of
 	}
-	return t.last.of
+
+	// Consecutive runs often differ only in their tenant.
+	if !valid || last.spec.Queue != spec.Queue {
+		last.of[0] = t.ensure(spec.Queue)
+	}
+	tenant := t.byName[TenantQueue(spec.Tenant)] // unlike ensure, this does not allocate the name
+	if tenant == nil {
+		tenant = t.ensure(TenantQueue(spec.Tenant))
+	}
+	tenant.effective, tenant.revision = t.limits(tenant), t.revision // cached here because readers call limits concurrently
+	last.spec, last.revision, last.of[1] = spec, t.revision, tenant
+	return last.of
 }
 
 // limits returns q's configuration, including inherited limits. The result is read-only.

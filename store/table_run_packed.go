@@ -131,6 +131,13 @@ func (t *compactPendingRunIndex) encodeExtra(r *Run) []byte {
 	}
 	b := msgp.AppendString(msgp.AppendBytes(t.buf[:0], input), r.Key)
 	head := len(b)
+	if r.hasOnlyBasicFields() { // most of a backlog
+		t.buf = b
+		if len(input)+len(r.Key) == 0 {
+			return nil
+		}
+		return b
+	}
 
 	rest := *r
 	rest.Spec, rest.Input, rest.Key, rest.Due, rest.Created, rest.Clock = nil, nil, "", 0, 0, 0
@@ -147,6 +154,14 @@ func (t *compactPendingRunIndex) encodeExtra(r *Run) []byte {
 		return t.buf[:head]
 	}
 	return nil
+}
+
+// hasOnlyBasicFields reports whether all stored fields of r are zero, except for those of a
+// [packedRun], Input and Key.
+func (r *Run) hasOnlyBasicFields() bool {
+	numbers := uint64(r.State) | uint64(r.Place) | uint64(r.Started|r.Finished) | r.Fence | r.Session | r.Gen | r.Index |
+		uint64(r.Attempt|r.Failures|r.Crashes|r.Interrupts|r.Snoozes)
+	return numbers == 0 && !r.Asked && r.Worker == "" && r.Step == nil && r.More == nil
 }
 
 // appendEvictedRefs appends what identifies the evicted parts of r.More, and sets their
