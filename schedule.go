@@ -280,6 +280,9 @@ func (c *schedulerConfig) finalizeSchedules(defs []*reconcile.ScheduleDefinition
 // from its task at each tick. It also keeps those of [NewTask] that differ from the task's
 // registered defaults.
 //
+// If a tenant's handler names no tenant, a new schedule belongs to the handler's tenant, and
+// an existing one keeps its own.
+//
 // Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask], [ErrTriggerUnavailable]
 // and the common write errors listed in the package documentation.
 func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {

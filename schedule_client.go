@@ -6,6 +6,7 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
@@ -46,14 +47,42 @@ type ScheduleResult struct {
 	// shared by all tenants, so an unintended move means that two of them use the same ID.
 	Moved          bool
 	PreviousTenant string
+
+	Warnings ScheduleWarnings // empty if there are none
+}
+
+// ScheduleWarnings lists the likely mistakes in a schedule that was set, such as a day that
+// some months lack, or a time that has passed. Each is a line of the form "kind: text". It is
+// a string so that a [ScheduleResult] can be compared.
+type ScheduleWarnings string
+
+// All yields the kind and the English text of each warning. A kind, such as "missing_days",
+// "time_passed", "tick_repeated" or "tick_dropped", never changes; a text may.
+func (w ScheduleWarnings) All() iter.Seq2[string, string] {
+	return func(yield func(kind, text string) bool) {
+		for line := range strings.Lines(string(w)) {
+			kind, text, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ": ")
+			if !yield(kind, text) {
+				return
+			}
+		}
+	}
+}
+
+func joinWarnings(list []reconcile.Warning) ScheduleWarnings {
+	lines := make([]string, len(list))
+	for i, w := range list {
+		lines[i] = w.Kind + ": " + w.Text
+	}
+	return ScheduleWarnings(strings.Join(lines, "\n"))
 }
 
 // Set creates a schedule or replaces its whole definition; see [Scheduler.Schedule]. An
 // unchanged definition writes nothing and moves no tick. A paused schedule stays paused.
-// If it moves to another tenant, the node logs a warning; [ScheduleClient.SetEach] reports it.
+// Only [ScheduleClient.SetEach] reports warnings, and that a schedule moved to another tenant.
 func (c ScheduleClient) Set(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
 	defer annotate(&err, "schedule %q", id)
-	return c.apply(ctx, reconcile.Set, ScheduleSpec{id, when, call, opts}.edit())
+	return c.apply(ctx, reconcile.Set, ScheduleSpec{id, when, call, opts}.edit(ctx))
 }
 
 // SetEach calls [ScheduleClient.Set] for any number of schedules, in batches, and returns
@@ -71,7 +100,7 @@ func (c ScheduleClient) SetEach(ctx context.Context, specs []ScheduleSpec) (resu
 	for batch := range slices.Chunk(specs, reconcile.MaxEdits) {
 		edits := make([]reconcile.Edit, len(batch))
 		for i, spec := range batch {
-			edits[i] = spec.edit()
+			edits[i] = spec.edit(ctx)
 		}
 		applied, err := service.Apply(ctx, reconcile.Set, edits)
 		if err != nil {
@@ -80,7 +109,9 @@ func (c ScheduleClient) SetEach(ctx context.Context, specs []ScheduleSpec) (resu
 		for i, r := range applied {
 			_, err := r.Cause()
 			annotate(&err, "schedule %q", batch[i].ID)
-			results = append(results, ScheduleResult{Outcome: string(r.Outcome), Err: err, Moved: r.Moved, PreviousTenant: r.PreviousTenant})
+			results = append(results, ScheduleResult{
+				Outcome: string(r.Outcome), Err: err, Moved: r.Moved, PreviousTenant: r.PreviousTenant, Warnings: joinWarnings(r.Warnings),
+			})
 		}
 	}
 	return results, nil
@@ -183,7 +214,7 @@ func (s *Scheduler) scheduleService() (reconcile.Service, error) {
 	return componentsOf(s).reconciler.Manager(nil), nil
 }
 
-func (s ScheduleSpec) edit() reconcile.Edit {
+func (s ScheduleSpec) edit(ctx context.Context) reconcile.Edit {
 	d, err := newDefinition(s.ID, s.When, s.Call, s.Options)
-	return reconcile.Edit{ID: s.ID, Definition: d, Invalid: err}
+	return reconcile.Edit{ID: s.ID, Definition: d, HandlerTenant: reconcile.HandlerTenant(ctx), Invalid: err}
 }

@@ -45,7 +45,8 @@ func newTrigger(data store.Trigger, err error, opts []TriggerOption) Trigger {
 
 // Cron returns a trigger for a cron expression: five fields (minute, hour, day of
 // month, month, weekday), six with seconds first, or a macro such as @daily.
-// "@every 90s" is equivalent to [Every]. See package engine/cron for the syntax and
+// "@every 90s" is equivalent to [Every]. The day 30L is the 30th, or the last day of a
+// shorter month, and requires format level 7. See package engine/cron for the syntax and
 // [Dialect] for alternatives. Errors, including [*cron.SyntaxError], match [ErrInvalid].
 //
 // The time zone comes from a TZ= prefix or [Zone], then [WithZone], then UTC. A
@@ -79,6 +80,7 @@ func AfterAll(ids ...string) Trigger {
 }
 
 // Times returns a trigger that fires once at each time. Add options with [Trigger.With].
+// A time that passed at most a minute before it is set runs late. An older one does not run.
 func Times(times ...time.Time) Trigger {
 	data, err := reconcile.Times(times)
 	return Trigger{data: data, err: err}

@@ -24,4 +24,6 @@ type scheduleBatchResult struct {
 
 	Moved          bool   `json:"moved,omitempty"`           // the schedule existed under another tenant
 	PreviousTenant string `json:"previous_tenant,omitempty"` // if it moved
+
+	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in its trigger
 }

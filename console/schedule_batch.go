@@ -41,6 +41,9 @@ func (h *scheduleWriteHTTPHandler) setEach(q *apiRequest, in scheduleBatchInput)
 		item := &out.Results[i]
 		item.ID, item.Outcome = edits[i].ID, string(r.Outcome)
 		item.Moved, item.PreviousTenant = r.Moved, r.PreviousTenant
+		for _, w := range r.Warnings {
+			item.Warnings = append(item.Warnings, Warning(w))
+		}
 		if r.Err != nil {
 			item.Problem = toProblem(locateFieldError(internals.Error(limitError(r.Err), "schedule %q", item.ID), edits[i].Fields))
 			out.Failed++

@@ -54,3 +54,37 @@ func TestScheduleBatch_ReportsEachOutcome(t *testing.T) {
 		w.wantProblem(http.StatusBadRequest, "POST schedules/batch", `{"schedules": [{}`+strings.Repeat(",{}", 1000)+`]}`)
 	}, scheduler.WithSchedule("declared", hourly, greet.With(""), scheduler.ForTenant("acme")))
 }
+
+func TestScheduleWrites_WarnOfTheirTicks(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		kinds := func(warnings []console.Warning) (list []string) {
+			for _, warning := range warnings {
+				list = append(list, warning.Kind)
+			}
+			return list
+		}
+		var batch struct {
+			Results []struct{ Warnings []console.Warning }
+		}
+		w.mustDo(&batch, "POST schedules/batch", `{"schedules": [
+			{"id": "bill", "task": "greet", "cron": "0 9 31 * *"},
+			{"id": "digest", "task": "greet", "cron": "0 9 * * *"},
+			{"id": "reminder", "task": "greet", "times": ["1999-01-01T00:00:00Z"]}]}`)
+		apitest.WantLines(w.T, "bill", kinds(batch.Results[0].Warnings), "missing_days")
+		apitest.WantLines(w.T, "digest", kinds(batch.Results[1].Warnings))
+		apitest.WantLines(w.T, "reminder", kinds(batch.Results[2].Warnings), "time_passed")
+
+		write := func(request, body string) []string {
+			var out console.Schedule
+			w.mustDo(&out, request, body)
+			return kinds(out.Warnings)
+		}
+		apitest.WantLines(w.T, "the 30th", write("PUT schedules/bill", `{"cron": "0 9 30 * *"}`), "missing_days")
+		apitest.WantLines(w.T, "the remedy", write("PUT schedules/bill", `{"cron": "0 9 30L * *"}`))
+
+		time.Sleep(12 * time.Hour)
+		apitest.WantLines(w.T, "moved west", write("PUT schedules/digest", `{"zone": "America/New_York"}`), "tick_repeated")
+		time.Sleep(24 * time.Hour)
+		apitest.WantLines(w.T, "rolled back", write("POST schedules/digest/rollback", `{"version": 1}`), "tick_dropped")
+	})
+}

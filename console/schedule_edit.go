@@ -151,6 +151,7 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 		}
 	}
 
+	ofTrigger := internals.Reconciler(h.sched).WatchEdit(prev.ID)
 	err = h.sched.DefineSchedule(q.ctx(), prev.ID, version, body)
 	if errors.Is(err, scheduler.ErrConflict) && version != 0 {
 		if current, findErr := findSchedule(q.ctx(), h.sched, prev.ID); findErr == nil {
@@ -162,6 +163,7 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 		return Schedule{}, err
 	}
 
+	warnings.addAll(ofTrigger())
 	warnings.checkCalendars(prev, fields, out.Definition)
 	if prev.Version != 0 && out.Tenant != prev.Tenant {
 		warnings.add("tenant_changed", fmt.Sprintf(message.ScheduleChangedTenant, prev.ID, prev.Tenant, out.Tenant))
@@ -222,7 +224,15 @@ func (h *scheduleWriteHTTPHandler) rollback(q *apiRequest, in rollbackInput) (Sc
 	if err := h.authorizeVersion(q, &in.schedule, in.Body.Version); err != nil {
 		return Schedule{}, err
 	}
-	return h.reload(q, in.ID, h.sched.RollbackSchedule(q.ctx(), in.ID, in.Body.Version))
+	ofTrigger := internals.Reconciler(h.sched).WatchEdit(in.ID)
+	out, err := h.reload(q, in.ID, h.sched.RollbackSchedule(q.ctx(), in.ID, in.Body.Version))
+	if err != nil {
+		return Schedule{}, err
+	}
+	warnings := warningCollector{q: q, sched: h.sched}
+	warnings.addAll(ofTrigger())
+	out.Warnings = warnings.list
+	return out, nil
 }
 
 func (h *scheduleWriteHTTPHandler) authorizeVersion(q *apiRequest, s *scheduler.Schedule, version int) error {

@@ -9,12 +9,13 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
 // A Warning points out a likely mistake in a write that succeeded.
 type Warning struct {
-	Kind string `json:"kind"` // unknown_queue, signal_not_awaited, input_rejected, input_field_ignored, calendars_removed, tenant_changed
+	Kind string `json:"kind"` // such as unknown_queue, input_rejected, tenant_changed, missing_days, time_passed, tick_repeated or tick_dropped
 	Text string `json:"text"`
 }
 
@@ -33,6 +34,12 @@ func (w *warningCollector) full() bool { return len(w.list) >= maxWarnings }
 func (w *warningCollector) add(kind, text string) {
 	if warning := (Warning{kind, text}); !w.full() && !slices.Contains(w.list, warning) {
 		w.list = append(w.list, warning)
+	}
+}
+
+func (w *warningCollector) addAll(list []reconcile.Warning) {
+	for _, warning := range list {
+		w.add(warning.Kind, warning.Text)
 	}
 }
 

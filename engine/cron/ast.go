@@ -33,8 +33,8 @@ func (a *AST) fields() iter.Seq2[Field, Node] {
 	}
 }
 
-// Node is one of Wildcard, Value, Range, Step, List, Last, NearestWeekday,
-// NthWeekday and Hash.
+// Node is one of Wildcard, Value, Range, Step, List, Last, DayOrLast,
+// NearestWeekday, NthWeekday and Hash.
 type Node interface{ node() }
 
 type (
@@ -61,6 +61,9 @@ type (
 
 	// Last is the last day of the month (L), or Before days before it (L-n).
 	Last struct{ Before int }
+
+	// DayOrLast is a day of the month, or the last day of a month that lacks it: 30L.
+	DayOrLast struct{ Day int }
 
 	// NearestWeekday is the working day nearest to a day in the same month: nW, or
 	// counted from the end, LW and L-nW.
@@ -92,6 +95,7 @@ func (Range) node()          {}
 func (Step) node()           {}
 func (List) node()           {}
 func (Last) node()           {}
+func (DayOrLast) node()      {}
 func (NearestWeekday) node() {}
 func (NthWeekday) node()     {}
 func (Hash) node()           {}

@@ -60,6 +60,8 @@ func (dm *dayMatcher) addDays(n Node, key string) {
 		switch n := n.(type) {
 		case Last:
 			dm.last |= 1 << n.Before
+		case DayOrLast:
+			dm.addDayOrLast(n.Day)
 		case NearestWeekday:
 			dm.nearest, dm.nearestKind = uint8(n.Day), nearestToDay
 			if n.Last {
@@ -68,6 +70,17 @@ func (dm *dayMatcher) addDays(n Node, key string) {
 		default:
 			forEachValue(n, FieldDayOfMonth, key, func(d int) { dm.dom |= 1 << d })
 		}
+	}
+}
+
+func (dm *dayMatcher) addDayOrLast(day int) {
+	switch {
+	case day <= 28: // every month has it
+		dm.dom |= 1 << day
+	case day == 31:
+		dm.last |= 1
+	default:
+		dm.orLast |= 1 << day
 	}
 }
 

@@ -7,8 +7,9 @@ import (
 
 // A dayMatcher combines the day-of-month and day-of-week fields.
 type dayMatcher struct {
-	dom  uint32 // bit d: day d
-	last uint32 // bit n: n days before the last day
+	dom    uint32 // bit d: day d
+	last   uint32 // bit n: n days before the last day
+	orLast uint32 // bit d: day d, or the last day of a shorter month
 
 	nearest     uint8 // the day of nW, or n of L-nW; there is at most one such item
 	nearestKind nearestWeekdayMode
@@ -48,7 +49,10 @@ func (dm *dayMatcher) inMonth(first, size int) uint32 {
 }
 
 func (dm *dayMatcher) monthDays(first, size int) uint32 {
-	set := dm.dom
+	set := dm.dom | dm.orLast
+	if dm.orLast>>size != 0 {
+		set |= 1 << size
+	}
 	if dm.last != 0 {
 		set |= bits.Reverse32(dm.last) >> (31 - size)
 	}
@@ -112,7 +116,7 @@ func weekdaysToDays(dow uint8, first int) uint32 {
 // matchesEveryMonth returns true only if every month is sure to have a matching day.
 func (dm *dayMatcher) matchesEveryMonth() bool {
 	const inEveryMonth = 1<<29 - 2 // days 1 to 28
-	dom := dm.anyDOM || dm.dom&inEveryMonth != 0 || dm.last&(1<<28-1) != 0 ||
+	dom := dm.anyDOM || dm.dom&inEveryMonth != 0 || dm.orLast != 0 || dm.last&(1<<28-1) != 0 ||
 		dm.nearestKind == nearestToDay && dm.nearest <= 28 || dm.nearestKind == nearestToLast && dm.nearest <= 27
 	dow := dm.anyDOW || dm.dow != 0 || dm.nth[0]|dm.nth[1]|dm.nth[2]|dm.nth[3]|dm.nth[4] != 0
 	if dm.anyDOM || dm.anyDOW {

@@ -160,6 +160,9 @@ func (en englishDescriber) monthDays(s *dayMatcher, months string) string {
 		parts = append(parts, "the "+en.list(formatEach(setBits(uint64(s.dom)), ordinal)))
 	}
 
+	for _, d := range setBits(uint64(s.orLast)) {
+		parts = append(parts, "the "+ordinal(d)+" (or the last day, if earlier)")
+	}
 	for _, n := range setBits(uint64(s.last)) {
 		switch n {
 		case 0:

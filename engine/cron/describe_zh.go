@@ -169,6 +169,9 @@ func (zh chineseDescriber) monthDays(s *dayMatcher) string {
 		parts = append(parts, " "+zh.list(formatEach(setBits(uint64(s.dom)), strconv.Itoa))+" 日")
 	}
 
+	for _, d := range setBits(uint64(s.orLast)) {
+		parts = append(parts, fmt.Sprintf(" %d 日（当月没有这一天则为最后一天）", d))
+	}
 	for _, n := range setBits(uint64(s.last)) {
 		if n == 0 {
 			parts = append(parts, "最后一天")

@@ -15,6 +15,7 @@
 //	n/s             (NStep) step from n to the end of the field
 //	22-2            (Wrap) 22, 23, 0, 1, 2
 //	L, L-n          last day of the month; (Ext) n days before it
+//	nL              (Ext) the nth, or the last day of a shorter month
 //	nW              working day nearest to the nth, in the same month
 //	LW, L-nW        (Ext) working day nearest to L or L-n
 //	FRI#2, FRIL     second Friday of the month; last Friday (also FRI#L)

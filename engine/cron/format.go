@@ -78,6 +78,8 @@ func (p *exprPrinter) writeNode(n Node) {
 		}
 	case Last:
 		p.writeLastDay(n.Before)
+	case DayOrLast:
+		p.write(strconv.Itoa(n.Day) + "L")
 	case NearestWeekday:
 		if n.Last {
 			p.writeLastDay(n.Day)

@@ -64,7 +64,7 @@ func TestLongString_RoundTripsItems(t *testing.T) {
 		{"second", "0 5 59", "", "%s 0 0 * * *", "%s 0 0 ? * *", 14000},
 		{"minute", "0 5 59", "", "0 %s 0 * * *", "0 %s 0 ? * *", 14000},
 		{"hour", "0 07 23", "", "0 0 %s * * *", "0 0 %s ? * *", 14000},
-		{"day of month", "1 15 31", "? L LW L-0 L-3 L-0W L-30W 1W 31W", "0 0 0 %s * *", "0 0 0 %s * ?", 14000},
+		{"day of month", "1 15 31", "? L LW L-0 L-3 L-0W L-30W 1W 31W 1L 30L 31L", "0 0 0 %s * *", "0 0 0 %s * ?", 14000},
 		{"month", "1 12 JAN jul DEC", "", "0 0 0 1 %s *", "0 0 0 1 %s ?", 14000},
 		{"weekday", "0 1 6 7 SUN mon SAT", "? L 1L 7L SUNL 1#1 7#5 sat#2 SUN#L", "0 0 0 * * %s", "0 0 0 ? * %s", 14000},
 		{"year", "1970 2024 2199", "", "0 0 0 * * * %s", "0 0 0 ? * * %s", 7000},

@@ -167,7 +167,7 @@ func (l *linter) checkDuplicates(f Field, n Node) {
 	var seen, twice uint64
 	for _, item := range list.Items {
 		switch item.(type) {
-		case Last, NearestWeekday, NthWeekday:
+		case Last, DayOrLast, NearestWeekday, NthWeekday:
 			continue
 		}
 
@@ -231,6 +231,9 @@ func (l *linter) checkSkippedMonths() {
 	}
 
 	if len(parts) > 0 {
+		if days := &tm.days; days.anyDOW && days.dom != 0 {
+			parts = append(parts, fmt.Sprintf(message.CronUseDayOrLast, bits.TrailingZeros32(days.dom)))
+		}
 		l.add(Warning, RuleMissingDays, FieldDayOfMonth, nil, "%s", strings.Join(parts, "; "))
 	}
 }

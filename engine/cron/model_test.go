@@ -81,6 +81,8 @@ func dayMatches(n cron.Node, r time.Time) bool {
 		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return dayMatches(n, r) })
 	case cron.Last:
 		return r.Day() == size-n.Before
+	case cron.DayOrLast:
+		return r.Day() == min(n.Day, size)
 	case cron.NearestWeekday:
 		day := n.Day
 		if n.Last {

@@ -29,7 +29,7 @@ const (
 	NStep
 	// Wrap allows ranges that wrap around, such as 22-2.
 	Wrap
-	// Ext allows LW, L-n and L-nW as days of the month.
+	// Ext allows LW, L-n, L-nW and nL as days of the month.
 	Ext
 	// Hashed allows H, a stable value derived from the hash key.
 	Hashed

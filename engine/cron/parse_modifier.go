@@ -22,8 +22,8 @@ func (p *parser) rejectModifiers(tok token) (handled, ok bool) {
 	return true, p.fail(KindBadModifier, tok.pos+len(tok.text)-1, fmt.Sprintf(message.CronModifierField, end), "")
 }
 
-// parseDayModifier parses the day-of-month forms L (last day), L-n, LW, L-nW and nW
-// (weekday nearest day n). handled is false if tok has none of these forms.
+// parseDayModifier parses the day-of-month forms L (last day), L-n, LW, L-nW, nL (day n
+// or else the last) and nW (weekday nearest day n). handled is false if tok has none of these forms.
 func (p *parser) parseDayModifier(tok token, inList bool) (n Node, handled, ok bool) {
 	body, nearest := strings.CutSuffix(tok.text, "W")
 	before, fromEnd := strings.CutPrefix(body, "L-")
@@ -41,7 +41,7 @@ func (p *parser) parseDayModifier(tok token, inList bool) (n Node, handled, ok b
 		n, ok = p.parseLastDay(tok, before, body == "L", nearest)
 		return n, true, ok
 	case !nearest:
-		return nil, false, false
+		return p.parseDayOrLast(tok)
 	case strings.ContainsAny(body, "-/*"):
 		return nil, true, p.fail(KindBadModifier, tok.pos, message.CronWRange, "")
 	}
@@ -54,6 +54,19 @@ func (p *parser) parseDayModifier(tok token, inList bool) (n Node, handled, ok b
 
 	v, ok := p.parseValue(token{body, tok.pos})
 	return NearestWeekday{Day: v}, true, ok
+}
+
+// parseDayOrLast parses nL. handled is false if tok has another form.
+func (p *parser) parseDayOrLast(tok token) (n Node, handled, ok bool) {
+	day, orLast := strings.CutSuffix(tok.text, "L")
+	if _, digits := parseDigits(day); !orLast || !digits {
+		return nil, false, false
+	}
+	if !p.dialect.Has(Ext) {
+		return nil, true, p.fail(KindBadModifier, tok.pos, fmt.Sprintf(message.CronRequiresExt, tok.text), "")
+	}
+	v, ok := p.parseValue(token{day, tok.pos})
+	return DayOrLast{v}, true, ok
 }
 
 // parseLastDay parses L-n (n days before the month's last day), and LW and L-nW

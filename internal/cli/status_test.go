@@ -104,6 +104,7 @@ func TestTypos_SucceedWithWarning(t *testing.T) {
 			}
 		}
 		quiet("queues set media --limit 3")
+		sh.run(`schedules set bill --task echo --input '"x"' --cron '0 9 31 * *'`, 0, `Warning: never fires in February.*; write 31L`)
 		sh.run("queues set medai --limit 3", 0, `Warning: queue "medai" did not exist .* queue "media"`)
 		sh.run("queues delete medai", 2, `--yes`)
 		sh.run("queues delete medai -y", 0)

@@ -12,11 +12,19 @@ import (
 // still run. It covers a slow request, but not an import of old reminders.
 const timesGrace = int64(time.Minute)
 
-// FirstTick returns the tick that is armed if the definition sc, whose trigger is rule, is
+// TimesCutoff returns the latest listed time that does not run if it is set at the time now.
+func TimesCutoff(st *store.State, now int64) int64 {
+	if !format.LateTimes.Open(st) {
+		return now
+	}
+	return now - timesGrace - 1
+}
+
+// firstTick returns the tick that is armed if the definition sc, whose trigger is rule, is
 // set at the time now on that trigger's clock. It returns 0 if there is none. The result
 // is in the past if sc adds a listed time that has just passed.
-func FirstTick(st *store.State, sc *store.Schedule, rule CompiledTrigger, now int64) int64 {
-	if sc.Trigger.Kind != store.TriggerTimes || !format.LateTimes.Open(st) {
+func firstTick(st *store.State, sc *store.Schedule, rule CompiledTrigger, now int64) int64 {
+	if sc.Trigger.Kind != store.TriggerTimes {
 		return rule.Next(now)
 	}
 
@@ -26,7 +34,7 @@ func FirstTick(st *store.State, sc *store.Schedule, rule CompiledTrigger, now in
 	} else if old := st.DeletedSchedule(sc.ID); old.Restorable(st.Meta().Elapsed) {
 		listed = old.Trigger.Times
 	}
-	next := rule.Next(now - timesGrace - 1)
+	next := rule.Next(TimesCutoff(st, now))
 	for next != 0 && next <= now && slices.Contains(listed, next) {
 		next = rule.Next(next)
 	}

@@ -68,7 +68,7 @@ func (t *triggerCache) stamp(e *logEntryBuilder, put *store.PutSchedule) {
 		return // keep the caller's value
 	}
 
-	put.Next, put.Calendars = FirstTick(e.st, &put.Schedule, rule, e.on(put.Schedule.Trigger.TickClock())), e.st.CalendarsOf(&put.Schedule)
+	put.Next, put.Calendars = firstTick(e.st, &put.Schedule, rule, e.on(put.Schedule.Trigger.TickClock())), e.st.CalendarsOf(&put.Schedule)
 	if put.Next != 0 && e.st.Schedule(put.Schedule.ID) == nil {
 		put.Before = t.before(e.st, &put.Schedule, rule, put.Next)
 	}

@@ -25,6 +25,7 @@ const (
 	CronNeverInMonths      = "never fires in %s, where no day matches the expression"
 	CronSkipsMonths        = "skips months in which no day matches the expression"
 	CronSometimesSkips     = "does not fire in %s in some years, because no day of that month matches the expression"
+	CronUseDayOrLast       = "write %dL to fire on the last day of a shorter month"
 	CronDSTGap             = "%s does not exist in %s on %s: %s"
 	CronDSTOverlap         = "%s occurs twice in %s on %s: %s"
 	CronDSTMoreDates       = "%v (and %s in the period checked for daylight saving changes)"

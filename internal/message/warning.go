@@ -15,6 +15,11 @@ const (
 	CalendarsRemoved   = "the new trigger does not support %q, so its calendars were removed: to restore them, roll back to version %d"
 
 	ScheduleChangedTenant = "schedule %q moved from tenant %q to tenant %q"
+	ScheduleKeptTenant    = "the schedule exists outside the handler's tenant %q, and stays there: to move it, name the tenant"
+	ScheduleTimePassed    = "%s had already passed when it was set, so it does not run"
+	ScheduleTimesPassed   = "%d times up to %s had already passed when they were set, so they do not run"
+	ScheduleTickRepeated  = "the schedule had a tick at %s, and this edit adds another at %s: once_per prevents that"
+	ScheduleTickDropped   = "this edit moves the tick of %s into the past, so none runs until %s: once_per prevents that"
 )
 
 // Errors for a request that would create a schedule without a trigger.

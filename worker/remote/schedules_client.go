@@ -53,7 +53,7 @@ func encodeEdit(e *reconcile.Edit) (_ *pb.ScheduleEdit, err error) {
 	if err := cmp.Or(e.Invalid, runspec.CheckName("schedule ID", e.ID)); err != nil {
 		return nil, err
 	}
-	out := &pb.ScheduleEdit{Id: e.ID, Run: e.Run[:]}
+	out := &pb.ScheduleEdit{Id: e.ID, Run: e.Run[:], HandlerTenant: e.HandlerTenant}
 	if d := e.Definition; d != nil {
 		out.ZoneResolved = d.ZoneResolved
 		if o := d.Origin; o != nil {
@@ -89,6 +89,9 @@ func (c schedulesClient) send(ctx context.Context, action reconcile.Action, batc
 			err = nil // an earlier try deleted it
 		}
 		*into[i] = reconcile.EditResult{Outcome: reconcile.Outcome(r.Outcome), Err: err, Moved: r.Moved, PreviousTenant: r.PreviousTenant}
+		for _, w := range r.Warnings {
+			into[i].Warnings = append(into[i].Warnings, reconcile.Warning{Kind: w.Kind, Text: w.Text})
+		}
 	}
 	return nil
 }

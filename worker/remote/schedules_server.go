@@ -86,16 +86,20 @@ func (s schedulesServer) EditSchedules(ctx context.Context, q *pb.EditSchedulesR
 			return nil, err
 		}
 		st := status.Convert(err)
-		res.Results = append(res.Results, &pb.ScheduleResult{
+		out := &pb.ScheduleResult{
 			Outcome: string(r.Outcome), Code: uint32(st.Code()), Message: st.Message(), Fault: faultOf(st), Field: field,
 			Moved: r.Moved, PreviousTenant: r.PreviousTenant,
-		})
+		}
+		for _, w := range r.Warnings {
+			out.Warnings = append(out.Warnings, &pb.ScheduleWarning{Kind: w.Kind, Text: w.Text})
+		}
+		res.Results = append(res.Results, out)
 	}
 	return res, nil
 }
 
 func readEdit(e *pb.ScheduleEdit) reconcile.Edit {
-	edit := reconcile.Edit{ID: e.Id, Fields: e.Fields, Run: runID(e.Run)}
+	edit := reconcile.Edit{ID: e.Id, Fields: e.Fields, HandlerTenant: e.HandlerTenant, Run: runID(e.Run)}
 	if e.Record == nil {
 		return edit
 	}

@@ -923,6 +923,7 @@ export type ScheduleBatchResult = {
   outcome: string;
   previous_tenant?: string;
   problem?: Problem;
+  warnings?: Array<Warning>;
 };
 
 export type ScheduleBatchResults = {

@@ -29,7 +29,8 @@ type ScheduleDefinition struct {
 	steps        *WorkflowDefinition // set if this definition specifies steps
 	entrySum     uint64              // of its entry in an authoritative file; see [Config.entryDigest]
 
-	guard *store.ScheduleGuard // set by a [Manager]
+	guard       *store.ScheduleGuard // set by a [Manager]
+	namesTenant bool                 // the caller that set it at run time chose its tenant
 
 	// ByName is nonzero until the task's defaults are applied; see [Config.Complete].
 	ByName store.ByName
@@ -156,6 +157,7 @@ type Config struct {
 	registered  func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
 	inCluster   func(task string) *store.TaskDefaults // see [Reconciler.clusterDefaults]; set if follows is
 	follows     bool                                  // schedules may follow their tasks
+	tenant      string                                // of a definition that names none; see [Reconciler.defaultTenant]
 	adHoc       bool                                  // see [Config.forAdHoc]
 	legacyMerge bool                                  // see [runspec.OptionValues.LegacyDefaults]
 	ofWorker    bool                                  // a remote worker sent the declarations

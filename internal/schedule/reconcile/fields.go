@@ -31,11 +31,12 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Schedul
 		return nil, fmt.Errorf("field \"paused\" cannot be changed on an existing schedule: pause or resume the schedule instead: %w", store.ErrInvalid)
 	}
 
+	namesTenant := c.fillTenantField(parsed)
 	d, err := c.buildDefinition(&schedulePatch{Schedule: parsed, old: old, ics: inlineICSWithSource(old)})
 	if err != nil {
 		return nil, err
 	}
-	d.At = schedfile.Pos{}
+	d.At, d.namesTenant = schedfile.Pos{}, namesTenant
 	return d, nil
 }
 

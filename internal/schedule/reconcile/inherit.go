@@ -48,16 +48,24 @@ func (c *Config) mayFollow(spec *store.Spec, toSite bool) bool {
 
 // Set is like [Reconciler.Put] for a schedule that a Go caller sets at run time.
 func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
-	d, err := r.adHocConfig(d.Schedule.ID).completeAdHoc(d)
+	cfg, old := r.adHocConfig(d.Schedule.ID), r.stored(d.Schedule.ID)
+	tenant := HandlerTenant(ctx)
+	cfg.tenant = r.defaultTenant(tenant, old)
+	d, err := cfg.completeAdHoc(d)
 	if err != nil {
 		return err
 	}
-	r.keepIfUnchanged(d, r.stored(d.Schedule.ID))
-	return r.Put(ctx, d)
+	r.keepIfUnchanged(d, old)
+	if err := r.Put(ctx, d); err != nil {
+		return err
+	}
+	r.logTenantKept(tenant, old, d)
+	return nil
 }
 
 // completeAdHoc is like [Config.Complete], but makes d follow its task if it can.
 func (c *Config) completeAdHoc(d *ScheduleDefinition) (*ScheduleDefinition, error) {
+	d = c.withTenant(d)
 	done, err := c.Complete(d)
 	if err != nil {
 		return nil, err

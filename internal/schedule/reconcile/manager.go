@@ -97,6 +97,9 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 		old, d, err := m.prepare(action, e.Edit)
 		if err != nil || d != nil && old != nil && store.SameDefinition(old, &d.Schedule) {
 			e.finish(Unchanged, err)
+			if err == nil {
+				e.result.Warnings = m.warnings(e.Edit, old, d, m.r.tickWarnings(old, &d.Schedule, nil))
+			}
 			continue
 		}
 		slots <- struct{}{}
@@ -132,7 +135,7 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 	if err := m.checkLimits(e, old); err != nil {
 		return nil, nil, err
 	}
-	if d, err = m.define(e); err != nil {
+	if d, err = m.define(e, old); err != nil {
 		return nil, nil, err
 	}
 	m.r.keepIfUnchanged(d, old)
@@ -155,9 +158,15 @@ func (m Manager) checkLimits(e *Edit, old *store.Schedule) error {
 	})
 }
 
-// define returns the definition that e sets, as it is stored.
-func (m Manager) define(e *Edit) (*ScheduleDefinition, error) {
+// define returns the definition with which e replaces old, which may be nil, as it is stored.
+func (m Manager) define(e *Edit, old *store.Schedule) (*ScheduleDefinition, error) {
+	if e.HandlerTenant != "" {
+		if err := runspec.CheckName("handler's tenant", e.HandlerTenant); err != nil {
+			return nil, err
+		}
+	}
 	cfg := m.r.adHocConfig(e.ID)
+	cfg.tenant = m.r.defaultTenant(e.HandlerTenant, old)
 	if e.Definition == nil {
 		return cfg.Change(e.ID, nil, e.Fields)
 	}
@@ -213,31 +222,42 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 	}
 
 	var err error
+	var ofTicks []Warning
 	switch action {
 	case Set:
-		err = m.put(ctx, d, guard)
+		ofTicks, err = m.put(ctx, d, guard)
 	case Pause, Resume, Delete:
 		err = m.r.StopTicks(ctx, stopCommand(action, e.ID, guard))
 	case Run:
 		err = m.runNow(ctx, e.Run, guard)
 	}
 
-	if !m.r.raced(ctx, err, e.ID, old) {
-		e.finish(outcome, err)
+	if m.r.raced(ctx, err, e.ID, old) {
+		return
+	}
+	e.finish(outcome, err)
+	if action == Set && err == nil {
 		m.r.noteMove(e.result, old, d)
+		m.r.logTenantKept(e.HandlerTenant, old, d)
+		e.result.Warnings = m.warnings(e.Edit, old, d, ofTicks)
 	}
 }
 
-func (m Manager) put(ctx context.Context, d *ScheduleDefinition, guard *store.ScheduleGuard) error {
+// warnings returns all warnings about the edit e of old to d, given those about its ticks.
+func (m Manager) warnings(e *Edit, old *store.Schedule, d *ScheduleDefinition, ofTicks []Warning) []Warning {
+	return slices.Concat(m.r.tenantWarnings(e.HandlerTenant, old, d), ofTicks, m.r.checkCron(&d.Schedule).warnings)
+}
+
+func (m Manager) put(ctx context.Context, d *ScheduleDefinition, guard *store.ScheduleGuard) ([]Warning, error) {
 	d.guard = guard
 	if by := cluster.AuthorOf(ctx); by != nil {
 		d.Author, d.Note = by.Name, cmp.Or(by.Note, d.Note)
 	}
-	err := m.r.Put(ctx, d)
+	warnings, err := m.r.put(ctx, d)
 	if errors.Is(err, store.ErrInvalid) && d.CheckFires() != nil {
-		return &schedfile.Error{Err: err, Field: "cron"}
+		return nil, &schedfile.Error{Err: err, Field: "cron"}
 	}
-	return err
+	return warnings, err
 }
 
 // runNow starts a manual run, unless an earlier try of the same call did.

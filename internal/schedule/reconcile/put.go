@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -18,26 +19,32 @@ import (
 // Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
 // [triggereval.ErrUnavailable].
 func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
+	_, err := r.put(ctx, d)
+	return err
+}
+
+// put implements [Reconciler.Put], and also returns the [Reconciler.tickWarnings] that it logs.
+func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning, error) {
 	d, err := r.cfg.forAdHoc().Complete(d)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := r.checkStepsSupported(ctx, d); err != nil {
-		return err
+		return nil, err
 	}
 	put := d.PutSchedule
 	put.Author = cmp.Or(put.Author, r.cfg.Author())
 	if err := r.node.Replica.AwaitOwnWrites(ctx); err != nil { // observe recently set calendars
-		return err
+		return nil, err
 	}
 	if err := r.checkStepTasks(d); err != nil {
-		return err
+		return nil, err
 	}
 	stored := r.stored(d.Schedule.ID)
 	put.Schedule = d.scheduleToStore(stored)
 	put.Steps = r.stepChanges(stored, &put)
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
-		return r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout))
+		return nil, r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
 
 	var env trigger.CompileDependencies
@@ -49,27 +56,44 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	})
 	rule, err := triggereval.Compile(&put.Schedule.Trigger, env)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := CheckFires(rule, &put.Schedule.Trigger); err != nil {
-		return err
+		return nil, err
+	}
+	if err := r.checkSyntaxSupported(ctx, &put.Schedule.Trigger, rule); err != nil {
+		return nil, err
 	}
 
 	// Skipping no-op writes speeds up startup with thousands of schedules. It is
 	// safe only if the state is not stale: on a single node, or for a worker's
 	// declarations, before which the node has caught up.
 	if unchanged && (r.node.Replica.SingleNode() || r.cfg.ofWorker) {
-		return nil
+		return nil, nil
 	}
 
 	wall, elapsed := r.node.Replica.Now()
 	put.Next = rule.Next(selectClock(put.Schedule.Trigger.TickClock(), wall, elapsed))
 	err = r.propose(ctx, &put, d.guard)
-	finished := put.Next == 0 && put.Schedule.Trigger.Kind != store.TriggerAfterAll // whose ticks follow other schedules
-	if err == nil && finished && !put.Again(old) {                                  // not an error: code may declare a finished schedule
-		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
+	ignored := put.Again(old) || old != nil && old.App == put.Schedule.App && put.Schedule.Gen < old.Gen
+	if err != nil || ignored {
+		return nil, err
 	}
-	return err
+	warnings := r.tickWarnings(old, &put.Schedule, rule)
+	if put.Next == 0 && warnings != nil {
+		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
+	} else {
+		r.logWarnings(put.Schedule.ID, warnings)
+	}
+	return warnings, nil
+}
+
+// checkSyntaxSupported returns an error if some nodes could not parse t, whose rule is given.
+func (r *Reconciler) checkSyntaxSupported(ctx context.Context, t *store.Trigger, rule *trigger.CompiledTrigger) error {
+	if !strings.Contains(t.Expr, "L") || !trigger.UsesDayOrLast(rule.Cron()) { // the first test saves a parse
+		return nil
+	}
+	return r.node.Replica.RequireLevel(ctx, format.DayOrLast.Level(), "a day of the month that falls back to the last day")
 }
 
 // checkStepTasks returns an error if a workflow step of d names an unknown task.
@@ -134,7 +158,7 @@ func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, guar
 // version. Change also returns errors from parsing and from [Reconciler.Put].
 func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fields []byte, author, note string) error {
 	for {
-		d, old, err := r.Draft(id, version, fields)
+		d, old, err := r.draft(id, version, fields, HandlerTenant(ctx))
 		if err != nil {
 			return err
 		}
@@ -164,12 +188,21 @@ func losesCalendars(old, replacement *store.Trigger) bool {
 // Draft is a dry run of [Reconciler.Change], which edits a schedule. It returns the
 // definition that would be stored, and the current schedule or nil.
 func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *ScheduleDefinition, old *store.Schedule, err error) {
+	return r.draft(id, version, fields, "")
+}
+
+// draft implements [Reconciler.Draft] for a caller with the given [HandlerTenant].
+func (r *Reconciler) draft(id string, version uint64, fields []byte, tenant string) (d *ScheduleDefinition, old *store.Schedule, err error) {
 	old = r.stored(id)
 	if old == nil && version != 0 {
 		return nil, nil, store.ErrNotFound
 	}
 
-	if d, err = r.adHocConfig(id).Change(id, r.settled(old), fields); err != nil {
+	cfg := r.adHocConfig(id)
+	if old == nil { // otherwise an omitted tenant is unchanged
+		cfg.tenant = tenant
+	}
+	if d, err = cfg.Change(id, r.settled(old), fields); err != nil {
 		return nil, old, err
 	}
 	r.keepIfUnchanged(d, old)

@@ -51,6 +51,7 @@ type Reconciler struct {
 
 	follower defaultsFollower
 	pruned   atomic.Pointer[prunedRecord] // a cache
+	crons    cronChecks
 
 	// Owned by Start, and then by watchFiles.
 	sources      []*cachedScheduleFile

@@ -44,6 +44,10 @@ type Edit struct {
 	Definition *ScheduleDefinition
 	Fields     []byte
 
+	// HandlerTenant is the tenant of the handler that calls Set, if any. It is ignored if the
+	// definition names a tenant.
+	HandlerTenant string
+
 	Run     store.RunID // the ID of the run that Run starts
 	Invalid error       // why the edit could not be built; it becomes the result
 }
@@ -66,12 +70,14 @@ type EditResult struct {
 
 	Moved          bool // [Set] gave an existing schedule another tenant
 	PreviousTenant string
+
+	Warnings []Warning // of a successful [Set]
 }
 
 // noteMove records in the result of a successful [Set] that it changed the schedule's tenant.
-// It also logs that, since the cause is often two tenants that use the same ID. old and d may be nil.
+// It also logs that, since the cause is often two tenants that use the same ID. old may be nil.
 func (r *Reconciler) noteMove(result *EditResult, old *store.Schedule, d *ScheduleDefinition) {
-	if result.Err != nil || old == nil || d == nil {
+	if old == nil {
 		return
 	}
 	from, to := r.Resolved(old).Spec.Tenant, r.Resolved(&d.Schedule).Spec.Tenant

@@ -133,6 +133,21 @@ func Expr(t *store.Trigger, id string) (*cron.Expr, error) {
 	}.Parse(t.Expr)
 }
 
+// UsesDayOrLast reports whether expr, which may be nil, has a day such as 30L.
+func UsesDayOrLast(expr *cron.Expr) bool {
+	if expr == nil {
+		return false
+	}
+	days := []cron.Node{expr.AST().DayOfMonth}
+	if list, ok := days[0].(cron.List); ok {
+		days = list.Items
+	}
+	return slices.ContainsFunc(days, func(n cron.Node) bool {
+		_, ok := n.(cron.DayOrLast)
+		return ok
+	})
+}
+
 // Location returns the time zone of a trigger and its calendars. id is the schedule's ID.
 func Location(t *store.Trigger, id string) (*time.Location, error) {
 	var expr *cron.Expr

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
@@ -64,6 +65,9 @@ func (ct *CompiledTrigger) appendTimeSets(sets *[]timeSet, x *store.Exclusion, e
 		expr, err := cron.Options{Dialect: windowDialect}.Parse(x.Expr)
 		if err != nil {
 			return fmt.Errorf("excluded window: %w", err)
+		}
+		if strings.Contains(x.Expr, "L") && UsesDayOrLast(expr) { // calendars are stored at any format level
+			return fmt.Errorf("excluded window %q: a day such as 30L is supported only in a trigger", x.Expr)
 		}
 		if x.Length <= 0 {
 			return fmt.Errorf("excluded window %q: length must be positive, got %v", x.Expr, time.Duration(x.Length))

@@ -15,7 +15,13 @@ from ._payload import Codec
 from ._queues import QueueOptions
 from ._run import Run
 from ._run_options import RunOptions
-from ._schedule_client import Schedule, ScheduleClient, ScheduleResult, ScheduleSpec
+from ._schedule_client import (
+    Schedule,
+    ScheduleClient,
+    ScheduleResult,
+    ScheduleSpec,
+    ScheduleWarning,
+)
 from ._schedules import ScheduleOptions
 from ._worker import Worker
 
@@ -37,6 +43,7 @@ __all__ = [
     "ScheduleOptions",
     "ScheduleResult",
     "ScheduleSpec",
+    "ScheduleWarning",
     "Stopped",
     "Worker",
     "current",

@@ -143,6 +143,12 @@ def check_handler() -> None:
             execution.check()
 
 
+def handler_tenant() -> str:
+    """Return the tenant of the run whose handler is the caller, or an empty string."""
+    execution = CURRENT.get(None)
+    return execution._assignment.tenant if execution else ""
+
+
 def waiting(check: Check) -> Check:
     """Extend check so that a handler's heartbeat timeout does not pass while it waits."""
     execution = CURRENT.get(None)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
+from typing import Any
 
 import grpc
 
@@ -19,6 +20,8 @@ class FakeSchedules:
         """start records a manual run, given its ID, task and input."""
         self.rejected: list[tuple[str, object, str]] = []
         """The field, value and error message of invalid definitions."""
+        self.warned: list[tuple[str, object, pb.ScheduleWarning]] = []
+        """The field and value of definitions that get a warning."""
         self._start = start
         self._lock = threading.Lock()
         self._stored: dict[str, pb.ScheduleInfo] = {}
@@ -61,6 +64,22 @@ class FakeSchedules:
             if fields.get(field) == value:
                 return _invalid(field, message)
 
+        warnings = [warning for field, value, warning in self.warned if fields.get(field) == value]
+        if edit.handler_tenant and fields.get("tenant") in (None, ""):
+            tenant = old.tenant if old else edit.handler_tenant
+            if tenant:
+                fields["tenant"] = tenant
+            if tenant != edit.handler_tenant:
+                text = f"the schedule exists outside the handler's tenant {edit.handler_tenant!r}"
+                warnings.insert(0, pb.ScheduleWarning(kind="tenant_kept", text=text))
+
+        result = self._store(edit, old, fields)
+        result.warnings.extend(warnings)
+        return result
+
+    def _store(
+        self, edit: pb.ScheduleEdit, old: pb.ScheduleInfo | None, fields: dict[str, Any]
+    ) -> pb.ScheduleResult:
         paused = fields.pop("paused", False)
         fields.pop("note", None)
         if old and _payload.loads(old.definition) == fields:

@@ -289,7 +289,8 @@ class Assignment(_Message):
     heartbeat_timeout: _b.int
     input_schedule: _b.str
     shared_trace: _b.bool
-    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ..., input_schedule: _b.str = ..., shared_trace: _b.bool = ...) -> None: ...
+    tenant: _b.str
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ..., input_schedule: _b.str = ..., shared_trace: _b.bool = ..., tenant: _b.str = ...) -> None: ...
 
 class Cancel(_Message):
     ended: _abc.MutableSequence[Ended]
@@ -581,7 +582,8 @@ class ScheduleEdit(_Message):
     zone_resolved: _b.bool
     option_flags: _b.int
     explicit_options: _abc.MutableSequence[_b.str]
-    def __init__(self, *, id: _b.str = ..., fields: _b.bytes = ..., run: _b.bytes = ..., record: ScheduleRecord = ..., zone_resolved: _b.bool = ..., option_flags: _b.int = ..., explicit_options: _abc.Iterable[_b.str] = ...) -> None: ...
+    handler_tenant: _b.str
+    def __init__(self, *, id: _b.str = ..., fields: _b.bytes = ..., run: _b.bytes = ..., record: ScheduleRecord = ..., zone_resolved: _b.bool = ..., option_flags: _b.int = ..., explicit_options: _abc.Iterable[_b.str] = ..., handler_tenant: _b.str = ...) -> None: ...
 
 class EditSchedulesResponse(_Message):
     results: _abc.MutableSequence[ScheduleResult]
@@ -595,7 +597,13 @@ class ScheduleResult(_Message):
     field: _b.str
     moved: _b.bool
     previous_tenant: _b.str
-    def __init__(self, *, outcome: _b.str = ..., code: _b.int = ..., message: _b.str = ..., fault: Fault = ..., field: _b.str = ..., moved: _b.bool = ..., previous_tenant: _b.str = ...) -> None: ...
+    warnings: _abc.MutableSequence[ScheduleWarning]
+    def __init__(self, *, outcome: _b.str = ..., code: _b.int = ..., message: _b.str = ..., fault: Fault = ..., field: _b.str = ..., moved: _b.bool = ..., previous_tenant: _b.str = ..., warnings: _abc.Iterable[ScheduleWarning] = ...) -> None: ...
+
+class ScheduleWarning(_Message):
+    kind: _b.str
+    text: _b.str
+    def __init__(self, *, kind: _b.str = ..., text: _b.str = ...) -> None: ...
 
 class ReadSchedulesRequest(_Message):
     id: _b.str

@@ -16,7 +16,7 @@ from . import _child, _payload, _schedules
 from . import _pb as pb
 from ._blocking import Check, cancelable, pipelined
 from ._errors import DuplicateError, Error, OutcomeUnknownError, ScheduleError
-from ._execution import check_handler
+from ._execution import check_handler, handler_tenant
 from ._schedules import ScheduleOptions
 
 if TYPE_CHECKING:
@@ -45,7 +45,17 @@ class ScheduleSpec:
         fields = _schedules.entry(self.id, *self._arguments)
         if fields.get("cron") == "":  # a node takes a blank field for an omitted one
             raise ScheduleError("cron must not be empty", "cron")
-        return pb.ScheduleEdit(id=self.id, fields=_payload.dumps(fields))
+        encoded = _payload.dumps(fields)
+        return pb.ScheduleEdit(id=self.id, fields=encoded, handler_tenant=handler_tenant())
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class ScheduleWarning:
+    """A likely mistake in a schedule that was set."""
+
+    kind: str
+    """Such as missing_days, time_passed, tick_repeated or tick_dropped. It never changes."""
+    text: str
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
@@ -59,6 +69,7 @@ class ScheduleResult:
     moved: bool = False
     """The schedule existed under another tenant, which may use the same ID by mistake."""
     previous_tenant: str = ""
+    warnings: tuple[ScheduleWarning, ...] = ()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -126,7 +137,8 @@ class ScheduleClient:
         """Create a schedule or replace its whole definition, with Worker.schedule's arguments.
 
         An unchanged definition writes nothing and moves no tick. The option paused applies
-        only to a new schedule.
+        only to a new schedule. If a tenant's handler names no tenant, a new schedule belongs
+        to the handler's tenant, and an existing one keeps its own.
 
         Raises:
             ScheduleError: The definition is invalid, such as its cron expression or zone.
@@ -265,8 +277,7 @@ class ScheduleClient:
             if result.code and not deleted_before:
                 results.append(ScheduleResult(edit.id, "failed", _error(edit.id, result)))
             else:
-                moved, previous = result.moved, result.previous_tenant
-                results.append(ScheduleResult(edit.id, result.outcome, None, moved, previous))
+                results.append(_success(edit.id, result))
         return results
 
     def _get(self, schedule_id: str, check: Check) -> Schedule:
@@ -326,6 +337,12 @@ def _list_request(where: ScheduleFilter) -> pb.ReadSchedulesRequest:
         else:
             fields[name] = value
     return pb.ReadSchedulesRequest(**fields)
+
+
+def _success(schedule_id: str, result: pb.ScheduleResult) -> ScheduleResult:
+    warnings = tuple(ScheduleWarning(warning.kind, warning.text) for warning in result.warnings)
+    moved, previous = result.moved, result.previous_tenant
+    return ScheduleResult(schedule_id, result.outcome, None, moved, previous, warnings)
 
 
 def _error(schedule_id: str, result: pb.ScheduleResult) -> Error:

@@ -52,6 +52,7 @@ class FakeExecution(Execution):
     Args:
         checkpoint: What resume returns until the handler saves another, unless it is None.
         units: The units of each resource, such as {"gpu": [0]}.
+        tenant: The run's tenant, to which the schedules that the handler creates belong.
     """
 
     logs: list[str]
@@ -72,6 +73,7 @@ class FakeExecution(Execution):
         units: Mapping[str, Sequence[int]] | None = None,
         schedule: str | None = None,
         scheduled_at: datetime | None = None,
+        tenant: str = "",
     ) -> None:
         assignment = pb.Assignment(
             run=new_run_id() if run_id is None else parse_run_id(run_id),
@@ -80,6 +82,7 @@ class FakeExecution(Execution):
             fence=attempt,
             meta=meta or {},
             schedule=schedule or "",
+            tenant=tenant,
             scheduled_at=(
                 _options.unix_nanoseconds("scheduled_at", scheduled_at)
                 if scheduled_at
@@ -132,7 +135,8 @@ class FakeClient(Client):
     that need a node, such as wait, raise Error with the code "unimplemented".
 
     Schedules are stored as they are given, and never tick; run_now adds to enqueued. Only a
-    node validates them, so use reject_schedules to test the handling of a ScheduleError.
+    node validates them, so use reject_schedules to test the handling of a ScheduleError, and
+    warn_schedules for that of a warning.
     """
 
     enqueued: list[tuple[str, Any]]
@@ -153,6 +157,10 @@ class FakeClient(Client):
     def reject_schedules(self, field: str, value: object, message: str = "invalid value") -> None:
         """Make schedules in which field has this JSON value fail with a ScheduleError."""
         self._schedules.rejected.append((field, value, message))
+
+    def warn_schedules(self, field: str, value: object, kind: str, text: str = "warning") -> None:
+        """Make schedules in which field has this JSON value succeed with a ScheduleWarning."""
+        self._schedules.warned.append((field, value, pb.ScheduleWarning(kind=kind, text=text)))
 
     def _edit_schedules(
         self, request: pb.EditSchedulesRequest, check: Check

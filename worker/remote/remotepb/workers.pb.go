@@ -2942,6 +2942,7 @@ type Assignment struct {
 	// declared that input can restore its types.
 	InputSchedule string `protobuf:"bytes,25,opt,name=input_schedule,json=inputSchedule,proto3" json:"input_schedule,omitempty"`
 	SharedTrace   bool   `protobuf:"varint,26,opt,name=shared_trace,json=sharedTrace,proto3" json:"shared_trace,omitempty"` // the attempt's span is a child of traceparent, instead of linking to it
+	Tenant        string `protobuf:"bytes,27,opt,name=tenant,proto3" json:"tenant,omitempty"`                               // see ScheduleEdit.handler_tenant
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3114,6 +3115,13 @@ func (x *Assignment) GetSharedTrace() bool {
 		return x.SharedTrace
 	}
 	return false
+}
+
+func (x *Assignment) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
 }
 
 // Cancel revokes leases. Stop the handlers, and report every attempt that is not LOST.
@@ -5895,8 +5903,11 @@ type ScheduleEdit struct {
 	// rather than to its task. Without flags, a complete record does not follow its task.
 	OptionFlags     uint32   `protobuf:"varint,6,opt,name=option_flags,json=optionFlags,proto3" json:"option_flags,omitempty"`
 	ExplicitOptions []string `protobuf:"bytes,7,rep,name=explicit_options,json=explicitOptions,proto3" json:"explicit_options,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Set: the tenant of the run whose handler makes the call. If the definition names no tenant,
+	// a new schedule gets this one, and an existing schedule keeps its own.
+	HandlerTenant string `protobuf:"bytes,8,opt,name=handler_tenant,json=handlerTenant,proto3" json:"handler_tenant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduleEdit) Reset() {
@@ -5978,6 +5989,13 @@ func (x *ScheduleEdit) GetExplicitOptions() []string {
 	return nil
 }
 
+func (x *ScheduleEdit) GetHandlerTenant() string {
+	if x != nil {
+		return x.HandlerTenant
+	}
+	return ""
+}
+
 type EditSchedulesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*ScheduleResult      `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // one for each edit
@@ -6031,6 +6049,7 @@ type ScheduleResult struct {
 	Field          string                 `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"`                                         // the invalid field of the definition, such as cron or zone
 	Moved          bool                   `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`                                        // Set gave an existing schedule another tenant
 	PreviousTenant string                 `protobuf:"bytes,7,opt,name=previous_tenant,json=previousTenant,proto3" json:"previous_tenant,omitempty"` // if it moved
+	Warnings       []*ScheduleWarning     `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`                                   // of a Set that succeeded
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6114,6 +6133,66 @@ func (x *ScheduleResult) GetPreviousTenant() string {
 	return ""
 }
 
+func (x *ScheduleResult) GetWarnings() []*ScheduleWarning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+// ScheduleWarning points out a likely mistake in a definition that was stored.
+type ScheduleWarning struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // such as missing_days or time_passed; it never changes
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleWarning) Reset() {
+	*x = ScheduleWarning{}
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleWarning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleWarning) ProtoMessage() {}
+
+func (x *ScheduleWarning) ProtoReflect() protoreflect.Message {
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleWarning.ProtoReflect.Descriptor instead.
+func (*ScheduleWarning) Descriptor() ([]byte, []int) {
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *ScheduleWarning) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ScheduleWarning) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // ReadSchedulesRequest names one schedule, or else filters all. Empty fields match everything.
 type ReadSchedulesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6135,7 +6214,7 @@ type ReadSchedulesRequest struct {
 
 func (x *ReadSchedulesRequest) Reset() {
 	*x = ReadSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6147,7 +6226,7 @@ func (x *ReadSchedulesRequest) String() string {
 func (*ReadSchedulesRequest) ProtoMessage() {}
 
 func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6160,7 +6239,7 @@ func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ReadSchedulesRequest) GetId() string {
@@ -6257,7 +6336,7 @@ type ReadSchedulesResponse struct {
 
 func (x *ReadSchedulesResponse) Reset() {
 	*x = ReadSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6269,7 +6348,7 @@ func (x *ReadSchedulesResponse) String() string {
 func (*ReadSchedulesResponse) ProtoMessage() {}
 
 func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6282,7 +6361,7 @@ func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ReadSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -6318,7 +6397,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[87]
+	mi := &file_escapement_v1_workers_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6330,7 +6409,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[87]
+	mi := &file_escapement_v1_workers_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6343,7 +6422,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ScheduleInfo) GetId() string {
@@ -6652,7 +6731,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\x88\x06\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\xa0\x06\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -6679,7 +6758,8 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"input_from\x18\x11 \x01(\fR\tinputFrom\x12+\n" +
 	"\x11heartbeat_timeout\x18\x12 \x01(\x03R\x10heartbeatTimeout\x12%\n" +
 	"\x0einput_schedule\x18\x19 \x01(\tR\rinputSchedule\x12!\n" +
-	"\fshared_trace\x18\x1a \x01(\bR\vsharedTrace\x1a7\n" +
+	"\fshared_trace\x18\x1a \x01(\bR\vsharedTrace\x12\x16\n" +
+	"\x06tenant\x18\x1b \x01(\tR\x06tenant\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
@@ -6889,7 +6969,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x12RescheduleResponse\"a\n" +
 	"\x14EditSchedulesRequest\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x121\n" +
-	"\x05edits\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleEditR\x05edits\"\xf2\x01\n" +
+	"\x05edits\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleEditR\x05edits\"\x99\x02\n" +
 	"\fScheduleEdit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06fields\x18\x02 \x01(\fR\x06fields\x12\x10\n" +
@@ -6897,9 +6977,10 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x06record\x18\x04 \x01(\v2\x1d.escapement.v1.ScheduleRecordR\x06record\x12#\n" +
 	"\rzone_resolved\x18\x05 \x01(\bR\fzoneResolved\x12!\n" +
 	"\foption_flags\x18\x06 \x01(\rR\voptionFlags\x12)\n" +
-	"\x10explicit_options\x18\a \x03(\tR\x0fexplicitOptions\"P\n" +
+	"\x10explicit_options\x18\a \x03(\tR\x0fexplicitOptions\x12%\n" +
+	"\x0ehandler_tenant\x18\b \x01(\tR\rhandlerTenant\"P\n" +
 	"\x15EditSchedulesResponse\x127\n" +
-	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\xd9\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\x95\x02\n" +
 	"\x0eScheduleResult\x12\x18\n" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
@@ -6907,7 +6988,11 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x05fault\x18\x04 \x01(\v2\x14.escapement.v1.FaultR\x05fault\x12\x14\n" +
 	"\x05field\x18\x05 \x01(\tR\x05field\x12\x14\n" +
 	"\x05moved\x18\x06 \x01(\bR\x05moved\x12'\n" +
-	"\x0fprevious_tenant\x18\a \x01(\tR\x0epreviousTenant\"\xaf\x02\n" +
+	"\x0fprevious_tenant\x18\a \x01(\tR\x0epreviousTenant\x12:\n" +
+	"\bwarnings\x18\b \x03(\v2\x1e.escapement.v1.ScheduleWarningR\bwarnings\"9\n" +
+	"\x0fScheduleWarning\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xaf\x02\n" +
 	"\x14ReadSchedulesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\atenants\x18\x02 \x03(\tR\atenants\x12\x14\n" +
@@ -7001,7 +7086,7 @@ func file_escapement_v1_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_escapement_v1_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
+var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_escapement_v1_workers_proto_goTypes = []any{
 	(Refused_Why)(0),              // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),                // 1: escapement.v1.Ended.Why
@@ -7091,16 +7176,17 @@ var file_escapement_v1_workers_proto_goTypes = []any{
 	(*ScheduleEdit)(nil),          // 85: escapement.v1.ScheduleEdit
 	(*EditSchedulesResponse)(nil), // 86: escapement.v1.EditSchedulesResponse
 	(*ScheduleResult)(nil),        // 87: escapement.v1.ScheduleResult
-	(*ReadSchedulesRequest)(nil),  // 88: escapement.v1.ReadSchedulesRequest
-	(*ReadSchedulesResponse)(nil), // 89: escapement.v1.ReadSchedulesResponse
-	(*ScheduleInfo)(nil),          // 90: escapement.v1.ScheduleInfo
-	nil,                           // 91: escapement.v1.OpenRequest.LabelsEntry
-	nil,                           // 92: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                           // 93: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                           // 94: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                           // 95: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                           // 96: escapement.v1.Assignment.MetaEntry
-	nil,                           // 97: escapement.v1.Assignment.UsesEntry
+	(*ScheduleWarning)(nil),       // 88: escapement.v1.ScheduleWarning
+	(*ReadSchedulesRequest)(nil),  // 89: escapement.v1.ReadSchedulesRequest
+	(*ReadSchedulesResponse)(nil), // 90: escapement.v1.ReadSchedulesResponse
+	(*ScheduleInfo)(nil),          // 91: escapement.v1.ScheduleInfo
+	nil,                           // 92: escapement.v1.OpenRequest.LabelsEntry
+	nil,                           // 93: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                           // 94: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                           // 95: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                           // 96: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                           // 97: escapement.v1.Assignment.MetaEntry
+	nil,                           // 98: escapement.v1.Assignment.UsesEntry
 }
 var file_escapement_v1_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
@@ -7111,14 +7197,14 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	13, // 5: escapement.v1.SiteDeletion.runs:type_name -> escapement.v1.HeldRun
 	15, // 6: escapement.v1.SyncSiteResponse.deletions:type_name -> escapement.v1.SiteDeletion
 	19, // 7: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	91, // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	92, // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	93, // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	92, // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	93, // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	94, // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
 	20, // 11: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	94, // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	95, // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
 	25, // 13: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
 	26, // 14: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	95, // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	96, // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
 	31, // 16: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	32, // 17: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	33, // 18: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -7137,8 +7223,8 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	44, // 31: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 32: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	39, // 33: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	96, // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	97, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	97, // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	98, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
 	44, // 36: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 37: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 38: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
@@ -7154,72 +7240,73 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	26, // 48: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
 	87, // 49: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
 	80, // 50: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
-	90, // 51: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
-	19, // 52: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	28, // 53: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	46, // 54: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	48, // 55: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	50, // 56: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	54, // 57: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	56, // 58: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	58, // 59: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	22, // 60: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	24, // 61: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	60, // 62: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	63, // 63: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	63, // 64: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	69, // 65: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	63, // 66: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	72, // 67: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	78, // 68: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	84, // 69: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
-	88, // 70: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
-	82, // 71: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 72: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 73: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	65, // 74: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	67, // 75: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	72, // 76: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	76, // 77: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	17, // 78: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	14, // 79: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
-	11, // 80: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
-	9,  // 81: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
-	21, // 82: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	29, // 83: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	47, // 84: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	49, // 85: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	53, // 86: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	55, // 87: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	57, // 88: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	59, // 89: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	23, // 90: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	27, // 91: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	62, // 92: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	64, // 93: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	64, // 94: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	70, // 95: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	71, // 96: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	74, // 97: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	79, // 98: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	86, // 99: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
-	89, // 100: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
-	83, // 101: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 102: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 103: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	66, // 104: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	68, // 105: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	75, // 106: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	77, // 107: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	18, // 108: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	16, // 109: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
-	12, // 110: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
-	10, // 111: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
-	82, // [82:112] is the sub-list for method output_type
-	52, // [52:82] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	88, // 51: escapement.v1.ScheduleResult.warnings:type_name -> escapement.v1.ScheduleWarning
+	91, // 52: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
+	19, // 53: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	28, // 54: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	46, // 55: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	48, // 56: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	50, // 57: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	54, // 58: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	56, // 59: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	58, // 60: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	22, // 61: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	24, // 62: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	60, // 63: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	63, // 64: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	63, // 65: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	69, // 66: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	63, // 67: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	72, // 68: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	78, // 69: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	84, // 70: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
+	89, // 71: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
+	82, // 72: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 73: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 74: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	65, // 75: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	67, // 76: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	72, // 77: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	76, // 78: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	17, // 79: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	14, // 80: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	11, // 81: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
+	9,  // 82: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
+	21, // 83: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	29, // 84: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	47, // 85: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	49, // 86: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	53, // 87: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	55, // 88: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	57, // 89: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	59, // 90: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	23, // 91: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	27, // 92: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	62, // 93: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	64, // 94: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	64, // 95: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	70, // 96: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	71, // 97: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	74, // 98: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	79, // 99: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	86, // 100: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
+	90, // 101: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
+	83, // 102: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 103: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 104: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	66, // 105: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	68, // 106: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	75, // 107: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	77, // 108: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	18, // 109: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	16, // 110: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	12, // 111: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
+	10, // 112: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
+	83, // [83:113] is the sub-list for method output_type
+	53, // [53:83] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_escapement_v1_workers_proto_init() }
@@ -7260,7 +7347,7 @@ func file_escapement_v1_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_escapement_v1_workers_proto_rawDesc), len(file_escapement_v1_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   95,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   11,
 		},

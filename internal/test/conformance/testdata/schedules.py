@@ -1,6 +1,7 @@
 """Manages schedules through a node and through the testing kit, which must agree."""
 
 import asyncio
+import concurrent.futures
 import socket
 import sys
 from datetime import datetime, timezone
@@ -9,7 +10,7 @@ import pytest
 
 import escapement
 from escapement import ScheduleSpec
-from escapement.testing import FakeClient
+from escapement.testing import FakeClient, FakeExecution
 
 ADDRESS, TASK = sys.argv[1:]
 DAILY = "0 8 * * *"
@@ -77,6 +78,45 @@ async def asynchronous(schedules):
     assert [s.id async for s in schedules.list_async(prefix="c/", paused=False)] == ["c/1"]
 
 
+def warned(schedules):
+    for outcome in ("created", "unchanged"):
+        result = schedules.set("w/1", TASK, cron="0 9 31 * *")
+        assert (result.outcome, [w.kind for w in result.warnings]) == (outcome, ["missing_days"])
+        assert "31L" in result.warnings[0].text
+    assert schedules.set("w/1", TASK, cron="0 9 30L * *").warnings == ()
+
+
+def in_handler_of_oak(schedules):
+    specs = [ScheduleSpec(name, TASK, cron=DAILY) for name in ("t/new", "t/new", "t/none", "t/elm")]
+    results = schedules.set_each([*specs, ScheduleSpec("t/named", TASK, cron=DAILY, tenant="elm")])
+    assert [r.outcome for r in results] == ["created", *["unchanged"] * 3, "created"]
+    assert [r.id for r in results if r.warnings] == ["t/none", "t/elm"]
+    assert results[2].warnings[0].kind == "tenant_kept"
+    tenants = {s.id: s.tenant for s in schedules.list(prefix="t/")}
+    assert tenants == {"t/new": "oak", "t/none": "", "t/elm": "elm", "t/named": "elm"}
+
+
+def node_handler(client):
+    worker = escapement.Worker(ADDRESS)
+    worker.task("sign_up")(lambda _: in_handler_of_oak(client.schedules))
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        running = threads.submit(worker.run)
+        try:
+            while not running.done():
+                try:
+                    run = client.enqueue("sign_up", None, tenant="oak", attempts=1)
+                except escapement.Error as error:  # until the worker has connected
+                    if error.code != "unknown_task":
+                        raise
+                    concurrent.futures.wait([running], 0.05)
+                else:
+                    client.wait(run)
+                    break
+        finally:
+            worker.stop()
+        running.result()
+
+
 def node_only(schedules):
     for field, value in (("cron", "0 25 * * *"), ("cron", "0 8 30 2 *"), ("zone", "Mars/Base")):
         error = failure(schedules.set, "bad", TASK, **{"cron": DAILY, field: value})
@@ -101,12 +141,19 @@ def node_only(schedules):
 
 fake = FakeClient()
 fake.reject_schedules("cron", "0 25 * * *")
+fake.warn_schedules("cron", "0 9 31 * *", "missing_days", "write 31L")
 with escapement.Client(ADDRESS) as real:
     for client in (real, fake):
         lifecycle(client.schedules)
         batches(client.schedules)
         asyncio.run(asynchronous(client.schedules))
+        warned(client.schedules)
+        client.schedules.set("t/none", TASK, cron=DAILY)
+        client.schedules.set("t/elm", TASK, cron=DAILY, tenant="elm")
     node_only(real.schedules)
+    node_handler(real)
+with FakeExecution(tenant="oak"):
+    in_handler_of_oak(fake.schedules)
 assert fake.enqueued == [(TASK, "two"), (TASK, None)]
 
 with socket.socket() as refusing:  # a node that is down cannot have deleted the schedule
