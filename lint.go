@@ -111,7 +111,8 @@ func (s *Scheduler) LintSchedules(ctx context.Context, ids ...string) (found []F
 // PreviewSchedule is a dry run of [Scheduler.DefineSchedule]. It returns the resulting
 // schedule, without a version, and its [Scheduler.Lint] findings. Errors are as for
 // DefineSchedule, except that reasons to reject the schedule as a whole, such as an
-// unknown task, are returned as findings instead.
+// unknown task, are returned as findings instead. The findings include the warnings that the
+// edit would cause now, with the rules "tick_repeated", "tick_dropped" and "time_passed".
 func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (sc Schedule, found []Finding, err error) {
 	defer annotate(&err, "preview schedule %q", id)
 	if version < 0 {
@@ -145,7 +146,11 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for planned := range p.Schedules(ctx, id) {
 		sc = publicSchedule(s, planned.Schedule, wall, elapsed)
+		for _, w := range componentsOf(s).reconciler.PreviewTicks(current, planned.Schedule) {
+			all = append(all, Finding{Schedule: id, Finding: cron.Finding{Severity: Warning, Rule: cron.Rule(w.Kind), Text: w.Text}})
+		}
 	}
+	slices.SortStableFunc(all, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	return sc, slices.DeleteFunc(all, func(f Finding) bool { return f.Schedule != id }), nil
 }
 

@@ -247,6 +247,9 @@ func (a *Advisor) Proposals(ctx context.Context, states ...State) iter.Seq2[Prop
 // An [Action] with a filter changes only the previewed schedules that nobody has changed
 // since. If Approve is interrupted, the proposal stays [Watched] until Run completes it.
 //
+// If the change would by now repeat or drop a tick, Approve adds that warning to the
+// proposal and returns [ErrDigest], so that it is reviewed again.
+//
 // Approve returns [ErrDigest], [ErrStale] if the schedule's version has changed,
 // [scheduler.ErrConflict] if the proposal is not open or the schedule has another
 // monitored change or a canary, [scheduler.ErrInvalid], [scheduler.ErrNotFound], or

@@ -111,7 +111,7 @@ const (
 	maxProposalBytes  = 56 << 10 // leaves room in a record for the log
 )
 
-// digest hashes the immutable proposal fields that a reviewer approves.
+// digest hashes the proposal fields that a reviewer approves.
 func (p *Proposal) digest() string {
 	shown := *p
 	shown.Digest, shown.State, shown.Log, shown.Watch, shown.Runs = "", "", nil, nil, nil

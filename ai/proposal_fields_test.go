@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
@@ -24,6 +25,9 @@ func TestProposeChange_TakesAnyTimingFromPerson(t *testing.T) {
 			{cron, `{"dst": "skip", "hash_key": "x", "start": "2000-02-01T00:00:00Z", "end": "2001-01-01T00:00:00Z", "max_runs": 3}`},
 			{cron, `{"cron": "0 0 9 ? * 2", "dialect": "quartz"}`},
 			{cron, `{"every": "36h"}`},
+			{cron, `{"once_per": "week"}`},
+			{`"cron": "0 9 1 * *", "once_per": "month"`, `{"cron": "0 9 30L * *"}`},
+			{`"cron": "0 9 30L * *", "once_per": "month"`, `{"once_per": null}`},
 			{cron, `{"times": ["2000-03-01T00:00:00Z"]}`},
 			{`"every": "1h"`, `{"cron": "0 9 * * *", "zone": "Asia/Tokyo", "timeout": "1m"}`},
 			{`"after": "1h"`, `{"after_all": ["pay"]}`},
@@ -72,4 +76,30 @@ func TestProposeChange_ShowsNextTickWithNamedCalendar(t *testing.T) {
 			t.Errorf("Next = %v, want January 2 first", p.Effect.Next)
 		}
 	}, scheduler.WithCalendar("days-off", scheduler.Days("2000-01-01")))
+}
+
+func TestProposeChange_WarnsOfRepeatedTick(t *testing.T) {
+	withCustomers(t, nil, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		const later = `{"cron": "0 17 * * *"}`
+		apitest.NoError(t, s.DefineSchedule(t.Context(), "bill", 0, []byte(`{"task": "weekly", "cron": "0 9 * * *"}`)))
+		apitest.NoError(t, s.DefineSchedule(t.Context(), "guarded", 0, []byte(`{"task": "weekly", "cron": "0 9 * * *", "once_per": "day"}`)))
+		early := propose(t, a, "bill", later)
+		apitest.WantEqual(t, "warnings before the tick", len(early.Effect.New), 0)
+
+		time.Sleep(10 * time.Hour)
+		wantResult(t, a, proposer, "check_schedule", `{"id": "bill", "definition": `+later+`}`, "tick_repeated")
+		wantResult(t, a, proposer, "propose_change", `{"schedule": "bill", "set": `+later+`}`, "tick_repeated")
+
+		p, err := a.Approve(t.Context(), early.ID, early.Digest, "bob")
+		apitest.WantErr(t, "approval without the warning", err, ai.ErrDigest)
+		if p.State != ai.Open || !strings.Contains(fmt.Sprint(p.Effect.New), "tick_repeated") {
+			t.Errorf("proposal is %s with warnings %q", p.State, p.Effect.New)
+		}
+		accept(t, a.Approve, proposal(t, a, p.ID))
+
+		p = propose(t, a, "guarded", later)
+		apitest.WantEqual(t, "warnings with once_per", len(p.Effect.New), 0)
+		accept(t, a.Approve, p)
+		wantResult(t, a, reader, "get_schedule", `{"id": "guarded"}`, `"once_per":"day"`)
+	})
 }

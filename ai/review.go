@@ -2,8 +2,10 @@ package ai
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,7 +42,40 @@ func (rv *proposalReviewer) approve(ctx context.Context, id, digest, by string, 
 	if err := rv.checkNoOtherChange(throttle(ctx, rv.budget), &r.Value); err != nil {
 		return r.Value, fmt.Errorf("ai: approve %s: %w", id, err)
 	}
+	if p, err := rv.checkTicks(ctx, r); err != nil {
+		return p, fmt.Errorf("ai: approve %s: %w", id, err)
+	}
 	return rv.apply(ctx, r, by, try)
+}
+
+// checkTicks returns [ErrDigest] if applying a change now would repeat or drop a tick, and the
+// reviewer has not seen that. It depends on the time, so the warning is added to the proposal.
+func (rv *proposalReviewer) checkTicks(ctx context.Context, r records.Record[Proposal]) (Proposal, error) {
+	p := r.Value
+	if p.Action != nil || p.Version == 0 {
+		return p, nil
+	}
+	_, found, err := rv.sched.PreviewSchedule(ctx, p.Schedule, p.Version, p.Set)
+	if errors.Is(err, scheduler.ErrConflict) || errors.Is(err, scheduler.ErrNotFound) || errors.Is(err, scheduler.ErrInvalid) {
+		return p, nil // applying it reports these
+	}
+	unseen := slices.ContainsFunc(found, func(f scheduler.Finding) bool {
+		return (f.Rule == "tick_repeated" || f.Rule == "tick_dropped") && !slices.Contains(p.Effect.New, f.Finding.String())
+	})
+	if !unseen {
+		return p, err
+	}
+
+	_, before, err := rv.sched.PreviewSchedule(ctx, p.Schedule, p.Version, json.RawMessage("{}"))
+	if err != nil {
+		return p, err
+	}
+	r.Value.Effect.New = subtractFindings(found, before)
+	r.Value.Digest = r.Value.digest()
+	if r, err = rv.proposals.write(ctx, r, "advisor", "added a warning about ticks"); err != nil {
+		return p, err
+	}
+	return r.Value, fmt.Errorf("the change would now repeat or drop a tick: %w", ErrDigest)
 }
 
 // checkNoOtherChange returns [scheduler.ErrConflict] if another change to p's

@@ -85,7 +85,7 @@ func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []
 	}
 
 	p, err := sg.reviewer.approve(ctx, p.ID, p.Digest, policyApprover, false)
-	if errors.Is(err, scheduler.ErrConflict) || errors.Is(err, ErrStale) || errors.Is(err, scheduler.ErrInvalid) {
+	if errors.Is(err, scheduler.ErrConflict) || errors.Is(err, ErrStale) || errors.Is(err, ErrDigest) || errors.Is(err, scheduler.ErrInvalid) {
 		return p, nil // leave it for a reviewer
 	}
 	return p, err

@@ -40,6 +40,12 @@ func (r *Reconciler) WatchEdit(id string) (warnings func() []Warning) {
 	}
 }
 
+// PreviewTicks returns the warnings about ticks that replacing old with sc would cause now,
+// except the one that lint also reports. old may be nil.
+func (r *Reconciler) PreviewTicks(old, sc *store.Schedule) []Warning {
+	return slices.DeleteFunc(r.tickWarnings(old, sc, nil), func(w Warning) bool { return w.Kind == warnNoTicks })
+}
+
 // tickWarnings returns the warnings about the ticks of sc, which has just replaced old. old may
 // be nil, and so may rule, the compiled trigger of sc. Custom triggers are not evaluated.
 func (r *Reconciler) tickWarnings(old, sc *store.Schedule, rule *trigger.CompiledTrigger) []Warning {
