@@ -70,6 +70,7 @@ var rules = []analysisRule{
 	{"lint", (*ruleBasedAnalyzer).checkLint},
 	{"failing", (*ruleBasedAnalyzer).checkFailureRates},
 	{"slower", (*ruleBasedAnalyzer).checkDurations},
+	{ruleNearTimeout, (*ruleBasedAnalyzer).checkTimeoutMargins},
 	{"skipped", (*ruleBasedAnalyzer).checkSkippedTicks},
 	{"stuck", (*ruleBasedAnalyzer).checkStuckRuns},
 	{"lately", (*ruleBasedAnalyzer).checkRecentRuns},

@@ -150,8 +150,13 @@ func (as *llmAssistant) fallbackAnswer(ctx context.Context, c Caller, about Subj
 		return "The built-in checks found no problems."
 	}
 	var b strings.Builder
-	for _, f := range found[:min(len(found), 5)] {
-		fmt.Fprintf(&b, "%s: %s%s: %s.\n", f.Severity, f.Schedule, f.Task, f.Text)
+	grouped := groupFindings(found)
+	for _, f := range grouped[:min(len(grouped), 5)] {
+		subject := f.Schedule + f.Task
+		if f.Schedules > 0 {
+			subject = fmt.Sprintf("%s and %s more schedules", f.Schedule, formatCount(f.Schedules-1))
+		}
+		fmt.Fprintf(&b, "%s: %s: %s.\n", f.Severity, subject, f.Text)
 	}
 	if warning != "" {
 		fmt.Fprintf(&b, "note: %s.\n", warning)

@@ -24,6 +24,7 @@ var incidentCases = []evalCase{
 	},
 	{"sites", "Which sites are healthy, and which are not?", `read_api {"path": "sites"}`, "lisbon\nberlin\npaper", nil},
 	{"sites", "Has the schedule labels failed?", `list_runs {"schedule": "labels"}`, "berlin\npaper", nil},
+	{"sites", "Why does shelve take so long?", `list_runs {"task": "shelve"}`, "lisbon\nstockroom\\W+is paused", nil},
 	{"regressions", "Why does dump fail?", `list_runs {"task": "dump"}`, "permission denied", nil},
 	{
 		"regressions", "What is different since dump last worked?",
@@ -46,4 +47,27 @@ func TestLongEvaluation_Incidents(t *testing.T) {
 	withIncidents(t, func(t *testing.T, observer *scheduler.Scheduler) {
 		evaluate(t, &schedulertest.Scheduler{Scheduler: observer}, server, incidentCases)
 	})
+}
+
+var supportCases = []evalCase{
+	{"findings", "Is any job about to fail?", `findings {}`, "ledger\n81 ?%\ntimeout", nil},
+	{"findings", "How many schedules does the change to summer time affect?", `overview {}`, `"schedules":60\b|\b60 (schedules|customers)`, nil},
+	{"runs", "shop07 got its newsletter twice. Why?", `list_runs {"task": "newsletter", "tenant": "shop07"}`, `"attempts":2|two attempts|second attempt|retr` + "\nconnection reset", nil},
+	{"runs", "Did reminders begin to fail before or after the deploy at 11:30 UTC?", `failure_groups {"task": "reminder"}`, `"first":"2000-01-15T11:40|began at 11:40|after`, nil},
+	{"schedules", "Which schedules use the calendar holidays?", `list_schedules {"calendar": "holidays"}`, "payout\nstatement", nil},
+	{
+		"schedules", "What starts on Tuesday, 18 January, between 9:00 and 9:30 UTC?",
+		`read_api {"path": "forecast?schedules=50&from=2000-01-18T09:00:00Z&to=2000-01-18T09:30:00Z"}`, "payout\nledger-check", nil,
+	},
+	{"queues", "When will the backlog of imports clear?", `read_api {"path": "queues/imports"}`, `\b(39|40|41) ?m`, nil},
+	{"queues", "Whose webhooks are suspended?", inTurn(`findings {}`, `read_api {"path": "queues/hooks"}`), `endpoint-b`, nil},
+	{
+		"api", "Which runs of ledger took more than eight minutes?",
+		inTurn(`read_api {"path": "runs/tally", "help": true}`, `read_api {"path": "runs/tally?task=ledger&took=8m"}`), `"n":1\b|\bone\b|\b1 run`, nil,
+	},
+}
+
+func TestLongEvaluation_Support(t *testing.T) {
+	server := evalServer(t)
+	withSupportHistory(t, func(t *testing.T, s *schedulertest.Scheduler) { evaluate(t, s, server, supportCases) })
 }

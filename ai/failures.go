@@ -26,8 +26,8 @@ type Failures struct {
 type Failure struct {
 	Text      string          `json:"text"` // error template, with … where messages differ
 	Runs      int             `json:"runs"`
-	First     time.Time       `json:"first"`
-	Last      time.Time       `json:"last"`
+	First     time.Time       `json:"first"`              // when the first attempt failed in this way
+	Last      time.Time       `json:"last"`               // when the last one did
 	Example   scheduler.RunID `json:"example"`            // the newest run
 	Retried   int             `json:"retried,omitzero"`   // finished runs that were retried
 	Recovered int             `json:"recovered,omitzero"` // retried runs that succeeded
@@ -81,11 +81,12 @@ func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter schedule
 		kind := kinds.Add(text)
 		g := groups[kind]
 		if g == nil {
-			g = &Failure{Last: r.ID.Time(), Example: r.ID}
+			g = &Failure{Example: r.ID}
 			_, g.Detail = a.redact.splitError(text)
 			groups[kind] = g
 		}
 		g.add(&r)
+		g.addTimes(&r, func(other string) bool { return other == text || kinds.Add(other) == kind })
 		if succeededLater && !inEpisode[kind] {
 			g.episodes++
 			inEpisode[kind] = true
@@ -107,12 +108,32 @@ func (a *ruleBasedAnalyzer) analyzeFailures(ctx context.Context, filter schedule
 
 func (g *Failure) add(r *scheduler.Run) {
 	g.Runs++
-	g.First = r.ID.Time() // runs arrive newest first
 	if r.State == scheduler.Succeeded || r.State == scheduler.Failed && r.Failures > 1 {
 		g.Retried++
 	}
 	if r.State == scheduler.Succeeded {
 		g.Recovered++
+	}
+}
+
+// addTimes extends the period of g to the attempts of r whose errors belong to it.
+func (g *Failure) addTimes(r *scheduler.Run, belongs func(text string) bool) {
+	var times []time.Time
+	for _, at := range r.Attempts {
+		if at.Error != "" && !at.Finished.IsZero() && belongs(at.Error) {
+			times = append(times, at.Finished)
+		}
+	}
+	if len(times) == 0 {
+		times = append(times, cmp.Or(r.Finished, r.Started, r.ID.Time()))
+	}
+	for _, at := range times {
+		if g.First.IsZero() || at.Before(g.First) {
+			g.First = at
+		}
+		if at.After(g.Last) {
+			g.Last = at
+		}
 	}
 }
 
@@ -146,11 +167,11 @@ func newRunAttributeExtractor(ctx context.Context, sched *scheduler.Scheduler) (
 // attempt number, which is an effect of failure rather than a cause.
 func (s *runAttributeExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
 	const young = 10 * time.Minute
-	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", r.ID.Time().UTC().Hour())}
 	worker, started := r.Worker, r.Started
 	if n := len(r.Attempts); n > 0 && lastError(r) != "" { // not the worker on which a retry succeeded
 		worker, started = r.Attempts[n-1].Worker, r.Attempts[n-1].Started
 	}
+	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", cmp.Or(started, r.ID.Time()).UTC().Hour())}
 
 	// A run from before the worker's last restart belongs to another process.
 	if w, known := s.workers[worker]; known && !cmp.Or(started, r.Created).Before(w.Since) {

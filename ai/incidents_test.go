@@ -29,6 +29,7 @@ type incidentApp struct {
 var (
 	resizeJob  = scheduler.NewJob[int]("resize")
 	trainJob   = scheduler.NewJob[int]("train")
+	shelveJob  = scheduler.NewJob[int]("shelve", scheduler.InQueue("stockroom"))
 	payrollJob = scheduler.NewJob[int]("payroll")
 )
 
@@ -95,9 +96,12 @@ func withIncidents(t *testing.T, f func(t *testing.T, observer *scheduler.Schedu
 		startSite := func(name string, result error) *scheduler.Scheduler {
 			return apitest.Start(t, apitest.Quiet, scheduler.WithDataDir(t.TempDir()),
 				remote.WithHub(remote.Config{Name: name, Addresses: []string{"passthrough:///hub:rpc"}, Dial: remotetest.Dial(w.Net.Host(name))}),
+				scheduler.WithFunc(shelveJob, func(context.Context, int) error { return nil }),
 				scheduler.WithCron("labels", "* * * * *", func(context.Context) error { return result }))
 		}
-		defer apitest.Shutdown(t, startSite("lisbon", nil))
+		lisbon := startSite("lisbon", nil)
+		defer apitest.Shutdown(t, lisbon)
+		apitest.NoError(t, lisbon.PauseQueue(t.Context(), "stockroom"))
 		defer apitest.Shutdown(t, startSite("berlin", scheduler.Permanent(errors.New("out of paper"))))
 
 		apitest.NoError(t, hub.PauseSchedule(scheduler.By(t.Context(), "night-shift", "migration"), "cleanup"))
@@ -107,6 +111,7 @@ func withIncidents(t *testing.T, f func(t *testing.T, observer *scheduler.Schedu
 			apitest.Enqueue(t, hub, resizeJob, i, scheduler.In(time.Duration(i/25)*20*time.Second))
 		}
 		time.Sleep(80 * time.Second)
+		apitest.Enqueue(t, hub, shelveJob, 0, scheduler.Requires("site", "lisbon"), scheduler.ForTenant("acme"))
 		app.commands.Set(map[string]taskinfo.Summary{"dump": {CommandLine: "dump.sh --archive"}})
 		time.Sleep(time.Minute)
 		f(t, observer)
@@ -126,6 +131,10 @@ func TestLongIncidents_ExplainedWithoutModel(t *testing.T) {
 			}
 		}
 		wantResult(t, a, reader, "overview", `{}`, `"kind":"worker_failing"`, `!"rule":"worker_failing"`)
+
+		const waits = `waiting: queue \"stockroom\" is paused`
+		wantResult(t, a, ai.Caller{Tenant: "acme"}, "list_runs", `{"task": "shelve"}`, waits)
+		wantResult(t, a, ai.Caller{Tenant: "other"}, "list_runs", `{"task": "shelve"}`, "!stockroom")
 
 		failed := apitest.Collect(t, observer.Runs(t.Context(), scheduler.RunFilter{Schedule: "dump"}))[0].ID
 		for _, subject := range []ai.Subject{{Run: failed}, {Task: "dump"}, {Schedule: "dump"}} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -173,4 +174,64 @@ func TestLongPropose_SimulatesNewestTicks(t *testing.T) {
 		}
 		return nil
 	}), scheduler.WithSchedule("beat", scheduler.Every(time.Second), beat.With(1), scheduler.Overlap(scheduler.OverlapAllow)))
+}
+
+func TestLongFindings_DetectShrinkingTimeoutMargin(t *testing.T) {
+	const last = 20 // the index of the last day
+	growing := func(day int) int { return 30 + 51*max(day-7, 0)/(last-7) }
+	percentOn := map[string]func(day int) int{
+		"growing": growing, "raised": growing, "paused": growing, "unlimited": growing, "ad-hoc": growing, "big-customer": growing,
+
+		// Nobody is at fault.
+		"time-boxed": func(int) int { return 90 },
+		"roomy":      func(day int) int { return 10 + 2*day },
+		"month-end":  func(day int) int { return 30 + 55*(day/last) },
+		"recovered":  func(day int) int { return growing(day+3) * min(last-day, 3) / 3 },
+		"weekdays":   func(day int) int { return 20 + 60*min(day%7/2, 1) }, // the first day is a Saturday
+		"customer-1": func(int) int { return 10 },
+		"customer-2": func(int) int { return 10 },
+		"customer-3": func(int) int { return 80 },
+	}
+	work := func(ctx context.Context, name string) error {
+		return pause(ctx, time.Duration(percentOn[name](daysElapsed()))*6*time.Second)
+	}
+
+	timeout := scheduler.Timeout(10 * time.Minute)
+	shared, adHoc := scheduler.NewJob[string]("shared", timeout), scheduler.NewJob[string]("ad-hoc", timeout)
+	opts := []scheduler.Option{
+		apitest.Quiet, scheduler.WithConcurrency(20), scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour}),
+		scheduler.WithFunc(shared, work), scheduler.WithFunc(adHoc, work),
+	}
+	for name := range percentOn {
+		if name == "ad-hoc" {
+			continue
+		}
+		job := shared
+		if !strings.Contains(name, "customer") {
+			job = scheduler.NewJob[string](name, timeout)
+			opts = append(opts, scheduler.WithFunc(job, work))
+		}
+		opts = append(opts, scheduler.WithSchedule(name, scheduler.Cron("0 3 * * *"), job.With(name)))
+	}
+
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		for range last + 1 {
+			apitest.Enqueue(t, s.Scheduler, adHoc, "ad-hoc")
+			s.Advance(24 * time.Hour)
+		}
+		redefine(t, s, "raised", `{"timeout": "30m"}`)
+		redefine(t, s, "unlimited", `{"timeout": "none"}`)
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "paused"))
+
+		found, err := newAdvisor(t, s.Scheduler, ai.Config{}).Findings(t.Context())
+		apitest.NoError(t, err)
+		var got []string
+		for _, f := range found {
+			if f.Rule == "near-timeout" {
+				got = append(got, f.Task+"/"+f.Schedule)
+			}
+		}
+		slices.Sort(got)
+		apitest.WantEqual(t, "jobs near their timeout", got, []string{"ad-hoc/", "growing/growing", "shared/big-customer"})
+	}, opts...)
 }

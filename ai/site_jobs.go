@@ -9,8 +9,10 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 )
 
 // describeSiteJob summarizes the sites' reports on the task or schedule of s, or "" if none
@@ -97,6 +99,46 @@ func (ts *toolset) siteNote(ctx context.Context, c Caller, job Subject) (text st
 		text += ". For a site's runs and schedules, call read_api with site."
 	}
 	return text, siteOnly, err
+}
+
+// addSiteReasons explains the listed runs that a site holds. They are running as far as the
+// hub is concerned, but may be waiting there. running maps the running runs to their workers.
+func (ts *toolset) addSiteReasons(ctx context.Context, c Caller, list []runSummary, running map[scheduler.RunID]string) error {
+	const limit, timeout = 5, 5 * time.Second
+	if len(running) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout) // the leader may be down
+	defer cancel()
+	workers, err := ts.sched.Workers(ctx)
+	if err != nil {
+		return err
+	}
+	sites := make(map[string]bool)
+	for _, w := range workers {
+		if w.Site != nil {
+			sites[w.Node] = true
+		}
+	}
+
+	explained := 0
+	for i := range list {
+		site, ok := running[list[i].ID]
+		if !ok || !sites[site] {
+			continue
+		}
+		list[i].Reason = fmt.Sprintf("site %q holds it; get_run tells whether it is waiting there", site)
+		if explained == limit {
+			continue
+		}
+		explained++
+
+		var e console.Explanation
+		if err := ts.console.get(ctx, consoleAccess{Caller: c}, "runs/"+list[i].ID.String()+"/explain", &e); err == nil {
+			list[i].Reason = e.Reason
+		}
+	}
+	return nil
 }
 
 // suggestSites extends the error for an unknown run, whose ID may come from a site's alert.

@@ -1,6 +1,7 @@
 package ai
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,24 +16,27 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), tasks/{name}/command, nodes (workers, labels, health), " +
-	"sites, audit?target= (who changed or paused what), queues, tenants, runs?parent={id} (steps), runs/{id}/retry-plan, runs/{id}/log. " +
-	"Use tenant_exact=, task_exact= or queue_exact= for a name with commas. An empty path lists more."
+const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), nodes (workers, labels, health), sites, " +
+	"audit?target= (who changed or paused what), queues/{name} (when a backlog clears, tripped keys), " +
+	"forecast?schedules=50&from=&to= (what will start), runs?parent={id} (steps), runs/{id}/retry-plan, runs/{id}/log. An empty path lists more."
 
 // An apiRoute is a route of the HTTP API that the tool read_api serves.
 type apiRoute struct {
+	pattern    string     // its key in apiRoutes; set by resolveAPIPath
 	bounds     url.Values // replace the caller's parameters
 	noPayloads bool       // it needs ReadInput only for logs or commands, which tools may always read
 	scans      bool       // it may read every schedule
 	authors    bool       // its items name the operators who made changes
+	cursor     string     // the parameter that takes the response's "next" or "more"
+	limit      string     // a parameter that cuts its list short, without a sign in the response
 	omit       []string   // fields that other routes have, and that would fill the context window
 }
 
 var apiRoutes = map[string]apiRoute{
-	"audit":                      {bounds: url.Values{"limit": {"500"}}, authors: true},
+	"audit":                      {bounds: url.Values{"limit": {"500"}}, authors: true, cursor: "before"},
 	"calendars":                  {},
 	"calendars/{name}":           {},
-	"causes":                     {},
+	"causes":                     {limit: "limit"},
 	"demand":                     {},
 	"forecast":                   {scans: true},
 	"lint":                       {scans: true},
@@ -43,7 +47,7 @@ var apiRoutes = map[string]apiRoute{
 	"pulse":                      {scans: true},
 	"queues":                     {bounds: url.Values{"omit_tenants": {"true"}}},
 	"queues/{name}":              {},
-	"runs":                       {},
+	"runs":                       {cursor: "after"},
 	"runs/find":                  {},
 	"runs/preview":               {},
 	"runs/tally":                 {},
@@ -55,17 +59,17 @@ var apiRoutes = map[string]apiRoute{
 	"runs/{id}/retry-plan":       {},
 	"runs/{id}/streams":          {},
 	"runs/{id}/streams/{name}":   {},
-	"schedules":                  {bounds: url.Values{"limit": {"500"}}, scans: true},
+	"schedules":                  {bounds: url.Values{"limit": {"500"}}, scans: true, cursor: "after"},
 	"schedules/{id}":             {scans: true},
 	"schedules/{id}/days":        {},
 	"schedules/{id}/explain":     {},
-	"schedules/{id}/ticks":       {},
+	"schedules/{id}/ticks":       {cursor: "from"},
 	"schedules/{id}/versions":    {authors: true},
-	"sites":                      {},
+	"sites":                      {cursor: "after"},
 	"status":                     {},
 	"tasks":                      {bounds: url.Values{"schedules": {"5"}}, noPayloads: true},
 	"tasks/{name}/command":       {noPayloads: true},
-	"tenants":                    {},
+	"tenants":                    {cursor: "after"},
 	"tenants/{name}":             {},
 	"tenants/{name}/settings":    {},
 	"workflows":                  {bounds: url.Values{"max_schedules": {"50"}}},
@@ -83,6 +87,7 @@ var apiPatterns = sync.OnceValue(func() *http.ServeMux {
 
 func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	Path   string `json:"path"`
+	Help   bool   `json:"help,omitzero" about:"list the path's parameters"`
 	Match  string `json:"match,omitzero" about:"keep list items with this text"`
 	Offset int    `json:"offset,omitzero"`
 	Site   string `json:"site,omitzero" about:"read from this site"`
@@ -95,13 +100,19 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	if err != nil {
 		return nil, err
 	}
+	if in.Help {
+		return route.help(), nil
+	}
 	if route.scans && in.Site == "" && hasManySchedules(ctx, ts.sched) {
 		return nil, fmt.Errorf("too many schedules for this path; use list_schedules, get_schedule, findings or forecast: %w", scheduler.ErrInvalid)
 	}
 
 	var result map[string]any
 	if err := ts.console.get(ctx, consoleAccess{c, ts.cfg.Payloads || route.noPayloads}, target, &result); err != nil {
-		return nil, err
+		return nil, route.suggestParameters(err)
+	}
+	if note := route.partialNote(result, in.Match); note != "" {
+		result["partial"] = note
 	}
 	for _, name := range route.omit {
 		delete(result, name)
@@ -124,6 +135,24 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	return result, nil
 }
 
+// partialNote says what a response, and so a search by match, leaves out.
+func (r *apiRoute) partialNote(result map[string]any, match string) string {
+	next := cmp.Or(result["next"], result["more"])
+	switch {
+	case r.cursor != "" && next != nil:
+		rest := fmt.Sprintf("add %s=%s to the path for the next page", r.cursor, url.QueryEscape(fmt.Sprint(next)))
+		if match == "" {
+			return rest
+		}
+		return "match searched only this page; " + rest + ", or filter with the parameters that help lists"
+	case match != "" && (result["omitted"] != nil || result["truncated"] != nil || result["tripped_omitted"] != nil):
+		return "match did not search the items that the API omitted"
+	case match != "" && r.limit != "":
+		return "match searched only the items within the parameter " + r.limit
+	}
+	return ""
+}
+
 func (ts *toolset) redactAuthors(list []any) {
 	for _, item := range list {
 		fields, _ := item.(map[string]any)
@@ -132,6 +161,10 @@ func (ts *toolset) redactAuthors(list []any) {
 		}
 	}
 }
+
+// unsupportedParameters would follow a stream, load a second copy of the state, or search
+// unredacted text.
+var unsupportedParameters = []string{"as", "as_of", "text"}
 
 // resolveAPIPath returns the route of a caller's path and query, and the URL to request.
 func resolveAPIPath(text, site string) (route apiRoute, target string, _ error) {
@@ -145,12 +178,12 @@ func resolveAPIPath(text, site string) (route apiRoute, target string, _ error) 
 	}
 	_, pattern := apiPatterns().Handler(&http.Request{Method: http.MethodGet, URL: u})
 	route, ok := apiRoutes[strings.TrimPrefix(pattern, "/")]
+	route.pattern = strings.TrimPrefix(pattern, "/")
 	if !ok || path.Clean(u.EscapedPath()) != u.EscapedPath() {
 		return route, "", fmt.Errorf("unknown path %.80q; an empty path lists the valid ones: %w", u.Path, scheduler.ErrInvalid)
 	}
 
-	// These would follow a stream, load a second copy of the state, or search unredacted text.
-	if query.Has("as") || query.Has("as_of") || query.Has("text") {
+	if slices.ContainsFunc(unsupportedParameters, query.Has) {
 		return route, "", fmt.Errorf("the parameters as, as_of and text are not supported; to search, set match: %w", scheduler.ErrInvalid)
 	}
 	maps.Copy(query, route.bounds)

@@ -67,7 +67,7 @@ type schedulerOverview struct {
 	Health   scheduler.Health `json:"health"` // of this node, with the problems of all
 	Stats    scheduler.Stats  `json:"stats"`
 	Slots    int              `json:"slots"`
-	Findings []Finding        `json:"findings,omitempty"`
+	Findings []findingGroup   `json:"findings,omitempty"`
 	Fault    string           `json:"fault,omitzero"`      // why the findings may be incomplete
 	LastHour map[string]int   `json:"last_hour,omitempty"` // runs by state
 	Alerts   []string         `json:"alerts,omitempty"`    // the console's, other than health problems
@@ -114,7 +114,8 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 	found = slices.DeleteFunc(found, func(f Finding) bool { // health has these, and they would displace the others
 		return slices.ContainsFunc(health.Problems, func(p scheduler.HealthProblem) bool { return p.Kind == f.Rule || f.duplicates(p.Kind, p.Subject) })
 	})
-	return schedulerOverview{health, stats, slots, found[:min(len(found), 5)], warning, states, alerts}, err
+	grouped := groupFindings(found)
+	return schedulerOverview{health, stats, slots, grouped[:min(len(grouped), 5)], warning, states, alerts}, err
 }
 
 func (ts *toolset) statsOfBusiestTenants(ctx context.Context) (scheduler.Stats, error) {
@@ -147,14 +148,15 @@ type scheduleSummary struct {
 }
 
 func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
-	Match   string `json:"match,omitzero" about:"substring of the ID or task"`
-	Prefix  string `json:"prefix,omitzero"`
-	Tenant  string `json:"tenant,omitzero"`
-	Task    string `json:"task,omitzero"`
-	Queue   string `json:"queue,omitzero"`
-	Paused  *bool  `json:"paused,omitzero"`
-	Failing bool   `json:"failing,omitzero"`
-	After   string `json:"after,omitzero" about:"last ID of the previous page"`
+	Match    string `json:"match,omitzero" about:"substring of the ID or task"`
+	Prefix   string `json:"prefix,omitzero"`
+	Tenant   string `json:"tenant,omitzero"`
+	Task     string `json:"task,omitzero"`
+	Queue    string `json:"queue,omitzero"`
+	Paused   *bool  `json:"paused,omitzero"`
+	Failing  bool   `json:"failing,omitzero"`
+	Calendar string `json:"calendar,omitzero"`
+	After    string `json:"after,omitzero" about:"last ID of the previous page"`
 },
 ) (any, error) {
 	const limit = 50
@@ -166,6 +168,11 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 	f := scheduler.ScheduleFilter{
 		Tenants: only(cmp.Or(c.Tenant, in.Tenant)), Tasks: only(in.Task), Queues: only(in.Queue),
 		Prefix: in.Prefix, Paused: in.Paused, Failing: in.Failing, After: in.After,
+	}
+	if in.Calendar != "" {
+		if _, err := ts.sched.Calendar(ctx, in.Calendar); err != nil { // a misspelled name must not look unused
+			return nil, err
+		}
 	}
 	if !hasManySchedules(ctx, ts.sched) {
 		f.Text = in.Match // faster, but it cannot stop until it finds a match
@@ -183,6 +190,9 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 		if !strings.Contains(sc.ID, in.Match) && !strings.Contains(sc.Task, in.Match) { // Text ignores case
 			continue
 		}
+		if in.Calendar != "" && !usesCalendar(&sc, in.Calendar) {
+			continue
+		}
 		if len(p.List) == limit {
 			p.More = "more results; call again with after " + p.List[limit-1].ID
 			break
@@ -194,6 +204,16 @@ func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
 	var err error
 	p.Sites, _, err = ts.siteNote(ctx, c, Subject{Task: in.Task, Schedule: cmp.Or(in.Match, in.Prefix)})
 	return p, err
+}
+
+func usesCalendar(sc *scheduler.Schedule, name string) bool {
+	type part struct{ Calendar string }
+	var d struct {
+		Except      []part
+		WorkingDays []part `json:"working_days"`
+	}
+	_ = json.Unmarshal(sc.Definition(), &d) // always valid
+	return slices.Contains(slices.Concat(d.Except, d.WorkingDays), part{name})
 }
 
 type scheduleDetail struct {
@@ -296,17 +316,40 @@ type runSummary struct {
 	ID       scheduler.RunID `json:"id"`
 	Task     string          `json:"task"`
 	Schedule string          `json:"schedule,omitzero"` // if the task does not identify the job
+	Tenant   string          `json:"tenant,omitzero"`
 	State    string          `json:"state"`
 	Retrying bool            `json:"retrying,omitzero"`
+	Attempts int             `json:"attempts,omitzero"`
 	Asked    time.Time       `json:"asked"`
 	Took     string          `json:"took,omitzero"`
 	Error    string          `json:"error,omitzero"`
+	Earlier  string          `json:"earlier,omitzero"` // how the attempt before a success ended
+	Reason   string          `json:"reason,omitzero"`  // if a site holds the run
+}
+
+func (ts *toolset) summarizeRun(r *scheduler.Run) runSummary {
+	line := runSummary{ID: r.ID, Task: r.Task, Tenant: r.Tenant, State: r.State.String(), Attempts: max(r.Attempt, r.SiteAttempt), Asked: r.ID.Time()}
+	if r.Task == stepsTask {
+		line.Schedule = r.Schedule
+	}
+	line.Retrying = !r.State.Final() && r.Cause() != ""
+	line.Error, _, _ = strings.Cut(r.Error, "\n")
+	if n := len(r.Attempts); n > 0 && r.State == scheduler.Succeeded {
+		at := r.Attempts[n-1]
+		text, _ := ts.redact.splitError(at.Error)
+		line.Earlier = strings.TrimSuffix(fmt.Sprintf("attempt %d %s: %s", at.Number, at.Outcome, truncateText(text, 100)), ": ")
+	}
+	if !r.Finished.IsZero() && !r.Started.IsZero() {
+		line.Took = formatDuration(r.Finished.Sub(r.Started))
+	}
+	return line
 }
 
 func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	Task     string    `json:"task,omitzero"`
 	Schedule string    `json:"schedule,omitzero"`
 	Queue    string    `json:"queue,omitzero"`
+	Tenant   string    `json:"tenant,omitzero"`
 	Worker   string    `json:"worker,omitzero"`
 	States   []string  `json:"states,omitzero" about:"scheduled, retrying, blocked, ready, assigned, running, succeeded, failed, canceled, expired, skipped"`
 	From     time.Time `json:"from,omitzero"`
@@ -316,7 +359,11 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 ) (any, error) {
 	f := c.restrict(scheduler.RunFilter{
 		Tasks: only(in.Task), Queues: only(in.Queue), Workers: only(in.Worker), Schedule: in.Schedule, From: in.From, To: in.To,
+		Tenants: only(in.Tenant),
 	})
+	if c.Tenant != "" && in.Tenant != "" && in.Tenant != c.Tenant {
+		return nil, fmt.Errorf("the caller is restricted to tenant %q: %w", c.Tenant, scheduler.ErrInvalid)
+	}
 	for _, word := range in.States {
 		if word == "retrying" {
 			f.Retrying = true
@@ -344,24 +391,23 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 		p.Counts[n.State.String()] = n.N
 		all += n.N
 	}
-	detailed := make(map[string]bool) // by cause; repeating the detail would fill the context window
+	running := make(map[scheduler.RunID]string) // their workers
+	detailed := make(map[string]bool)           // by cause; repeating the detail would fill the context window
 	for r, err := range ts.sched.Runs(ctx, f) {
 		if err != nil {
 			return nil, err
 		}
-		line := runSummary{ID: r.ID, Task: r.Task, State: r.State.String(), Asked: r.ID.Time()}
-		if r.Task == stepsTask {
-			line.Schedule = r.Schedule
-		}
-		line.Retrying = !r.State.Final() && r.Cause() != ""
-		line.Error, _, _ = strings.Cut(r.Error, "\n")
+		line := ts.summarizeRun(&r)
 		if cause := r.Cause(); !detailed[cause] {
 			line.Error, detailed[cause] = ts.redact.summarizeError(r.Error), true
 		}
-		if !r.Finished.IsZero() && !r.Started.IsZero() {
-			line.Took = formatDuration(r.Finished.Sub(r.Started))
+		if r.State == scheduler.Running {
+			running[r.ID] = r.Worker
 		}
 		p.List = append(p.List, line)
+	}
+	if err := ts.addSiteReasons(ctx, c, p.List, running); err != nil {
+		p.Fault = "runs that appear as running may be waiting at a site: " + err.Error()
 	}
 	if left := all - len(p.List); left > 0 {
 		p.More = fmt.Sprintf("%s more match; narrow the range with from and to", formatCount(left))
@@ -511,14 +557,23 @@ func (ts *toolset) failureGroups(ctx context.Context, c Caller, in struct {
 	From time.Time `json:"from,omitzero" about:"default: a day ago"`
 },
 ) (any, error) {
-	f := c.restrict(scheduler.RunFilter{From: in.From})
-	if f.From.IsZero() {
-		f.From = time.Now().Add(-24 * time.Hour)
+	if in.From.IsZero() {
+		in.From = time.Now().Add(-24 * time.Hour)
 	}
-	if in.Task != "" {
-		f.Tasks = []string{in.Task}
+
+	// A run may fail long after it was enqueued.
+	f, err := ts.analyzer.analyzeFailures(ctx, c.restrict(scheduler.RunFilter{
+		Tasks: only(in.Task), FinishedSince: in.From, Retrying: true,
+		States: []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Canceled, scheduler.Expired, scheduler.Skipped},
+	}))
+	out := struct {
+		Failures
+		More string `json:"more,omitzero"`
+	}{Failures: f}
+	if f.Runs == maxSampledRuns {
+		out.More = fmt.Sprintf("only the newest %s were examined, so failures may have begun earlier; set task, or call task_stats", formatRuns(f.Runs))
 	}
-	return ts.analyzer.analyzeFailures(ctx, f)
+	return out, err
 }
 
 func (ts *toolset) forecast(ctx context.Context, _ Caller, in struct {
@@ -572,17 +627,27 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 }
 
 func (ts *toolset) findings(ctx context.Context, _ Caller, in struct {
-	Rule string `json:"rule,omitzero"`
+	Rule   string `json:"rule,omitzero" about:"also ungroups"`
+	Offset int    `json:"offset,omitzero"`
 },
 ) (any, error) {
 	const limit = 50
 	found, warning, err := ts.analyzer.partialFindings(ctx)
-	if in.Rule != "" {
-		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Rule != in.Rule })
+	list := []findingGroup{}
+	if in.Rule == "" {
+		list = append(list, groupFindings(found)...)
 	}
-	p := resultPage[Finding]{List: append([]Finding{}, found[:min(len(found), limit)]...), Fault: warning}
-	if len(found) > limit {
-		p.More = fmt.Sprintf("%d more findings; filter by rule to see them", len(found)-limit)
+	for _, f := range found {
+		if f.Rule == in.Rule {
+			list = append(list, findingGroup{Finding: f})
+		}
+	}
+
+	offset := min(max(in.Offset, 0), len(list))
+	end := min(offset+limit, len(list))
+	p := resultPage[findingGroup]{List: list[offset:end], Fault: warning}
+	if end < len(list) {
+		p.More = fmt.Sprintf("%d more findings; call again with offset %d", len(list)-end, end)
 	}
 	return p, err
 }

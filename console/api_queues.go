@@ -29,6 +29,11 @@ type Queue struct {
 	Oldest  *Run   `json:"oldest,omitempty"`  // the oldest ready run
 	Ended   []int  `json:"ended,omitempty"`   // finished runs of the last hour, by minute enqueued
 
+	// These are set only when one queue is read.
+	Drain          *Drain       `json:"drain,omitempty"`           // set if runs are ready
+	Tripped        []TrippedKey `json:"tripped,omitempty"`         // the first 100 keys whose circuit breaker has tripped
+	TrippedOmitted int          `json:"tripped_omitted,omitempty"` // the number of other such keys
+
 	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write
 }
 
@@ -180,4 +185,22 @@ type calendarExclusion struct {
 	ICS    string    `json:"ics,omitempty"`   // the text of an iCalendar file
 	Match  []string  `json:"match,omitempty"` // selects the events of ics whose SUMMARY contains one of these; prefix as in DESCRIPTION:text to search another property
 	Skip   []string  `json:"skip,omitempty"`  // omits the events of ics that match one of these
+}
+
+// A Drain estimates when a queue's backlog will clear, if its recent rates continue.
+type Drain struct {
+	Window   string `json:"window"`   // the recent period that the counts cover
+	Finished int    `json:"finished"` // runs that succeeded or failed
+	Enqueued int    `json:"enqueued"`
+
+	Trend    string `json:"trend"`               // shrinking, not_shrinking, or stopped by a pause or circuit breaker
+	ClearsIn string `json:"clears_in,omitempty"` // only while shrinking
+}
+
+// A TrippedKey is a concurrency key that its circuit breaker has suspended.
+type TrippedKey struct {
+	Key      string `json:"key"`
+	Tenant   string `json:"tenant,omitempty"`
+	Failed   int    `json:"failed"`   // failed attempts when it tripped
+	Attempts int    `json:"attempts"` // all attempts at that time
 }

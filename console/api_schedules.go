@@ -12,6 +12,8 @@ type Schedules struct {
 	Schedules []Schedule `json:"schedules"`
 	Next      string     `json:"next,omitempty"`  // "after" for the next page; omitted on the last
 	Total     int        `json:"total,omitempty"` // schedules on all pages; only with a limit, and without a filter or scope
+
+	SharedFindings []Finding `json:"shared_findings,omitempty"` // findings that five or more schedules of the page share; only with a limit
 }
 
 type schedulesFilter struct {
@@ -76,6 +78,13 @@ type Finding struct {
 	Text     string `json:"text"`
 
 	ComputedAt time.Time `json:"computed_at,omitzero"` // set in the findings of a stored schedule
+
+	// Schedules is the size of a group of schedules that share the finding. Examples names
+	// up to five. Text is that of Schedule, the first; times and zones may differ in the others.
+	Schedules int      `json:"schedules,omitempty"`
+	Examples  []string `json:"examples,omitempty"`
+
+	Shared bool `json:"shared,omitempty"` // in a page of schedules: it belongs to one of the page's shared_findings
 }
 
 // Findings lists the lint findings of all schedules, most severe first.
@@ -83,6 +92,10 @@ type Findings struct {
 	Findings []Finding `json:"findings"`
 
 	ComputedAt time.Time `json:"computed_at,omitzero"` // results are shared for a minute, or longer with very many schedules
+}
+
+type lintQuery struct {
+	Group *bool `query:"group"` // list a finding that five or more schedules share once
 }
 
 type schedulePathParams struct {

@@ -103,6 +103,8 @@ type Fault struct {
 type forecastQuery struct {
 	From time.Time `query:"from"` // default: now
 	To   time.Time `query:"to"`   // default: a day later
+
+	Schedules int `query:"schedules"` // also list this many of the schedules with an upcoming tick in the period; at most 500
 }
 
 // A Forecast counts all schedules' upcoming ticks per minute, omitting empty minutes.
@@ -111,6 +113,17 @@ type Forecast struct {
 	Most   Load   `json:"most,omitzero"` // the busiest minute
 
 	ComputedAt time.Time `json:"computed_at,omitzero"` // with many schedules, the default period is shared for a minute or longer
+
+	Schedules []FirstTick `json:"schedules,omitempty"` // if requested; earliest first
+	Omitted   int         `json:"omitted,omitempty"`   // schedules beyond the requested number
+}
+
+// A FirstTick is a schedule's first tick in a forecast's period, before any jitter.
+type FirstTick struct {
+	Schedule string    `json:"schedule"`
+	Task     string    `json:"task"`
+	Tenant   string    `json:"tenant,omitempty"`
+	At       time.Time `json:"at"`
 }
 
 // A Load counts the schedule ticks due in one minute.

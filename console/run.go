@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
 )
 
 type runHTTPHandler struct {
@@ -48,14 +48,6 @@ func (h *runHTTPHandler) explain(q *apiRequest, in runPathParams) (Explanation, 
 	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: q.runDetail(e.Run), Question: e.Question}, nil
 }
 
-// scopedGateReasons holds generic reasons why a run is blocked, by [scheduler.Gate] name.
-// Restricted users get these, since the detailed ones could reveal other tenants' runs.
-var scopedGateReasons = map[string]string{
-	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
-	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive, "tenant_resources": message.RedactedTenantQuota,
-	"crash_hold": message.RedactedIsolation, "isolation": message.RedactedIsolation,
-}
-
 // explainRun reports why a run has not started, how it is progressing or how it
 // finished. It redacts secrets in the explanation. For a user who may see only some
 // tenants or queues, it also removes details that could reveal other runs.
@@ -66,7 +58,7 @@ func explainRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) (
 	}
 	for i := range e.Gates {
 		g := &e.Gates[i]
-		if generic := scopedGateReasons[g.Name]; generic != "" && !g.Open && !q.scope.unrestricted() {
+		if generic := node.GenericGateReason(g.Name); generic != "" && !g.Open && !q.scope.unrestricted() {
 			e.Reason = strings.Replace(e.Reason, g.Reason, generic, 1)
 			*g = scheduler.Gate{Name: g.Name, Reason: generic, Until: g.Until}
 		}

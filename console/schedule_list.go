@@ -56,6 +56,9 @@ func (h *scheduleReadHTTPHandler) list(q *apiRequest, in schedulesQuery) (Schedu
 		return out, err
 	}
 
+	if in.Limit > 0 {
+		out.SharedFindings = markSharedFindings(out.Schedules)
+	}
 	if in.Limit > 0 && in.isEmpty() && q.scope.unrestricted() {
 		internals.Node(h.sched).Replica.View(func(st *store.State) { out.Total = st.NumSchedules() })
 	}

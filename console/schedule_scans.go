@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
 // manySchedules is the number above which reading them all is too slow for each request.
@@ -75,7 +76,15 @@ func filterFindings(all lintResults, id string) (found []Finding) {
 	return found
 }
 
-func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
+func (h *scheduleReadHTTPHandler) lint(q *apiRequest, in lintQuery) (Findings, error) {
+	out, err := h.findingsInScope(q)
+	if isTrue(in.Group) {
+		out.Findings, _ = groupFindings(out.Findings)
+	}
+	return out, err
+}
+
+func (h *scheduleReadHTTPHandler) findingsInScope(q *apiRequest) (Findings, error) {
 	all, err := h.lintCache.get(q.waitingAtMost(requestTimeout), h.lintAll)
 	if err != nil || q.scope.unrestricted() {
 		return all.Findings, err
@@ -91,7 +100,7 @@ func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, er
 }
 
 func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, error) {
-	nextDay := in.From.IsZero() && in.To.IsZero()
+	nextDay := in.From.IsZero() && in.To.IsZero() && in.Schedules == 0
 	if in.From.IsZero() {
 		in.From = h.now()
 	}
@@ -102,9 +111,9 @@ func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, e
 		return Forecast{}, fmt.Errorf("scheduler: forecast: %w", err)
 	}
 
-	count := func(ctx context.Context) (Forecast, error) { return h.countTicks(ctx, in) }
+	count := func(ctx context.Context) (Forecast, error) { return h.countTicks(ctx, q.scope, in) }
 	switch {
-	case !q.scope.unrestricted(): // the counts would include out-of-scope schedules
+	case !q.scope.unrestricted() && in.Schedules == 0:
 		return Forecast{Counts: []Load{}}, nil
 	case !hasManySchedules(q.ctx(), h.sched):
 		return count(q.ctx())
@@ -119,8 +128,20 @@ func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, e
 	return count(q.ctx())
 }
 
-func (h *tickHTTPHandler) countTicks(ctx context.Context, in forecastQuery) (Forecast, error) {
+func (h *tickHTTPHandler) countTicks(ctx context.Context, scope Scope, in forecastQuery) (Forecast, error) {
 	out := Forecast{Counts: []Load{}, ComputedAt: time.Now().UTC()}
+	if in.Schedules > 0 {
+		all, err := h.firstTicks(ctx, scope, in.From, in.To)
+		if err != nil {
+			return Forecast{}, err
+		}
+		out.Schedules = all[:min(len(all), in.Schedules, maxPageSize)]
+		out.Omitted = len(all) - len(out.Schedules)
+	}
+	if !scope.unrestricted() { // the counts would include out-of-scope schedules
+		return out, nil
+	}
+
 	counts, err := h.sched.Forecast(ctx, in.From, in.To)
 	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
 		return Forecast{}, err
@@ -134,4 +155,22 @@ func (h *tickHTTPHandler) countTicks(ctx context.Context, in forecastQuery) (For
 		}
 	}
 	return out, nil
+}
+
+// firstTicks lists the schedules in scope that tick in [from, to), earliest first.
+func (h *tickHTTPHandler) firstTicks(ctx context.Context, scope Scope, from, to time.Time) (all []FirstTick, _ error) {
+	if _, err := h.sched.StatsFor(ctx); err != nil { // waits until the state is readable
+		return nil, err
+	}
+	plan, err := internals.Reconciler(h.sched).Plan(ctx, new(reconcile.Config), true, 0)
+	if err != nil {
+		return nil, internals.Error(err, "forecast")
+	}
+	for sc, at := range plan.FirstTicks(ctx, from, to) {
+		if scope.contains(sc.Spec.Tenant, sc.Spec.Queue) {
+			all = append(all, FirstTick{Schedule: sc.ID, Task: sc.Spec.Task, Tenant: sc.Spec.Tenant, At: at})
+		}
+	}
+	slices.SortFunc(all, func(a, b FirstTick) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Schedule, b.Schedule)) })
+	return all, context.Cause(ctx)
 }

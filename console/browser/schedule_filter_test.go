@@ -2,6 +2,7 @@ package browser
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/escapement-go/scheduler"
@@ -37,5 +38,22 @@ func TestSchedules_PageFilterAndPause(t *testing.T) {
 	unlimited := eval[[]string](p, `performance.getEntriesByType('resource').map(r => r.name).filter(url => /v1\/schedules($|\?(?!.*limit=))/.test(url))`)
 	if len(unlimited) > 0 {
 		t.Errorf("the console requested all schedules: %q", unlimited)
+	}
+}
+
+func TestSchedules_ShowSharedFindingOnce(t *testing.T) {
+	s, address := serve(t, console.Config{}, scheduler.WithTasks("remind"))
+	for i := range 11 {
+		expr := []string{"* 9 1 1 *", "0 9 31 * *"}[i/6]
+		if err := s.Schedule(t.Context(), fmt.Sprintf("reminder-%02d", i), scheduler.Cron(expr), scheduler.NewJob[int]("remind").With(i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := open(t, address)
+	p.visit("schedules")
+	p.waitForText("Shared by 6 schedules on this page.")
+	p.waitForText("Shared by 5 schedules on this page.")
+	if n := strings.Count(p.text(), "set the minute to 0"); n != 1 {
+		t.Errorf("the finding appears %d times, want once", n)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/cli/cmdline"
+	"github.com/escapement-go/scheduler/internal/lintgroup"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
@@ -35,7 +36,7 @@ type scheduleLinter struct {
 	getenv        func(string) string
 	from          time.Time
 	ticks         uint8
-	strict        bool
+	strict, all   bool
 }
 
 type scheduleLintResult struct {
@@ -58,6 +59,7 @@ func (a *app) lintCommand() *cobra.Command {
 	flags.StringSliceVar(&l.tasks, "tasks", nil, "valid task names besides those of commands files (default any, without such a file)")
 	flags.Uint8VarP(&l.ticks, "ticks", "n", 3, "`number` of ticks to list")
 	flags.BoolVar(&l.strict, "strict", false, "fail on warnings too")
+	flags.BoolVar(&l.all, "all", false, "list a finding that many schedules share for each of them")
 	timeFlag(cmd, &l.from, "from", "list the ticks after this `time` (default now)")
 	return cmd
 }
@@ -158,8 +160,26 @@ func (l *scheduleLinter) rows(json.RawMessage) [][]string {
 	for _, text := range l.Errors {
 		problems = append(problems, []string{text})
 	}
+	return appendSection(rows, append(problems, l.findingRows()...))
+}
+
+// findingRows lists a finding that many schedules share once, unless --all is set.
+func (l *scheduleLinter) findingRows() (rows [][]string) {
+	var all []lintgroup.Finding
 	for _, f := range l.Findings {
-		problems = append(problems, []string{f.String()})
+		rows = append(rows, []string{f.String()})
+		all = append(all, lintgroup.Finding{Schedule: f.Schedule, Severity: f.Severity.String(), Rule: string(f.Rule), Text: f.Text})
 	}
-	return appendSection(rows, problems)
+	if l.all {
+		return rows
+	}
+
+	var grouped [][]string
+	for _, g := range lintgroup.Of(all) {
+		grouped = append(grouped, rows[g.Members[0]])
+		if g.Schedules != nil {
+			grouped = append(grouped, []string{fmt.Sprintf("  and %d more schedules, such as %s; --all lists each", len(g.Schedules)-1, strings.Join(g.Schedules[1:4], ", "))})
+		}
+	}
+	return grouped
 }

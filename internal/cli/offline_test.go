@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -36,6 +37,20 @@ func TestLint_Files(t *testing.T) {
 
 	sh.write("bad.yaml", "schedules:\n  - {id: a, task: t, corn: '@daily'}\n")
 	sh.run("lint bad.yaml 'no such file.yaml' good.yaml", 1, `\nbad.yaml:2:\d+: .*corn`, `no such file.yaml: `, `digest`)
+}
+
+func TestLint_GroupsSharedFindings(t *testing.T) {
+	t.Chdir(t.TempDir())
+	sh := newShell(t)
+	file := "schedules:\n"
+	for _, id := range strings.Split("abcdef", "") {
+		file += "  - {id: " + id + ", task: mail, cron: '* 9 * * *'}\n"
+	}
+	sh.write("many.yaml", file)
+	sh.run("lint many.yaml", 0, `a: warning: star-minute: .*\n +and 5 more schedules, such as b, c, d; --all`)
+	sh.run("lint many.yaml --strict", 1, `problems found: 6`)
+	sh.run("lint many.yaml --all", 0, `(.: warning: star-minute: .*\n.*){6}`)
+	sh.run("lint many.yaml --json", 0, `(?s)("star-minute".*){6}`)
 }
 
 func TestImport_WritesFilesOnce(t *testing.T) {

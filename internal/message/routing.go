@@ -12,6 +12,7 @@ const (
 const (
 	RunAtSite           = "the run is held by site %q, which makes its attempts"
 	RunAtSilentSite     = "the run is held by site %q, which is disconnected and keeps the run until it reports or is removed"
+	RunWaitsAtSite      = "the site last reported that it is waiting: %s"
 	RunRetriedAtSite    = "the site is at attempt %d, and the last error was: %s"
 	RunCancelAwaitsSite = "a request to cancel the run is waiting for the site's response"
 	RunAwaitsSilentSite = "every matching site is disconnected: %s"

@@ -22,7 +22,7 @@ type RunStateExplanation struct {
 	Handler worker.Running // progress, if it is running and its node responded
 	Reason  string
 
-	SiteAttempt sitestatus.Attempt // set if a site is retrying it
+	SiteAttempt sitestatus.Attempt // set if a site is retrying it, or cannot start it
 
 	// Gates are the conditions for a pending run to start, in order. The first
 	// that is not met (not Open) blocks it.
@@ -35,6 +35,16 @@ type RunStateExplanation struct {
 func (e *RunStateExplanation) setBlocked(name, reason string) {
 	e.Reason, e.Gates = reason, []dispatch.RunStartCheckResult{{Name: name, Reason: reason}}
 }
+
+var genericGateReasons = map[string]string{
+	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
+	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive, "tenant_resources": message.RedactedTenantQuota,
+	"crash_hold": message.RedactedIsolation, "isolation": message.RedactedIsolation,
+}
+
+// GenericGateReason returns a reason for a closed gate whose own could reveal other tenants'
+// runs. It returns "" for other gates.
+func GenericGateReason(gate string) string { return genericGateReasons[gate] }
 
 // Explain reports why a run has not started, its progress, or how it finished. For
 // a pending run it queries the leader.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,11 +27,32 @@ func (r *RunService) siteReason(ctx context.Context, run *store.Run) string {
 	return reason
 }
 
-func siteAttemptNote(a sitestatus.Attempt) string {
-	if a.Number == 0 {
-		return ""
+func siteAttemptNote(a sitestatus.Attempt) (note string) {
+	if a.Waiting != "" {
+		note += "; " + fmt.Sprintf(message.RunWaitsAtSite, a.Waiting)
 	}
-	return "; " + fmt.Sprintf(message.RunRetriedAtSite, a.Number, a.Error)
+	if a.Number > 0 {
+		note += "; " + fmt.Sprintf(message.RunRetriedAtSite, a.Number, a.Error)
+	}
+	return note
+}
+
+// WaitReason explains a due run that has not started, for a site's status. The text omits
+// other tenants' usage. It is "" if nothing blocks the run, or this node is not the leader.
+func (r *RunService) WaitReason(run *store.Run) string {
+	if reason := r.pauseReason(run); reason != "" {
+		return reason
+	}
+	if e := (RunStateExplanation{Run: run}); r.explainOrder(&e) {
+		return e.Reason
+	}
+	gates, _ := r.peers.dispatch.Explain(run)
+	for _, g := range gates {
+		if !g.Open {
+			return cmp.Or(GenericGateReason(g.Name), g.Reason)
+		}
+	}
+	return ""
 }
 
 // maxNamedSites limits the sites that an explanation lists.

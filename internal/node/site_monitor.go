@@ -86,8 +86,8 @@ func (m *SiteMonitor) Reports(ctx context.Context, workers []WorkerInfo) (map[ui
 	return reports, nil
 }
 
-// AttemptLookup returns a function that finds what a site last reported of a run's retries,
-// or else the zero value. It requests each site's report only once.
+// AttemptLookup returns a function that finds what a site last reported of a run's retries
+// or wait, or else the zero value. It requests each site's report only once.
 func (m *SiteMonitor) AttemptLookup(ctx context.Context) func(*store.Run) sitestatus.Attempt {
 	cache := make(map[uint64][]sitestatus.Report) // by session
 	return func(run *store.Run) sitestatus.Attempt {
@@ -100,10 +100,8 @@ func (m *SiteMonitor) AttemptLookup(ctx context.Context) func(*store.Run) sitest
 			cache[run.Session], _, _ = m.leaderReports(brief, []uint64{run.Session}) // a run is readable without the leader
 		}
 		for _, report := range cache[run.Session] {
-			for _, a := range report.Status.Attempts {
-				if a.Run == run.ID && a.Fence == run.Fence {
-					return a
-				}
+			if a := report.Status.AttemptOf(run); a != (sitestatus.Attempt{}) {
+				return a
 			}
 		}
 		return sitestatus.Attempt{}

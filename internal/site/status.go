@@ -85,9 +85,37 @@ func (c *connection) describeAttempts() (attempts []sitestatus.Attempt) {
 	return attempts
 }
 
-// retriedRun returns an unfinished run, or the step that it waits for, if that has had a
-// failed attempt. Otherwise it returns nil.
-func retriedRun(n *node.Node, id store.RunID) (found *store.Run) {
+// describeWaits groups the copies that cannot start by reason, largest group first. It ignores
+// brief waits, which would change the status of a busy site at every check.
+func (c *connection) describeWaits() (waits []sitestatus.Wait) {
+	const maxFences = 500 // so that truncation keeps a part of a large group
+	wall, elapsed := c.Node.Replica.Now()
+	byReason := make(map[string][]uint64)
+	for key := range c.watched.Range {
+		lease, _ := key.(store.HubLease)
+		run := currentRun(c.Node, lease.Copy)
+		if run == nil || run.Phase(wall-int64(statusInterval), elapsed-int64(statusInterval)) != store.Ready {
+			continue
+		}
+		if reason := fmt.Sprintf("%.300s", c.Node.Runs.WaitReason(run)); reason != "" {
+			byReason[reason] = append(byReason[reason], lease.Fence)
+		}
+	}
+
+	for reason, fences := range byReason {
+		slices.Sort(fences)
+		for part := range slices.Chunk(fences, maxFences) {
+			waits = append(waits, sitestatus.Wait{Reason: reason, Fences: part})
+		}
+	}
+	slices.SortFunc(waits, func(a, b sitestatus.Wait) int {
+		return cmp.Or(cmp.Compare(len(b.Fences), len(a.Fences)), cmp.Compare(a.Fences[0], b.Fences[0]), cmp.Compare(a.Reason, b.Reason))
+	})
+	return waits
+}
+
+// currentRun returns an unfinished run, or the step that it waits for, or else nil.
+func currentRun(n *node.Node, id store.RunID) (found *store.Run) {
 	n.Replica.View(func(st *store.State) {
 		run := st.LiveRun(id)
 		if run == nil {
@@ -97,6 +125,12 @@ func retriedRun(n *node.Node, id store.RunID) (found *store.Run) {
 			found = cmp.Or(st.BlockingStep(run.ID), run)
 		}
 	})
+	return found
+}
+
+// retriedRun returns the [currentRun] if it has had a failed attempt, or else nil.
+func retriedRun(n *node.Node, id store.RunID) *store.Run {
+	found := currentRun(n, id)
 	if found == nil || found.Failures == 0 && found.Crashes == 0 {
 		return nil
 	}

@@ -80,7 +80,7 @@ func (c *connection) sync(ctx context.Context) error {
 func (c *connection) encodeStatus(ctx context.Context) ([]byte, error) {
 	countErr := c.failures.update(ctx)
 	s := collectStatus(c.Node, c.failures.record.Schedules)
-	s.Attempts = c.describeAttempts()
+	s.Attempts, s.Waits = c.describeAttempts(), c.describeWaits()
 	alertErr := c.alerts.addTo(&s)
 	return s.Encode(), errors.Join(countErr, alertErr)
 }

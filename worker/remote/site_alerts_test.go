@@ -21,12 +21,14 @@ import (
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // asCommand makes fleetJob a command of "escapement serve" whose secret is "paper".
@@ -327,6 +329,53 @@ func TestLongSiteStatus_ShowsRetriesAndRunsOfOfflineSite(t *testing.T) {
 			apitest.WantLines(f.T, "overview", alerts, "no_worker site", "health berlin/clock")
 		}
 	})
+}
+
+func TestLongSiteStatus_ExplainsWaitingRuns(t *testing.T) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
+		f := fleetOn(w.T, w.Net)
+		f.serve(w.Nodes[w.Followers()[0]])
+		release := make(chan struct{})
+		site := f.startSite("berlin", f.TempDir(), scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Limit: 1}),
+			scheduler.WithHandler(echo, func(context.Context, string) (string, error) { <-release; return "", nil }))
+		defer apitest.Shutdown(f.T, site)
+		defer close(release)
+		time.Sleep(time.Second)
+		apitest.NoError(f.T, site.PauseQueue(f.Context(), scheduler.DefaultQueue))
+		ids := []scheduler.RunID{apitest.Enqueue(f.T, f.hub, echo, "", atBerlin).ID(), apitest.Enqueue(f.T, f.hub, echo, "", atBerlin).ID()}
+
+		wantWaits := func(want ...string) {
+			time.Sleep(20 * time.Second)
+			for _, hub := range w.Nodes {
+				var got []string
+				for _, id := range ids {
+					why, err := hub.Explain(f.Context(), id)
+					apitest.NoError(f.T, err)
+					_, wait, _ := strings.Cut(why.Reason, "it is waiting: ")
+					got = append(got, wait)
+				}
+				slices.Sort(got)
+				apitest.WantEqual(f.T, "reasons", got, want)
+			}
+		}
+		paused := fmt.Sprintf(message.QueuePaused, scheduler.DefaultQueue)
+		wantWaits(paused, paused)
+		apitest.NoError(f.T, site.ResumeQueue(f.Context(), scheduler.DefaultQueue))
+		wantWaits("", message.RedactedQueueLimit)
+	})
+}
+
+func TestSiteStatus_WaitsFitSizeLimit(t *testing.T) {
+	status := sitestatus.Status{
+		Attempts: slices.Repeat([]sitestatus.Attempt{{Run: store.RunID(scheduler.NewRunID()), Number: 1, Error: strings.Repeat("x", 300)}}, 50),
+		Waits:    slices.Repeat([]sitestatus.Wait{{Reason: "paused", Fences: make([]uint64, 500)}}, 200),
+	}
+	data := status.Encode()
+	got, err := sitestatus.Decode(data)
+	apitest.NoError(t, err)
+	if len(got.Attempts) != 50 || len(got.Waits) == 0 || len(data) > 33<<10 {
+		t.Errorf("got %d attempts and %d waits in %d bytes, want all attempts and some waits in 32 KiB", len(got.Attempts), len(got.Waits), len(data))
+	}
 }
 
 func TestSiteAlerts_GroupSitesOfBothReleases(t *testing.T) {

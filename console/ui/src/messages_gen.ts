@@ -322,6 +322,7 @@ export const patterns = [
   { id: 'MoreCrashingTasks', stored: false, pattern: /^additional tasks that crash their process: (?<a>-?\d+)$/ },
   { id: 'MoreSiteFailures', stored: false, pattern: /^additional schedules that failed at sites: (?<a>-?\d+)$/ },
   { id: 'OutboxNotPruned', stored: false, pattern: /^cannot delete expired outbox\.Once results: (?<a>(?:[^;]|;\S)+?)$/ },
+  { id: 'RunWaitsAtSite', stored: false, pattern: /^the site last reported that it is waiting: (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'AwaitingBootstrap', stored: false, pattern: /^waiting for node (?<a>"(?:[^"\\]|\\.)*"|'.+?') to bootstrap the cluster$/ },
   { id: 'CalendarExcludes', stored: false, pattern: /^this time is excluded by a calendar until (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'CronWraps', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?) wraps around the end of the field's range$/ },

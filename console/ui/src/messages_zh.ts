@@ -39,6 +39,7 @@ export const messagesZh: Record<MessageID, string> = {
   RouterFailed: '路由策略出错，改用负载最低的 worker：{a}',
   RunAtSite: '此运行由站点 {a} 持有，各次尝试均在该站点执行',
   RunAtSilentSite: '此运行由站点 {a} 持有；该站点已断开连接，在其上报结果或被移除之前不会改派',
+  RunWaitsAtSite: '站点最近上报它正在等待：{A}',
   RunRetriedAtSite: '站点已进行到第 {a} 次尝试，上次错误：{b}',
   RunCancelAwaitsSite: '取消请求正在等待站点响应',
   RunLacksSiteLabel: '只有站点能处理此任务，但该运行未指定站点',

@@ -163,6 +163,14 @@ export type Demands = {
   slots: number;
 };
 
+export type Drain = {
+  clears_in?: string;
+  enqueued: number;
+  finished: number;
+  trend: string;
+  window: string;
+};
+
 export type EnqueueResult = {
   id?: string;
   outcome: string;
@@ -356,9 +364,12 @@ export type Figures = {
 
 export type Finding = {
   computed_at?: string;
+  examples?: Array<string>;
   rule: string;
   schedule?: string;
+  schedules?: number;
   severity: string;
+  shared?: boolean;
   text: string;
 };
 
@@ -367,10 +378,19 @@ export type Findings = {
   findings: Array<Finding>;
 };
 
+export type FirstTick = {
+  at: string;
+  schedule: string;
+  task: string;
+  tenant?: string;
+};
+
 export type Forecast = {
   computed_at?: string;
   counts: Array<Load>;
   most?: Load;
+  omitted?: number;
+  schedules?: Array<FirstTick>;
 };
 
 export type Gate = {
@@ -655,6 +675,7 @@ export type Queue = {
   active?: number;
   breaker?: Record<string, unknown>;
   closed?: boolean;
+  drain?: Drain;
   ended?: Array<number>;
   gates?: Record<string, number>;
   key_breaker?: Record<string, unknown>;
@@ -676,7 +697,9 @@ export type Queue = {
   retrying?: number;
   routing?: string;
   strict_rate?: boolean;
+  tripped?: Array<TrippedKey>;
   tripped_keys?: number;
+  tripped_omitted?: number;
   waiting: number;
   warnings?: Array<Warning>;
 };
@@ -941,6 +964,7 @@ export type ScheduleBulkOptions = {
 export type Schedules = {
   next?: string;
   schedules: Array<Schedule>;
+  shared_findings?: Array<Finding>;
   total?: number;
 };
 
@@ -1292,6 +1316,13 @@ export type TriggerQuestion = {
   ticks?: number;
   times?: Array<string>;
   zone?: string;
+};
+
+export type TrippedKey = {
+  attempts: number;
+  failed: number;
+  key: string;
+  tenant?: string;
 };
 
 export type UnreadSignal = {

@@ -6,6 +6,7 @@ package sitestatus
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/health"
@@ -16,9 +17,9 @@ import (
 const MaxBytes = maxSummaryBytes + maxAlertBytes + maxAttemptBytes
 
 const (
-	maxSummaryBytes = 64 << 10 // everything but alerts and attempts
+	maxSummaryBytes = 64 << 10 // everything but alerts, attempts and waits
 	maxAlertBytes   = 64 << 10
-	maxAttemptBytes = 32 << 10
+	maxAttemptBytes = 32 << 10 // shared with waits, since older hubs enforce MaxBytes
 )
 
 // A Status is a site's description of itself. Its JSON form is part of the protocol.
@@ -36,6 +37,13 @@ type Status struct {
 	Alerts    []Alert `json:"alerts,omitempty"`
 
 	Attempts []Attempt `json:"attempts,omitempty"`
+	Waits    []Wait    `json:"waits,omitempty"`
+}
+
+// A Wait lists delegated runs whose copies are due, but cannot start for the same reason.
+type Wait struct {
+	Reason string   `json:"r"`
+	Fences []uint64 `json:"f"` // of the hub's leases
 }
 
 // An Attempt describes the unfinished copy of a delegated run, once an attempt has failed.
@@ -44,6 +52,19 @@ type Attempt struct {
 	Fence  uint64      `json:"f"`
 	Number int         `json:"n"` // the running attempt, or else the last one
 	Error  string      `json:"e"`
+
+	Waiting string `json:"-"` // the reason of its [Wait], even before any attempt
+}
+
+// AttemptOf returns the attempt and wait of the hub's run r, or else the zero value.
+func (s *Status) AttemptOf(r *store.Run) (a Attempt) {
+	if i := slices.IndexFunc(s.Attempts, func(a Attempt) bool { return a.Run == r.ID && a.Fence == r.Fence }); i >= 0 {
+		a = s.Attempts[i]
+	}
+	if i := slices.IndexFunc(s.Waits, func(w Wait) bool { return slices.Contains(w.Fences, r.Fence) }); i >= 0 {
+		a.Waiting = s.Waits[i].Reason
+	}
+	return a
 }
 
 // A Schedule has the fields of scheduler.SiteSchedule.
@@ -70,7 +91,8 @@ func (s Status) Encode() []byte {
 	s.Omitted += len(s.Schedules) - len(kept)
 	s.Schedules = kept
 	s.Alerts = truncateAlerts(s.Alerts)
-	s.Attempts, _ = truncate(s.Attempts, maxAttemptBytes)
+	s.Attempts, used = truncate(s.Attempts, maxAttemptBytes)
+	s.Waits, _ = truncate(s.Waits, maxAttemptBytes-used)
 
 	data, _ := json.Marshal(s) // encoding cannot fail
 	return data

@@ -81,6 +81,7 @@ var Escapement = ImportPolicy{
 		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/message", "internal/suggest"}},
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
+		{Path: "internal/lintgroup", Pure: true},
 		{Path: "internal/chainid", Pure: true},
 		{Path: "internal/auditfilter", Pure: true},
 		{Path: "internal/health", Pure: true, May: []string{"internal/message"}},
@@ -171,7 +172,7 @@ var Escapement = ImportPolicy{
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge"}},
 		// A test in the ai module checks these rows.
-		{Path: "ai", May: []string{".", "console", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
+		{Path: "ai", May: []string{".", "console", "engine/cron", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai", "ai/internal/overflow"}},
@@ -182,7 +183,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
-		{Path: "console", May: []string{"internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "console", May: []string{"internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
@@ -213,7 +214,7 @@ var Escapement = ImportPolicy{
 		}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
-			"internal/commandfile", "internal/reload", "internal/runspec",
+			"internal/commandfile", "internal/lintgroup", "internal/reload", "internal/runspec",
 			"internal/cli/cmdline", "internal/cli/exit", "internal/cli/serve",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},

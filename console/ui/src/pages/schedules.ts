@@ -4,14 +4,14 @@ import { type Kids, h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { legend, mark, strip } from '../marks';
-import { button, empty, pageHead, pending, waiting, when } from '../parts';
+import { button, empty, note, pageHead, pending, waiting, when } from '../parts';
 import { sentence } from '../reasons';
 import { route, site, to } from '../router';
 import { can, has } from '../session';
 import { clock, goDuration, hm, local, ms, now, relative, span } from '../time';
 import { latest, tickKind } from '../ticks';
 import { screenWidth, useWidth } from '../track';
-import type { Forecast, Schedule, Schedules as SchedulePage } from '../types';
+import type { Finding, Forecast, Schedule, Schedules as SchedulePage } from '../types';
 import { useSettled } from '../typing';
 import { say, t, tn } from '../words';
 import { openBulk } from './bulk';
@@ -49,6 +49,7 @@ export function Schedules() {
     ),
     scheduleFilterLine(filter),
     !filtered && h(Load),
+    page?.shared_findings?.map(sharedFinding),
     page ? table(page.schedules, data.reload) : waiting(data),
     h(
       'div.row.gap-above',
@@ -96,7 +97,7 @@ function table(list: Schedule[], reload: () => void) {
   );
 }
 
-const worth = (s: Schedule) => !!s.since || !s.paused && (!!s.findings?.length || ['skipped', 'missed', 'blocked', 'failed'].includes(latest(s).kind));
+const worth = (s: Schedule) => !!s.since || !s.paused && (!!s.findings?.some(f => !f.shared || f.severity !== 'note') || ['skipped', 'missed', 'blocked', 'failed'].includes(latest(s).kind));
 
 // concern says what is worth a look: what its last ticks suffered, or what is probably not meant.
 function concern(s: Schedule): Kids {
@@ -114,8 +115,31 @@ function concern(s: Schedule): Kids {
     case 'failed':
       return say('failed', tn('Last run failed', 'Last {n} runs failed', n));
   }
-  const finding = s.findings?.[0];
-  return finding && say(finding.severity === 'fault' ? 'failed' : finding.severity === 'warning' ? 'warn' : 'note', [sentence(finding.text), ' ', age(finding.computed_at)]);
+  const finding = s.findings?.find(f => !f.shared && f.severity !== 'note') ?? s.findings?.find(f => !f.shared || f.severity !== 'note');
+  return finding && say(findingMark(finding), finding.shared ? t('Shared issue: {rule}', { rule: finding.rule }) : [sentence(finding.text), ' ', age(finding.computed_at)]);
+}
+
+const findingMark = (f: Finding): string => (f.severity === 'fault' ? 'failed' : f.severity === 'warning' ? 'warn' : 'note');
+
+// sharedFinding describes once what many rows would otherwise repeat.
+function sharedFinding(f: Finding): Kids {
+  const id = f.schedule ?? '';
+  return h(
+    'div.gap-below',
+    { key: `${f.rule} ${f.text}` },
+    note(
+      f.severity === 'fault' ? 'ruby' : f.severity === 'warning' ? 'amber' : '',
+      findingMark(f),
+      h('span.chip', f.rule),
+      ' ',
+      h('b', t('Shared by {n} schedules on this page.', { n: f.schedules ?? 0 })),
+      ' ',
+      t('For example:'),
+      ' ',
+      h('a.id', { href: to('schedules', id) }, id),
+      h('div', sentence(f.text), ' ', age(f.computed_at)),
+    ),
+  );
 }
 
 function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }) {
