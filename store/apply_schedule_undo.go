@@ -9,6 +9,8 @@ import "github.com/escapement-go/scheduler/internal/format"
 // undoWindow is the time for which a bulk deletion can be undone: a day, in ns. It is part of the format.
 const undoWindow = int64(24 * 3600e9)
 
+func withinUndoWindow(deleted, elapsed int64) bool { return elapsed-deleted <= undoWindow }
+
 // Undoable reports whether a bulk operation has paused sc, which has not been edited since, or
 // has deleted it at most a day before the given time on the elapsed clock.
 func (sc *Schedule) Undoable(elapsed int64) bool {
@@ -16,7 +18,7 @@ func (sc *Schedule) Undoable(elapsed int64) bool {
 	case sc.operation().IsZero() || sc.Declared != 0:
 		return false
 	case sc.DeletedBy != nil:
-		return elapsed-sc.Deleted <= undoWindow
+		return withinUndoWindow(sc.Deleted, elapsed)
 	}
 	return sc.PausedBy.Last == sc.Last
 }

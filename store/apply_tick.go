@@ -40,7 +40,9 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 	}
 
 	n := *old
-	n.Spec = s.specs.share(n.Spec) // unpacking may have copied it
+	if !n.Spec.follows() { // its run then gets these options, which unpacking may have copied
+		n.Spec = s.specs.share(n.Spec)
+	}
 	for _, d := range t.Spans {
 		s.tickRecorder.record(&n, Tick{From: d.From, To: d.To, Outcome: d.Outcome, Reason: d.Reason})
 	}

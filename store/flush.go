@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 //msgp:ignore Flush VersionKey ChangedRun TickRow PackedEvents Image
@@ -289,7 +290,5 @@ type Image struct {
 	// runs. It may reuse the Run and its Input once yield returns.
 	ScanRuns func(yield func(*Run) error) error
 
-	// ScanSchedules is an optional, faster form of Schedules that only this module's backends
-	// can provide. It passes each schedule to one of the two functions.
-	ScanSchedules func(row func([]byte) error, packed func(*schedtable.Record) error) error
+	scanSchedules storebridge.ScheduleScan // replaces Schedules, unless it is nil
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
@@ -65,7 +64,8 @@ func (t *scheduleTable) set(sc *Schedule) {
 	}
 	t.update(ref, sc.CreatedAt, &schedtable.Slot{Next: sc.Next, Done: sc.Done, Failing: sc.Failing, Skips: sc.Skips}, sc.flags()|schedtable.Decoded)
 	t.index.update(ref, was, now)
-	t.indexRare(ref, sc, old.operation())
+	t.byOperation.move(t.slots, ref, old.operation(), sc.operation())
+	t.indexDependencies(sc)
 
 	if !now.exists {
 		t.attention.Deleted(ref, was.Task)
@@ -96,10 +96,7 @@ func (t *scheduleTable) update(ref schedtable.Ref, created int64, slot *schedtab
 	t.active.Set(ref, exists && (flags&schedtable.Live != 0 || slot.Failing > 0))
 }
 
-// indexRare updates the indexes that most schedules are not in. operation is sc's previous one.
-func (t *scheduleTable) indexRare(ref schedtable.Ref, sc *Schedule, operation RunID) {
-	t.byOperation.move(t.slots, ref, operation, sc.operation())
-
+func (t *scheduleTable) indexDependencies(sc *Schedule) {
 	after := sc.Trigger.After
 	if sc.Deleted != 0 {
 		after = nil
@@ -117,20 +114,6 @@ func (sc *Schedule) prunedDependent() bool {
 	return sc.Pruned != nil && sc.Trigger.Kind == TriggerAfterAll
 }
 
-// forgetDeleted removes a tombstone from memory, unless a schedule has replaced it.
-func (t *scheduleTable) forgetDeleted(id string) {
-	ref := t.slots.Find(id)
-	if !t.deleted.Has(ref) {
-		return
-	}
-	e := t.entry(ref)
-	t.byOperation.move(t.slots, ref, e.operation(), RunID{})
-	t.deleted.Set(ref, false)
-	delete(t.prunedDependents, id)
-	delete(t.decoded, ref)
-	t.slots.Remove(ref)
-}
-
 // find returns the slot of a schedule, or 0 if it does not exist or is deleted.
 func (t *scheduleTable) find(id string) schedtable.Ref {
 	if ref := t.slots.Find(id); ref != 0 && t.slots.Flags(ref)&schedtable.Deleted == 0 {
@@ -139,11 +122,8 @@ func (t *scheduleTable) find(id string) schedtable.Ref {
 	return 0
 }
 
-// at returns the schedule or tombstone in a slot, or nil if ref is 0.
+// at returns the schedule or tombstone in a slot.
 func (t *scheduleTable) at(ref schedtable.Ref) *Schedule {
-	if ref == 0 {
-		return nil
-	}
 	e := t.entry(ref)
 	return e.schedule()
 }
@@ -173,7 +153,22 @@ func (t *scheduleTable) sorted() (schedules, tombstones iter.Seq[schedtable.Ref]
 }
 
 // Schedule returns a schedule by ID, or nil.
-func (t *scheduleTable) Schedule(id string) *Schedule { return t.at(t.find(id)) }
+func (t *scheduleTable) Schedule(id string) *Schedule {
+	ref := t.find(id)
+	if ref == 0 {
+		return nil
+	}
+	if t.slots.Flags(ref)&schedtable.Decoded != 0 {
+		return t.decoded[ref]
+	}
+
+	sc, cached := t.slots.Cached(ref).(*Schedule)
+	if !cached {
+		sc = t.at(ref)
+		t.slots.Cache(ref, sc)
+	}
+	return sc
+}
 
 // A ScheduleRef is an immutable view of a schedule that is decoded on demand.
 type ScheduleRef struct {
@@ -214,25 +209,6 @@ func (t *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 
 // NumSchedules returns the number of schedules, excluding deleted ones.
 func (t *scheduleTable) NumSchedules() int { return t.size }
-
-// DeletedSchedule returns a deleted schedule's tombstone, which retains its
-// trigger, version and tick state, or nil.
-func (t *scheduleTable) DeletedSchedule(id string) *Schedule {
-	if ref := t.slots.Find(id); t.deleted.Has(ref) {
-		return t.at(ref)
-	}
-	return nil
-}
-
-// ScheduleTombstones yields the tombstones of deleted schedules, in no order.
-func (t *scheduleTable) ScheduleTombstones() iter.Seq[*Schedule] { return t.each(t.deleted.All()) }
-
-// DeletedSchedules returns all tombstones in order of deletion.
-func (t *scheduleTable) DeletedSchedules() []*Schedule {
-	return slices.SortedFunc(t.ScheduleTombstones(), func(a, b *Schedule) int {
-		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
-	})
-}
 
 // Awake yields, in no order, the schedules that are held decoded in memory. Idle
 // ones are kept encoded to save space; see [State.Armed].
@@ -341,12 +317,4 @@ func (t *scheduleTable) scheduleOf(r *Run) *Schedule {
 		return nil
 	}
 	return t.Schedule(r.More.Schedule)
-}
-
-// tombstoneOf returns the tombstone of a run's schedule, or nil.
-func (t *scheduleTable) tombstoneOf(r *Run) *Schedule {
-	if r.More == nil || r.More.Schedule == "" {
-		return nil
-	}
-	return t.DeletedSchedule(r.More.Schedule)
 }

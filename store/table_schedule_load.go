@@ -5,7 +5,10 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
+
+var _ = storebridge.RegisterImage(func(img any, scan storebridge.ScheduleScan) { img.(*Image).scanSchedules = scan })
 
 // A scheduleLoader fills an empty table from an [Image].
 type scheduleLoader struct {
@@ -16,8 +19,8 @@ type scheduleLoader struct {
 
 func (t *scheduleTable) load(img *Image) (err error) {
 	l := &scheduleLoader{scheduleTable: t}
-	if img.ScanSchedules != nil {
-		err = img.ScanSchedules(l.addRow, l.addPacked)
+	if img.scanSchedules != nil {
+		err = img.scanSchedules(l.addRow, l.addPacked)
 	} else {
 		err = img.Schedules(l.addRow)
 	}
@@ -28,12 +31,17 @@ func (t *scheduleTable) load(img *Image) (err error) {
 
 	// Sorting once is much faster than inserting each schedule into each index.
 	for ref := range t.slots.Sorted() {
-		if e := t.entry(ref); e.flags&schedtable.Deleted == 0 {
-			keys := e.keys()
-			t.index.append(ref, keys)
-			if e.rec.Failing > 0 {
-				t.attention.Changed(ref, keys.Task, keys.Task)
-			}
+		e := t.entry(ref)
+		if operation := e.operation(); !operation.IsZero() {
+			t.byOperation.ensure(operation).Append(ref)
+		}
+		keys := e.keys()
+		if !keys.exists {
+			continue
+		}
+		t.index.append(ref, keys)
+		if e.rec.Failing > 0 {
+			t.attention.Changed(ref, keys.Task, keys.Task)
 		}
 	}
 	return nil
@@ -57,7 +65,7 @@ func (l *scheduleLoader) addPacked(rec *schedtable.Record) error {
 	return l.add(rec, true)
 }
 
-// add decodes the schedule unless it is trusted and another one has had its plain template.
+// add decodes the schedule unless it is trusted and its template is known to be plain.
 func (l *scheduleLoader) add(rec *schedtable.Record, trusted bool) error {
 	ref, stored, err := l.slots.Load(rec)
 	var template *scheduleTemplate
@@ -67,7 +75,8 @@ func (l *scheduleLoader) add(rec *schedtable.Record, trusted bool) error {
 	if err != nil {
 		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, rec.ID(), err)
 	}
-	if trusted && template.plain {
+	sameKind := (rec.Deleted() != 0) == (template.flags&schedtable.Deleted != 0)
+	if trusted && template.plain && sameKind {
 		l.addPlain(ref, rec, template.flags)
 		return nil
 	}
@@ -79,6 +88,7 @@ func (l *scheduleLoader) add(rec *schedtable.Record, trusted bool) error {
 	if err != nil {
 		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, rec.ID(), err)
 	}
+	template.operation = sc.operation()
 	if trusted && sc.plain(rec) {
 		template.plain, template.flags = true, sc.flags()&^schedtable.Live
 	}
@@ -90,7 +100,7 @@ func (l *scheduleLoader) add(rec *schedtable.Record, trusted bool) error {
 // know in its slot, its decided spans and its template. That then holds for all its template's users.
 func (sc *Schedule) plain(rec *schedtable.Record) bool {
 	liveInSlot := len(sc.Live) == 0 || rec.Live != RunID{}
-	return liveInSlot && sc.packable() && sc.operation().IsZero() && len(sc.Loose) == 0 && sc.Other == nil &&
+	return liveInSlot && sc.packable() && len(sc.Loose) == 0 && sc.Other == nil &&
 		len(sc.Trigger.After) == 0 && len(sc.Trigger.Except) == 0
 }
 
@@ -123,7 +133,7 @@ func (l *scheduleLoader) addDecoded(ref schedtable.Ref, rec *schedtable.Record, 
 		l.decoded[ref], flags = sc, flags|schedtable.Decoded
 	}
 	l.update(ref, rec.Created, &rec.Slot, flags)
-	l.indexRare(ref, sc, RunID{})
+	l.indexDependencies(sc)
 	if sc.Deleted == 0 && sc.mayHaveLapsed() {
 		l.attention.MarkUnverified(ref)
 	}

@@ -17,13 +17,16 @@ func (x operationIndex) move(slots *schedtable.Table, ref schedtable.Ref, from, 
 			delete(x, from)
 		}
 	}
-	if to.IsZero() {
-		return
+	if !to.IsZero() {
+		x.ensure(to).Add(slots, ref)
 	}
-	if x[to] == nil {
-		x[to] = new(schedtable.Set)
+}
+
+func (x operationIndex) ensure(operation RunID) *schedtable.Set {
+	if x[operation] == nil {
+		x[operation] = new(schedtable.Set)
 	}
-	x[to].Add(slots, ref)
+	return x[operation]
 }
 
 // operation returns the bulk operation that deleted a tombstone or paused a schedule. It is
@@ -39,12 +42,12 @@ func (sc *Schedule) operation() RunID {
 	return RunID{}
 }
 
-// operation is like [Schedule.operation], and decodes the schedule only if it has one.
+// operation is like [Schedule.operation], and decodes nothing.
 func (e *scheduleEntry) operation() RunID {
-	if e.flags&schedtable.Operation == 0 {
-		return RunID{}
+	if e.template != nil {
+		return e.template.operation
 	}
-	return e.schedule().operation()
+	return e.sc.operation()
 }
 
 // OperationPage returns, by ID, a bounded number of the schedules and tombstones that are

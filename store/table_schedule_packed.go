@@ -19,9 +19,10 @@ type scheduleEntry struct {
 	flags    schedtable.Flags
 }
 
-// A scheduleTemplate holds what is derived from a [schedtable.Template].
+// A scheduleTemplate holds the values derived from a [schedtable.Template].
 type scheduleTemplate struct {
-	spec *Spec // nil for tombstones
+	spec      *Spec // nil for tombstones
+	operation RunID // see [Schedule.operation]
 
 	// These are known only while loading; see [Schedule.plain].
 	plain bool
@@ -36,7 +37,8 @@ func (t *scheduleTable) entry(ref schedtable.Ref) scheduleEntry {
 	return scheduleEntry{rec: rec, template: template.Derived.(*scheduleTemplate), flags: flags}
 }
 
-// derive returns the derived form of rec's template, and creates it on first use.
+// derive returns the derived form of rec's template, and creates it on first use. The caller
+// then sets its operation.
 func (t *scheduleTable) derive(template *schedtable.Template, rec *schedtable.Record) (_ *scheduleTemplate, err error) {
 	if derived, ok := template.Derived.(*scheduleTemplate); ok {
 		return derived, nil
@@ -50,9 +52,8 @@ func (t *scheduleTable) derive(template *schedtable.Template, rec *schedtable.Re
 }
 
 func (t *scheduleTemplate) decode(rec *schedtable.Record) (*Schedule, error) {
-	const usualSize = 512
 	sc := new(Schedule)
-	_, err := sc.UnmarshalMsg(rec.AppendFields(make([]byte, 0, usualSize)))
+	err := rec.DecodeFields(sc)
 	sc.ID, sc.Spec = string(rec.ID()), t.spec
 	if tenant := rec.Tenant(); len(tenant) > 0 && t.spec != nil {
 		sc.Spec = t.spec.forTenant(string(tenant))
@@ -118,7 +119,7 @@ func (sc *Schedule) flags() schedtable.Flags {
 	}
 	return flag(schedtable.Deleted, sc.Deleted != 0) | flag(schedtable.Paused, sc.Paused) | flag(schedtable.Declared, sc.Declared != 0) |
 		flag(schedtable.Elapsed, sc.Trigger.TickClock() == Elapsed) | flag(schedtable.Custom, sc.Trigger.Kind == TriggerCustom) |
-		flag(schedtable.Live, len(sc.Live) > 0) | flag(schedtable.MayRearm, sc.mayRearm()) | flag(schedtable.Operation, !sc.operation().IsZero())
+		flag(schedtable.Live, len(sc.Live) > 0) | flag(schedtable.MayRearm, sc.mayRearm())
 }
 
 // mayRearm reports whether the schedule's next tick may need recomputing after a
@@ -201,9 +202,11 @@ func (t *scheduleTable) installPacked(f *Flush) {
 		if t.decoded[ref] != sc {
 			continue
 		}
-		if _, err := t.derive(t.slots.Define(ref, rec), rec); err != nil {
+		template, err := t.derive(t.slots.Define(ref, rec), rec)
+		if err != nil {
 			panic("store: pack schedule: " + err.Error()) // its options were decoded before
 		}
+		template.operation = sc.operation()
 		t.slots.Update(ref, rec.Created, &rec.Slot, t.slots.Flags(ref)&^schedtable.Decoded)
 		delete(t.decoded, ref)
 	}

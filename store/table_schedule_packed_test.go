@@ -13,10 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// packed reports whether each lookup of a schedule decodes a new record.
-func (m *machine) packed(id string) bool {
-	one, other := m.s.Schedule(id), m.s.Schedule(id)
-	return one != other
+// packed reports whether a schedule exists and is not held decoded.
+func (m *machine) packed(id string) bool { return isPacked(m.s, id) }
+
+func isPacked(s *store.State, id string) bool {
+	return s.Schedule(id) != nil && !slices.ContainsFunc(slices.Collect(s.Awake()), func(sc *store.Schedule) bool { return sc.ID == id })
 }
 
 // flush calls meanwhile while a flush is in progress.
@@ -208,8 +209,7 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 		all := make(map[string]pos)
 		for at := range s.Schedules() {
 			sc := at.Schedule()
-			first, second := s.Schedule(sc.ID), s.Schedule(sc.ID) // distinct if packed
-			all[sc.ID] = pos{Schedule: sc, Rests: first != second}
+			all[sc.ID] = pos{Schedule: sc, Rests: isPacked(s, sc.ID)}
 		}
 		for a := range s.Armed() {
 			p := all[a.ID]

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -178,14 +179,14 @@ func (p *RetentionPolicy) maxAgeOf(s *store.Segment) int64 {
 // newest maxDeleted are safe, since they are also among the newest of any sample.
 func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 	const maxSample = 2 * maxDeleted
-	var gone []*store.Schedule
-	for sc := range e.st.ScheduleTombstones() {
+	var gone []storebridge.Tombstone
+	for sc := range storebridge.Tombstones(e.st, e.elapsed) {
 		if len(gone) == maxSample {
 			break
 		}
 		gone = append(gone, sc)
 	}
-	slices.SortFunc(gone, func(a, b *store.Schedule) int {
+	slices.SortFunc(gone, func(a, b storebridge.Tombstone) int {
 		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
 	})
 
@@ -196,10 +197,8 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 			recent = true
 			break
 		}
-		if sc.Restorable(e.elapsed) {
-			continue
-		}
-		if age > 0 && since > age || len(gone)-i > maxDeleted && !sc.Undoable(e.elapsed) {
+		expired := age > 0 && since > age || len(gone)-i > maxDeleted && !sc.Undoable
+		if expired && !e.st.DeletedSchedule(sc.ID).Restorable(e.elapsed) {
 			ids = append(ids, sc.ID)
 		}
 	}

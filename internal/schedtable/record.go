@@ -13,6 +13,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"iter"
+	"sync"
 
 	"github.com/tinylib/msgp/msgp"
 )
@@ -32,6 +33,8 @@ const (
 	keySpec    = "p"
 	keyNumber  = "#"
 	keyCreated = "b"
+	keyChanged = "h"
+	keyDeleted = "e"
 	keyNext    = "x"
 	keyDone    = "dn"
 	keyDecided = "s"
@@ -58,8 +61,9 @@ type Record struct {
 	// holeVariable, or holeVariable plus its size.
 	Template string
 
-	// Values holds the ID and the tenant, each after its length, the number of decided
-	// spans, their bounds except for Slot.Decided, and the contents of the holes.
+	// Values holds the ID, the tenant and the times, each after its length, and then the contents
+	// of the holes. The times are varints: the deletion time, and then, relative to Created,
+	// the last change and the bounds of the decided spans except for Slot.Decided.
 	Values []byte
 }
 
@@ -94,28 +98,36 @@ func (r *Record) Spec() string {
 // Spans yields the bounds of the decided spans.
 func (r *Record) Spans() iter.Seq2[int64, int64] {
 	return func(yield func(from, to int64) bool) {
-		bounds, _ := r.cutValues()
-		for ; len(bounds) > 0; bounds = bounds[min(16, len(bounds)):] {
-			to := r.Decided
-			if len(bounds) > 8 {
-				to = int64(binary.LittleEndian.Uint64(bounds[8:]))
+		_, bounds, _ := r.cutValues()
+		for len(bounds.rest) > 0 {
+			from, to := r.Created+bounds.varint(), r.Decided
+			if len(bounds.rest) > 0 {
+				to = r.Created + bounds.varint()
 			}
-			if !yield(int64(binary.LittleEndian.Uint64(bounds)), to) {
+			if !yield(from, to) {
 				return
 			}
 		}
 	}
 }
 
-// cutValues returns the bounds of the decided spans, and a reader of the holes' contents.
-func (r *Record) cutValues() (bounds []byte, holes reader[[]byte]) {
-	in := reader[[]byte]{rest: r.Values}
-	in.sized()
-	in.sized()
-	if spans := in.uvarint(); spans > 0 {
-		bounds = in.take(min(spans, uint64(len(r.Values)))*16 - 8)
-	}
-	return bounds, in
+// Deleted returns the time at which a tombstone's schedule was deleted, or 0.
+func (r *Record) Deleted() int64 {
+	t, _, _ := r.cutValues()
+	return t.deleted
+}
+
+type times struct{ deleted, changed int64 }
+
+// cutValues returns the times, and readers of the decided spans' bounds and of the holes' contents.
+func (r *Record) cutValues() (t times, bounds, holes reader[[]byte]) {
+	holes.rest = r.Values
+	holes.sized()
+	holes.sized()
+	bounds.rest = holes.sized()
+	t.deleted = bounds.varint()
+	t.changed = r.Created + bounds.varint()
+	return t, bounds, holes
 }
 
 // AppendRow appends the encoded schedule. Its fields may be in another order than before
@@ -137,10 +149,17 @@ func (r *Record) AppendRow(b []byte) []byte {
 	return r.appendFields(b, header, 2)
 }
 
-// AppendFields is like [Record.AppendRow], but omits the ID and the run options.
-func (r *Record) AppendFields(b []byte) []byte {
-	b, header := beginMap(b)
-	return r.appendFields(b, header, 0)
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// DecodeFields decodes all fields but the ID and the run options into sc, which must not
+// retain the encoded bytes.
+func (r *Record) DecodeFields(sc msgp.Unmarshaler) error {
+	buf := buffers.Get().(*[]byte)
+	defer buffers.Put(buf)
+	b, header := beginMap((*buf)[:0])
+	*buf = r.appendFields(b, header, 0)
+	_, err := sc.UnmarshalMsg(*buf)
+	return err
 }
 
 // beginMap appends the header of a map whose 16-bit size is then stored at the offset size.
@@ -151,10 +170,11 @@ func beginMap(b []byte) (_ []byte, size int) {
 
 // appendFields completes a map that has n fields so far.
 func (r *Record) appendFields(b []byte, size int, n uint64) []byte {
+	t, _, holes := r.cutValues()
 	for _, f := range [...]struct {
 		key   string
 		value int64
-	}{{keyCreated, r.Created}, {keyNext, r.Next}, {keyDone, r.Done}} {
+	}{{keyCreated, r.Created}, {keyChanged, t.changed}, {keyDeleted, t.deleted}, {keyNext, r.Next}, {keyDone, r.Done}} {
 		if f.value != 0 {
 			b, n = msgp.AppendInt64(msgp.AppendString(b, f.key), f.value), n+1
 		}
@@ -171,9 +191,12 @@ func (r *Record) appendFields(b []byte, size int, n uint64) []byte {
 		b, n = msgp.AppendBytes(msgp.AppendArrayHeader(msgp.AppendString(b, keyLive), 1), r.Live[:]), n+1
 	}
 
-	bounds, holes := r.cutValues()
-	if len(bounds) > 0 {
-		b, n = msgp.AppendArrayHeader(msgp.AppendString(b, keyDecided), uint32(len(bounds)+8)/16), n+1
+	var spans uint32
+	for range r.Spans() {
+		spans++
+	}
+	if spans > 0 {
+		b, n = msgp.AppendArrayHeader(msgp.AppendString(b, keyDecided), spans), n+1
 		for from, to := range r.Spans() {
 			b = msgp.AppendInt64(msgp.AppendString(msgp.AppendMapHeader(b, 2), keyFrom), from)
 			b = msgp.AppendInt64(msgp.AppendString(b, keyTo), to)
@@ -206,7 +229,7 @@ func nextHole(template *reader[string], holes *reader[[]byte]) (value []byte, ok
 
 // check reports whether the values fill the template exactly.
 func (r *Record) check() error {
-	_, holes := r.cutValues()
+	_, _, holes := r.cutValues()
 	template := reader[string]{rest: r.Template}
 	template.sized()
 	template.uvarint()

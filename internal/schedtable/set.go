@@ -43,7 +43,7 @@ func (s *Set) Add(t *Table, r Ref) {
 	}
 }
 
-// Append adds r, whose ID must be greater than those of all members.
+// Append adds r, which must sort after all members.
 func (s *Set) Append(r Ref) {
 	if s.size == 0 {
 		s.insert(0, 0, r)

@@ -11,13 +11,14 @@ import (
 // A Splitter packs encoded schedules. The zero value is ready to use.
 //
 // Its choice of holes affects only how much is shared, with one exception: booleans, the
-// kind of a trigger, and which fields are present must stay in the template, because a
-// state derives them once per template.
+// kind of a trigger, the ID of a bulk operation, and which fields are present must stay in the
+// template, because a state derives them once per template.
 type Splitter struct {
-	literal []byte // since the last hole
-	fields  []byte // the literals and holes before that
-	holes   []byte // their contents
-	bounds  []byte // of the decided spans
+	literal []byte  // since the last hole
+	fields  []byte  // the literals and holes before that
+	holes   []byte  // their contents
+	bounds  []int64 // of the decided spans, except for the last
+	times   times
 	scratch []byte
 
 	templates map[string]string // saves an allocation for each record
@@ -30,6 +31,7 @@ const (
 
 	maxDepth           = 4 // of the maps that are searched for holes
 	maxCachedTemplates = 1 << 10
+	maxCachedBytes     = 4 << 10 // of each
 )
 
 // Split packs an encoded schedule. It appends the record's values to buf, and returns that too.
@@ -39,6 +41,7 @@ func (s *Splitter) Split(buf, row []byte) (r Record, _ []byte, err error) {
 		err = errMalformed
 	}
 	s.literal, s.fields, s.holes, s.bounds = s.literal[:0], s.fields[:0], s.holes[:0], s.bounds[:0]
+	s.times = times{}
 
 	var id, spec []byte
 	var others uint64
@@ -68,9 +71,13 @@ func (s *Splitter) Split(buf, row []byte) (r Record, _ []byte, err error) {
 
 	var tenant []byte
 	tenant, r.Template = s.finishTemplate(spec, others)
+	s.scratch = binary.AppendVarint(binary.AppendVarint(s.scratch[:0], s.times.deleted), s.times.changed-r.Created)
+	for _, bound := range s.bounds {
+		s.scratch = binary.AppendVarint(s.scratch, bound-r.Created)
+	}
+
 	start := len(buf)
-	buf = binary.AppendUvarint(appendSized(appendSized(buf, id), tenant), uint64(len(s.bounds)+8)/16)
-	buf = append(append(buf, s.bounds...), s.holes...)
+	buf = append(appendSized(appendSized(appendSized(buf, id), tenant), s.scratch), s.holes...)
 	r.Values = buf[start:len(buf):len(buf)]
 	return r, buf, nil
 }
@@ -107,6 +114,10 @@ func (s *Splitter) extract(r *Record, key, b []byte) (rest []byte, ok bool) {
 		r.Number, rest, err = msgp.ReadUint64Bytes(b)
 	case keyCreated:
 		r.Created, rest, err = msgp.ReadInt64Bytes(b)
+	case keyChanged:
+		s.times.changed, rest, err = msgp.ReadInt64Bytes(b)
+	case keyDeleted:
+		s.times.deleted, rest, err = msgp.ReadInt64Bytes(b)
 	case keyNext:
 		r.Next, rest, err = msgp.ReadInt64Bytes(b)
 	case keyDone:
@@ -160,10 +171,10 @@ func (s *Splitter) extractSpans(r *Record, b []byte) (rest []byte, ok bool) {
 			if last, rest, err = msgp.ReadInt64Bytes(rest); err != nil {
 				return nil, false
 			}
-			bounds = binary.LittleEndian.AppendUint64(bounds, uint64(last))
+			bounds = append(bounds, last)
 		}
 	}
-	s.bounds, r.Decided = bounds[:len(bounds)-8], last
+	s.bounds, r.Decided = bounds[:len(bounds)-1], last
 	return rest, true
 }
 
@@ -176,7 +187,7 @@ func (s *Splitter) cut(key, b []byte, depth int) (rest []byte, err error) {
 		return s.cutMap(b, depth)
 	case kind == msgp.ArrayType && string(key) == "m": // metadata, whose names are shared
 		return s.cutArray(b, depth)
-	case kind == msgp.BinType:
+	case kind == msgp.BinType && !isShared(kind, key):
 		return s.cutBytes(key, b)
 	}
 
@@ -198,7 +209,7 @@ func (s *Splitter) cut(key, b []byte, depth int) (rest []byte, err error) {
 // isShared reports whether a field is likely to be equal in similar schedules.
 func isShared(kind msgp.Type, key []byte) bool {
 	switch string(key) {
-	case "k", "d", "z", "y", "o", "c": // kinds, names of metadata, dialect, zone, application and policies
+	case "k", "d", "z", "y", "o", "c": // kinds, names of metadata, dialect, zone, application, policies and bulk operations
 		return true
 	case "x": // exclusions
 		return kind == msgp.ArrayType
@@ -322,6 +333,9 @@ func (s *Splitter) finishTemplate(spec []byte, others uint64) (tenant []byte, te
 	}
 	s.scratch = append(binary.AppendUvarint(appendSized(s.scratch[:0], spec), others), s.fields...)
 
+	if len(s.scratch) > maxCachedBytes {
+		return tenant, string(s.scratch)
+	}
 	template, ok := s.templates[string(s.scratch)]
 	if !ok {
 		if s.templates == nil || len(s.templates) == maxCachedTemplates {
@@ -333,8 +347,8 @@ func (s *Splitter) finishTemplate(spec []byte, others uint64) (tenant []byte, te
 	return tenant, template
 }
 
-// findTenant returns the position of the encoded tenant in run options. It fails if they have
-// none, or if a client used an encoding that could not be restored.
+// findTenant returns the position of the encoded tenant in run options. It fails if the field
+// is missing, or if a client used an encoding that could not be restored.
 func findTenant(spec []byte) (from, to int, ok bool) {
 	n, rest, err := msgp.ReadMapHeaderBytes(spec)
 	for ; n > 0 && err == nil; n-- {

@@ -12,7 +12,7 @@ const StoredPageSize = 32
 
 // A StoredPage holds the records whose numbers have the same quotient by StoredPageSize. An
 // unused one has no values. It is stored as two rows, so that a tick rewrites only the small one.
-// Each begins with the set of used positions as a uvarint, and is empty if there are none.
+// Each begins with the set of used positions as a uvarint, and is empty for an empty page.
 //
 // The row of definitions then has the number of templates and each of them, and for each
 // record the index of its template, its creation time and its values. The row of slots has

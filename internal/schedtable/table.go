@@ -29,15 +29,14 @@ type Flags uint16
 
 // The flags.
 const (
-	Deleted   Flags = 1 << iota // it is a tombstone
-	Paused                      // it makes no runs
-	Declared                    // in code or in a file
-	Elapsed                     // its trigger's clock is the monotonic one
-	Custom                      // application code computes its ticks
-	Live                        // it has an unfinished run
-	MayRearm                    // a calendar or a clock step may move its next tick
-	Operation                   // a bulk operation has paused or deleted it
-	Decoded                     // the table's owner has a newer form, and its definition here is outdated
+	Deleted  Flags = 1 << iota // it is a tombstone
+	Paused                     // its ticks create no runs
+	Declared                   // in code or in a file
+	Elapsed                    // its trigger's clock is the monotonic one
+	Custom                     // application code computes its ticks
+	Live                       // it has an unfinished run
+	MayRearm                   // a calendar or a clock step may move its next tick
+	Decoded                    // the table's owner has a newer form, and its definition here is outdated
 )
 
 // A Table holds schedules and tombstones by number and by ID, without a pointer for each.
@@ -53,6 +52,7 @@ type Table struct {
 	freePages []int
 	untidy    []int // pages that may have spare capacity or outdated values
 	ids       idIndex
+	cache     decodedCache
 
 	templates     []*Template // nil if unused, like the first
 	byData        map[string]*Template
@@ -250,6 +250,7 @@ func (t *Table) Update(r Ref, created int64, to *Slot, flags Flags) {
 	t.Lock()
 	defer t.Unlock()
 	p, s := t.locate(r)
+	t.cache.forget(r)
 	s.next, s.done, s.decided, s.created, s.fired, s.flags = to.Next, to.Done, to.Decided, created, uint32(to.Fired), flags
 	p.setExtra(r.position(), extra{to.Live, to.Failing, to.Skips, uint32(to.Fired >> 32)})
 }
@@ -274,6 +275,7 @@ func (t *Table) Define(r Ref, rec *Record) *Template {
 	t.Lock()
 	defer t.Unlock()
 	p, s := t.locate(r)
+	t.cache.forget(r)
 	if !bytes.Equal(p.valuesOf(s), rec.Values) {
 		s.offset = t.appendValues(r, rec.Values)
 	}
@@ -314,6 +316,7 @@ func (t *Table) release(template *Template) {
 func (t *Table) Remove(r Ref) {
 	t.Lock()
 	defer t.Unlock()
+	t.cache.forget(r)
 	t.ids.remove(maphash.Bytes(t.ids.seed, t.ID(r)), r)
 	p := t.markUntidy(r)
 	at := p.used.rank(r.position())
@@ -337,6 +340,7 @@ func (t *Table) Tidy() {
 		}
 	}
 	t.untidy = t.untidy[:0]
+	t.cache.clear()
 }
 
 func (p *page) tidy() {

@@ -1,6 +1,6 @@
-// Package storebridge gives the module's other packages access to queries of a store.State
-// that applications do not need, and keeps them out of the public API. The parameter st is
-// a *store.State, since importing that type would be a cycle.
+// Package storebridge gives the module's other packages access to the parts of store and
+// boltstore that applications do not need, and keeps them out of the public API. The parameter
+// st is a *store.State, since importing that type would be a cycle.
 package storebridge
 
 var schedulePriority func(st any, id string) (uint8, string)

@@ -6,6 +6,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -46,8 +47,8 @@ func (s *Store) Image() (*store.Image, error) {
 			return string(name), err
 		}),
 	}
-	if s.opts.ScanSchedules {
-		img.ScanSchedules = schedules.scan
+	if s.scansSchedules {
+		storebridge.SetScheduleScan(img, schedules.scan)
 	}
 	return img, nil
 }

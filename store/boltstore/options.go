@@ -12,10 +12,6 @@ type Options struct {
 	// are not reused until the next compaction, so the option has no effect on a nearly
 	// full disk.
 	DeferChecks bool
-
-	// ScanSchedules makes [Store.Image] set [store.Image].ScanSchedules, with which a state
-	// loads schedules faster. A caller that replaces an image's Schedules must then clear it.
-	ScanSchedules bool
 }
 
 func (o Options) withDefaults() Options {

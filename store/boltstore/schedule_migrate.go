@@ -84,7 +84,7 @@ func (m *maintainer) migrateSchedules(ctx context.Context) error {
 	return s.checkpoint(ctx)
 }
 
-// replan scans the rows for the next numbers to move, and counts all that are left.
+// replan scans the rows for the next numbers to move, and counts the remaining rows.
 func (g *scheduleMigration) replan(ctx context.Context, s *Store) error {
 	var plan []plannedMove
 	limit, highest, left := plannedMoves.Get(), uint64(math.MaxUint64), 0

@@ -7,7 +7,10 @@ import (
 	"iter"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
+
+var _ = storebridge.RegisterBackend(func(db any) { db.(*Store).scansSchedules = true })
 
 // A scheduleReader reads the schedules of an [store.Image].
 type scheduleReader struct {
@@ -24,7 +27,7 @@ func (r scheduleReader) encoded(yield func([]byte) error) error {
 	})
 }
 
-// scan implements [store.Image].ScanSchedules.
+// scan implements [storebridge.ScheduleScan].
 func (r scheduleReader) scan(row func([]byte) error, packed func(*schedtable.Record) error) error {
 	// Moving a schedule to its page does not change the log index.
 	r.store.scheduleMoves.RLock()

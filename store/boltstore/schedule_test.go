@@ -16,28 +16,37 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-var bulkOperation = store.RunID{15: 1}
+var bulkOperation, otherOperation = store.RunID{15: 1}, store.RunID{15: 2}
 
 // withBulkOperations turns some pauses and deletions into bulk ones, and undoes them.
 func (w *scheduleWorkload) withBulkOperations(s *store.State, c *store.Command) {
 	switch {
 	case !s.AtLevel(store.Level7) || w.oneIn(2):
 	case c.Pause != nil && c.Pause.Paused, c.Delete != nil && c.Delete.App == "":
-		c.Operation = bulkOperation
+		c.Operation = []store.RunID{bulkOperation, otherOperation}[w.rng.IntN(2)]
 	case c.Schedule != nil && s.DeletedSchedule(c.Schedule.Schedule.ID) != nil:
 		*c = store.Command{Kind: store.KindUndoSchedule, Undo: &store.UndoSchedule{ID: c.Schedule.Schedule.ID, Operation: bulkOperation}}
 	}
 }
 
-func describeWithOperations(s *store.State) []string {
-	lines := describeSchedules(s)
-	for page := s.OperationPage(bulkOperation, ""); len(page) > 0; {
-		id, task, queue, tenant := page[0].Names()
-		lines, page = append(lines, fmt.Sprint(id, task, queue, tenant, page[0].Paused())), s.OperationPage(bulkOperation, id)
+func describeWithOperations(t *testing.T, s *store.State) []string {
+	t.Helper()
+	lines, now := describeSchedules(s), s.Meta().Elapsed
+	for d := range storebridge.Tombstones(s, now) {
+		if sc := s.DeletedSchedule(d.ID); d.Deleted != sc.Deleted || d.Undoable != sc.Undoable(now) {
+			t.Fatalf("got %+v for the tombstone %+v", d, sc)
+		}
+	}
+	for _, operation := range []store.RunID{bulkOperation, otherOperation} {
+		for page := s.OperationPage(operation, ""); len(page) > 0; {
+			id, task, queue, tenant := page[0].Names()
+			lines, page = append(lines, fmt.Sprint(operation, id, task, queue, tenant, page[0].Paused())), s.OperationPage(operation, id)
+		}
 	}
 	return lines
 }
@@ -83,7 +92,7 @@ func TestLongSchedules_MatchStateThatNeverPacks(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w, plain := newScheduleWorkload(seed, store.Level6), store.NewState()
 			w.extend = w.withBulkOperations
-			n, rng := newScheduleNode(t, boltstore.Options{ScanSchedules: true}), rand.New(rand.NewPCG(seed, 1))
+			n, rng := newScheduleNode(t, storebridge.EnableScheduleScan), rand.New(rand.NewPCG(seed, 1))
 			migrating, migrate := n.db, n.db.ScheduleMigration()
 
 			for index := uint64(1); index <= 350; index++ {
@@ -105,7 +114,7 @@ func TestLongSchedules_MatchStateThatNeverPacks(t *testing.T) {
 					continue
 				}
 
-				if diff := cmp.Diff(describeWithOperations(plain), describeWithOperations(n.state)); diff != "" {
+				if diff := cmp.Diff(describeWithOperations(t, plain), describeWithOperations(t, n.state)); diff != "" {
 					t.Fatalf("after entry %d (-want +got):\n%s", index, diff)
 				}
 				if migrating != n.db {
@@ -125,21 +134,21 @@ func TestLongSchedules_MatchStateThatNeverPacks(t *testing.T) {
 }
 
 // Loading pages derives from templates what loading rows finds by decoding each schedule.
-func TestImage_ScanSchedulesMatchesSchedules(t *testing.T) {
-	w, n := newScheduleWorkload(3, store.Level7), newScheduleNode(t, boltstore.Options{ScanSchedules: true})
+func TestImage_ScheduleScanMatchesSchedules(t *testing.T) {
+	w, n := newScheduleWorkload(3, store.Level7), newScheduleNode(t, storebridge.EnableScheduleScan)
 	w.extend = w.withBulkOperations
 	for range 5 {
 		n.play(w, 30)
 		n.restart()
 		img, err := n.db.Image()
 		noError(t, err)
-		img.ScanSchedules = nil
+		storebridge.SetScheduleScan(img, nil)
 		decoded := store.NewState()
 		noError(t, decoded.Load(img))
 
 		describe := func(s *store.State) []any {
 			const all = 2 * workloadSchedules
-			return []any{describeWithOperations(s), slices.Sorted(slices.Values(s.Attention().Unverified(all))), s.Attention().Groups(all)}
+			return []any{describeWithOperations(t, s), slices.Sorted(slices.Values(s.Attention().Unverified(all))), s.Attention().Groups(all)}
 		}
 		if diff := cmp.Diff(describe(decoded), describe(n.state)); diff != "" {
 			t.Fatalf("-decoded +scanned:\n%s", diff)
@@ -151,7 +160,7 @@ func TestImage_ScanSchedulesMatchesSchedules(t *testing.T) {
 }
 
 func TestSchedules_KeepTheirRowsAtLevel6(t *testing.T) {
-	n := newScheduleNode(t, boltstore.Options{})
+	n := newScheduleNode(t, nil)
 	n.play(newScheduleWorkload(1, store.Level6), 20)
 	n.flush()
 	noError(t, n.db.MaintainNow(t.Context()))
@@ -171,7 +180,7 @@ func TestSchedules_KeepTheirRowsAtLevel6(t *testing.T) {
 // pagedNode returns a node with n ordinary schedules, which are due.
 func pagedNode(t *testing.T, n int) (*scheduleNode, *scheduleWorkload) {
 	t.Helper()
-	w, node := newScheduleWorkload(1, store.Level7), newScheduleNode(t, boltstore.Options{ScanSchedules: true})
+	w, node := newScheduleWorkload(1, store.Level7), newScheduleNode(t, storebridge.EnableScheduleScan)
 	node.play(w, 1)
 	for i := range n {
 		node.apply(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Next: w.now + 1, Schedule: store.Schedule{
@@ -266,12 +275,13 @@ func TestCorruption_OfSchedulePagesIsDetected(t *testing.T) {
 					}
 					return b.Delete(key)
 				})
-				s, err := boltstore.Open(dir, source.opts)
+				s, err := boltstore.Open(dir, boltstore.Options{})
 				if errors.Is(err, store.ErrCorrupt) {
 					return
 				}
 				noError(t, err)
 				defer s.Close()
+				storebridge.EnableScheduleScan(s)
 
 				// A commit may fail, but must not hide the corruption.
 				for range 2 {
@@ -298,7 +308,7 @@ func TestCorruption_OfSchedulePagesIsDetected(t *testing.T) {
 // upgradedNode returns a node that has just reached level 7 with all its schedules in rows.
 func upgradedNode(t *testing.T) *scheduleNode {
 	t.Helper()
-	w, n := newScheduleWorkload(2, store.Level6), newScheduleNode(t, boltstore.Options{ScanSchedules: true})
+	w, n := newScheduleWorkload(2, store.Level6), newScheduleNode(t, storebridge.EnableScheduleScan)
 	n.play(w, 25)
 	n.flush()
 	w.level = store.Level7
@@ -335,7 +345,7 @@ func TestLongScheduleMigration_SurvivesCrashAtEveryStep(t *testing.T) {
 			if torn {
 				file = slices.Concat(crashes[max(i-1, 0)][:2*pageSize], file[2*pageSize:])
 			}
-			crashed := &scheduleNode{t: t, opts: n.opts, dir: dirWith(t, file)}
+			crashed := &scheduleNode{t: t, setUp: n.setUp, dir: dirWith(t, file)}
 			crashed.open(nil)
 			got := describeSchedules(crashed.state)
 			if !torn && i%8 == 0 {

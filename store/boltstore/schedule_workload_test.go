@@ -18,12 +18,12 @@ import (
 // This file uses only the API of release 0.7.0. To record releasedHashes, copy it to that
 // release's sources, which scripts/release-sources.sh 73b42ea4 provides, and run its test there.
 
-// releasedHashes holds, by seed, the hash of all that 0.7.0 returns in a workload at level 6.
+// releasedHashes holds, by seed, the hash of the results and digests of 0.7.0 in a workload at level 6.
 var releasedHashes = []uint64{0x168a287c37c681e9, 0xf0069d67330fca46}
 
 func TestLongSchedules_MatchRelease(t *testing.T) {
 	for seed, want := range releasedHashes {
-		w, n, h := newScheduleWorkload(uint64(seed), store.Level6), newScheduleNode(t, boltstore.Options{}), fnv.New64a()
+		w, n, h := newScheduleWorkload(uint64(seed), store.Level6), newScheduleNode(t, nil), fnv.New64a()
 		for index := uint64(1); index <= 400; index++ {
 			results, _ := n.state.Apply(index, 1, w.next(n.state))
 			for _, res := range results {
@@ -42,14 +42,14 @@ func TestLongSchedules_MatchRelease(t *testing.T) {
 // A scheduleNode is a state and its backend.
 type scheduleNode struct {
 	t     *testing.T
-	opts  boltstore.Options
+	setUp func(db any) // may be nil
 	dir   string
 	db    *boltstore.Store
 	state *store.State
 }
 
-func newScheduleNode(t *testing.T, opts boltstore.Options) *scheduleNode {
-	n := &scheduleNode{t: t, opts: opts, dir: t.TempDir()}
+func newScheduleNode(t *testing.T, setUp func(db any)) *scheduleNode {
+	n := &scheduleNode{t: t, setUp: setUp, dir: t.TempDir()}
 	t.Cleanup(func() { _ = n.db.Close() })
 	n.open(nil)
 	return n
@@ -59,8 +59,11 @@ func newScheduleNode(t *testing.T, opts boltstore.Options) *scheduleNode {
 func (n *scheduleNode) open(snapshot io.Reader) {
 	n.t.Helper()
 	var err error
-	n.db, err = boltstore.Open(n.dir, n.opts)
+	n.db, err = boltstore.Open(n.dir, boltstore.Options{})
 	noError(n.t, err)
+	if n.setUp != nil {
+		n.setUp(n.db)
+	}
 	if snapshot != nil {
 		noError(n.t, n.db.Restore(snapshot))
 	}
@@ -108,7 +111,7 @@ func (n *scheduleNode) disturb(rng *rand.Rand) bool {
 	return true
 }
 
-// describeSchedules returns the state's digest and the answers of its indexes of schedules.
+// describeSchedules returns the state's digest and the contents of its indexes of schedules.
 func describeSchedules(s *store.State) (lines []string) {
 	add := func(name string, ids []string) { lines = append(lines, name+": "+strings.Join(ids, " ")) }
 	idsOf := func(all []*store.Schedule) (ids []string) {

@@ -21,6 +21,8 @@ type Store struct {
 	opts  Options
 	files *sealedDir
 
+	scansSchedules bool // see [storebridge.EnableScheduleScan]
+
 	// Lock order: maintenance, scheduleMoves, writeMu, mu.
 	maintenance chansync.Mutex // serializes background work
 	wakeup      chan struct{}  // wakes Maintain

@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -118,7 +119,10 @@ func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstor
 	waitCtx, cancel := context.WithTimeout(ctx, cfg.LockTimeout)
 	defer cancel()
 	for first := true; ; first = false {
-		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true, ScanSchedules: true})
+		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true})
+		if err == nil {
+			storebridge.EnableScheduleScan(db)
+		}
 		if !errors.Is(err, boltstore.ErrInUse) {
 			return db, err
 		}

@@ -88,7 +88,12 @@ func (r *Reconciler) droppedSchedules(ctx context.Context, defs []*ScheduleDefin
 	current := DeclaredSchedules{Definitions: slices.Concat(defs, r.cfg.Schedules, r.readableFiles(ctx).Definitions)}
 	declared := current.ids()
 
-	all := slices.Collect(node.Walk(r.node, (*store.State).ScheduleTombstones))
+	var all []*store.Schedule
+	for sc := range node.Walk(r.node, (*store.State).ScheduleTombstones) {
+		if sc.Declared != 0 { // a bulk deletion may leave millions of others
+			all = append(all, sc)
+		}
+	}
 	all = slices.AppendSeq(all, r.declaredSchedules())
 	return slices.DeleteFunc(all, func(sc *store.Schedule) bool {
 		return sc.Declared == 0 || sc.App != defs[0].Schedule.App || declared[sc.ID] || r.cfg.Authoritative && r.declaredOnMember(sc)

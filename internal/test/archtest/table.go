@@ -63,7 +63,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node/storageops", May: []string{
 			"internal/postmortem",
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "cluster/seglog", "store", "store/boltstore", "store/memstore",
-			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/schedtable", "internal/throttle",
+			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/schedtable", "internal/storebridge", "internal/throttle",
 		}},
 
 		{Path: "internal/erasure", May: []string{"store", "internal/node", "internal/node/replica", "internal/runspec", "internal/schedule/reconcile"}},
@@ -88,7 +88,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/format", Pure: true},
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
-		{Path: "internal/storebridge", Pure: true},
+		{Path: "internal/storebridge", Pure: true, May: []string{"internal/schedtable"}},
 		{Path: "internal/schedtable", May: []string{"internal/threshold"}},
 		{Path: "internal/attention", May: []string{"internal/schedtable"}},
 		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
@@ -101,7 +101,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/inputlimit", May: []string{"store"}},
 
 		// Components.
-		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts", "internal/schedtable"}},
+		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts", "internal/schedtable", "internal/storebridge"}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
@@ -112,7 +112,7 @@ var Escapement = ImportPolicy{
 		{Path: "worker", May: []string{"store", "internal/jsonerr", "internal/postmortem", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "internal/storebridge", "internal/format", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
-		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},
+		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt", "internal/storebridge"}},
 		{Path: "internal/backup/crypt"},
 		{Path: "internal/backup/parts", May: []string{"store"}},
 		{Path: "internal/throttle"},

@@ -1,0 +1,53 @@
+package storebridge
+
+import (
+	"iter"
+
+	"github.com/escapement-go/scheduler/internal/schedtable"
+)
+
+// A ScheduleScan is a faster form of the field Schedules of a store.Image. It passes each
+// schedule to one of the two functions.
+type ScheduleScan func(row func([]byte) error, packed func(*schedtable.Record) error) error
+
+var (
+	setScheduleScan    func(img any, scan ScheduleScan)
+	enableScheduleScan func(db any)
+	tombstones         func(st any, elapsed int64) iter.Seq[Tombstone]
+)
+
+// RegisterImage is like [Register] for [SetScheduleScan].
+func RegisterImage(set func(img any, scan ScheduleScan)) struct{} {
+	setScheduleScan = set
+	return struct{}{}
+}
+
+// SetScheduleScan makes a state that loads img, a *store.Image, use scan instead of its
+// Schedules, unless scan is nil.
+func SetScheduleScan(img any, scan ScheduleScan) { setScheduleScan(img, scan) }
+
+// RegisterBackend is like [Register] for [EnableScheduleScan]. Package boltstore calls it.
+func RegisterBackend(enable func(db any)) struct{} {
+	enableScheduleScan = enable
+	return struct{}{}
+}
+
+// EnableScheduleScan gives the images of db, a *boltstore.Store that is not in use yet, a
+// [ScheduleScan]. It is optional because an application may replace an image's Schedules.
+func EnableScheduleScan(db any) { enableScheduleScan(db) }
+
+// A Tombstone describes a deleted schedule.
+type Tombstone struct {
+	ID       string
+	Deleted  int64 // ns elapsed
+	Undoable bool
+}
+
+// RegisterTombstones is like [Register] for [Tombstones].
+func RegisterTombstones(list func(st any, elapsed int64) iter.Seq[Tombstone]) struct{} {
+	tombstones = list
+	return struct{}{}
+}
+
+// Tombstones yields the deleted schedules as of the given time, in no order and without decoding them.
+func Tombstones(st any, elapsed int64) iter.Seq[Tombstone] { return tombstones(st, elapsed) }
