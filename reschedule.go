@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -35,6 +36,31 @@ func (s *Scheduler) Reschedule(ctx context.Context, id RunID, opts ...RunOption)
 		return err
 	}
 	return componentsOf(s).node.Runs.Reschedule(ctx, c)
+}
+
+// Reschedule changes the run's due time, priority or queue; see [Scheduler.Reschedule].
+// With [Task.Find], it moves a delayed run that is known only by its [Unique] key.
+//
+// It also returns [ErrInvalid] if the future's client neither is nor wraps a [Scheduler]
+// or a client of package remote or schedulertest.
+func (f Future[Out]) Reschedule(ctx context.Context, opts ...RunOption) error {
+	return rescheduleFuture(ctx, &f.futureRef, opts)
+}
+
+// A rescheduler is a [Client] that can change pending runs.
+type rescheduler interface {
+	Reschedule(ctx context.Context, id RunID, opts ...RunOption) error
+}
+
+func rescheduleFuture(ctx context.Context, f *futureRef, opts []RunOption) error {
+	if f.client == nil {
+		return opError(errNoClient, "reschedule run %v", f.id)
+	}
+	c, ok := bridge.As[rescheduler](f.client)
+	if !ok {
+		return opError(unsupportedError(f.client, "Reschedule"), "reschedule run %v", f.id)
+	}
+	return c.Reschedule(callerContext(ctx, f.client), f.id, opts...)
 }
 
 func newReschedule(id RunID, opts []RunOption) (*store.Reschedule, error) {

@@ -237,9 +237,9 @@ func hasMarshaler(t reflect.Type) bool {
 // pass it on or return an error. It then returns the ID of the recipient, which may be an
 // existing run. A wrapper that implements [SignalSender] gets SendOrStart there instead.
 //
-// [Task.Find], [Watch], [Stream.Read], [Update.Call], [SchedulesOf] and signals with a key
-// need more than this interface. They use Unwrap to reach a client that has it, and bypass
-// the wrapper.
+// [Task.Find], [Future.Reschedule], [Watch], [Stream.Read], [Update.Call], [SchedulesOf] and
+// signals with a key need more than this interface. They use Unwrap to reach a client that
+// has it, and bypass the wrapper.
 type Client interface {
 	Enqueue(ctx context.Context, call Call) (RunID, error)
 	EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error)

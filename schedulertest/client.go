@@ -44,8 +44,8 @@ type provider = bridge.Provider
 // NewClient returns a client that is closed when the test ends.
 //
 // opts may be the production options. Only their task names, queue and tenant limits,
-// payload limit, codec, zone and calendars apply. If they name no tasks, every task is
-// accepted.
+// payload limit, codec, zone, calendars and triggers apply. If they name no tasks, every
+// task is accepted.
 func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	tb.Helper()
 	s, err := scheduler.New(append(slices.Clip(opts), internals.EnqueueOnly())...)
@@ -147,6 +147,11 @@ func (c *Client) Await(ctx context.Context, id scheduler.RunID) (scheduler.Run, 
 // Cancel cancels a recorded run; see [scheduler.Scheduler.Cancel].
 func (c *Client) Cancel(ctx context.Context, id scheduler.RunID) error {
 	return c.sched.Cancel(ctx, id)
+}
+
+// Reschedule changes a recorded run; see [scheduler.Scheduler.Reschedule].
+func (c *Client) Reschedule(ctx context.Context, id scheduler.RunID, opts ...scheduler.RunOption) error {
+	return c.sched.Reschedule(ctx, id, opts...)
 }
 
 // Signal adds a signal to a recorded run's UnreadSignals; see [scheduler.Signal.Send].

@@ -2,6 +2,7 @@ package schedulertest_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
@@ -115,4 +117,32 @@ func TestClient_Concurrent(t *testing.T) {
 	}
 	callers.Wait()
 	apitest.WantEqual(t, "counts", slices.Sorted(slices.Values(schedulertest.Inputs(c, count))), []int{0, 1, 2, 3, 4, 5, 6, 7})
+}
+
+func TestClient_MovesReminderByKey(t *testing.T) {
+	ctx, c := t.Context(), schedulertest.NewClient(t)
+	first, later := time.Date(2099, 1, 1, 9, 0, 0, 0, time.UTC), time.Date(2099, 2, 1, 9, 0, 0, 0, time.UTC)
+	apitest.NoError(t, apitest.ErrOf(post.Enqueue(ctx, c, letter{"a"}, scheduler.Unique("renewal"), scheduler.At(first))))
+
+	found, err := post.Find(ctx, c, "renewal")
+	apitest.NoError(t, err)
+	apitest.NoError(t, found.Reschedule(ctx, scheduler.At(later)))
+	apitest.WantEqual(t, "due", c.Runs()[0].Due.UTC(), later)
+
+	apitest.NoError(t, found.Cancel(ctx))
+	apitest.WantErr(t, "canceled run", found.Reschedule(ctx, scheduler.At(first)), scheduler.ErrConflict)
+	apitest.WantErr(t, "wrapper without Unwrap", post.Future(struct{ scheduler.Client }{c}, found.ID()).Reschedule(ctx, scheduler.At(first)), scheduler.ErrInvalid)
+	apitest.WantErr(t, "zero future", scheduler.Future[int]{}.Reschedule(ctx, scheduler.At(first)), scheduler.ErrInvalid)
+}
+
+func TestClient_AcceptsRegisteredTriggers(t *testing.T) {
+	c := schedulertest.NewClient(t, scheduler.WithTrigger("payday", func(json.RawMessage) (cron.Schedule, error) { return cron.Parse("0 9 1 1 *") }))
+	schedules := scheduler.SchedulesOf(c)
+	apitest.NoError(t, schedules.Set(t.Context(), "bill", scheduler.Custom("payday", 30), count.With(1)))
+	got, err := schedules.Get(t.Context(), "bill")
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, "next tick", got.Next.UTC().Format("01-02 15:04"), "01-01 09:00")
+
+	err = schedules.Set(t.Context(), "other", scheduler.Custom("unknown", 30), count.With(1))
+	apitest.WantErr(t, "unregistered trigger", err, scheduler.ErrTriggerUnavailable)
 }

@@ -13,8 +13,9 @@ from escapement import _pb as pb
 
 HANG = 120  # seconds
 RECORDED = ("Open", "SetDefaults", "Declare", "Work", "Report", "Close", "Enqueue", "Get", "Cancel")
-RECORDED += ("Signal",)
+RECORDED += ("Signal", "Find", "Reschedule")
 REQUESTS = {"Await": pb.RunRequest, "Get": pb.RunRequest, "Cancel": pb.RunRequest}
+REQUESTS["Reschedule"] = pb.NamedRescheduleRequest
 
 
 class Stream:
@@ -115,6 +116,8 @@ class Node(grpc.GenericRpcHandler):
             return pb.EnqueueResponse(runs=[run.id for run in request.runs])
         if method in ("Get", "Await"):
             return pb.RunResponse(run=self.runs.get(request.run, b""))
+        if method == "Find":
+            return pb.FindResponse(run=bytes(16))
         if method == "Declare":
             return pb.DeclareResponse(pending=self.pending.pop() if self.pending else "")
         return getattr(pb, f"{method}Response")()

@@ -48,6 +48,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	pb.RegisterSiteCallsServer(to, siteCallsServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
+	pb.RegisterNamedRunUpdatesServer(to, namedRescheduleServer{service: svc})
 	pb.RegisterStreamsServer(to, streamsServer{service: svc})
 	pb.RegisterRunLookupServer(to, lookupServer{service: svc})
 	pb.RegisterWorkflowUpdatesServer(to, updateServer{service: svc})
@@ -58,7 +59,7 @@ type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
-	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; Streams service: AppendItems, ReadStream; Declarations service: Declare; and those of [AllowSchedules]
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates and NamedRunUpdates services: Reschedule; Streams service: AppendItems, ReadStream; Declarations service: Declare; and those of [AllowSchedules]
 	Worker string   // worker name; "" for a client
 	Tasks  []string // tasks that the worker executes, or that the request enqueues or schedules
 

@@ -3,6 +3,10 @@ package remote
 import (
 	"context"
 	"fmt"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -26,8 +30,11 @@ func (c *Client) Reschedule(ctx context.Context, id scheduler.RunID, opts ...sch
 	}
 
 	uncertain, err := c.nodes.invokeWithRetry(ctx, callTimeout, pb.RunUpdates_Reschedule_FullMethodName, req, new(pb.RescheduleResponse))
-	if uncertain && err != nil { // even a conflict: an earlier try may have made the run start
+	switch {
+	case uncertain && err != nil: // even a conflict: an earlier try may have made the run start
 		err = fmt.Errorf("%w: %v", scheduler.ErrOutcomeUnknown, err)
+	case status.Code(err) == codes.Unimplemented:
+		err = fmt.Errorf("the node's release does not support Reschedule; upgrade it: %w: %w", scheduler.ErrFormatLevel, err)
 	}
 	if err != nil {
 		return fmt.Errorf("remote: reschedule run %v: %w", id, err)
@@ -48,12 +55,59 @@ func (r rescheduleServer) Reschedule(ctx context.Context, q *pb.RescheduleReques
 	if err != nil || len(entry.Commands) != 1 || entry.Commands[0].Reschedule == nil {
 		return nil, statusOf(fmt.Errorf("request must contain exactly one reschedule command: %w", scheduler.ErrInvalid))
 	}
-	change := entry.Commands[0].Reschedule
-	if err := checkOptionalName("queue name", change.Queue); err != nil {
-		return nil, statusOf(err)
-	}
+	return new(pb.RescheduleResponse), statusOf(r.reschedule(ctx, entry.Commands[0].Reschedule))
+}
 
+func (s *service) reschedule(ctx context.Context, change *store.Reschedule) error {
+	if err := checkOptionalName("queue name", change.Queue); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	return new(pb.RescheduleResponse), statusOf(r.node.Runs.Reschedule(r.asClient(ctx), change))
+	return s.node.Runs.Reschedule(s.asClient(ctx), change)
+}
+
+// namedRescheduleServer serves clients that cannot encode a command.
+type namedRescheduleServer struct {
+	pb.UnimplementedNamedRunUpdatesServer
+	*service
+}
+
+func (r namedRescheduleServer) Reschedule(ctx context.Context, q *pb.NamedRescheduleRequest) (*pb.RescheduleResponse, error) {
+	if err := r.admit(ctx, ""); err != nil {
+		return nil, statusOf(err)
+	}
+	id := runID(q.Run)
+	change, err := readNamedReschedule(id, q)
+	if err == nil {
+		err = r.reschedule(ctx, change)
+	}
+	if err != nil {
+		return nil, statusOf(fmt.Errorf("reschedule run %v: %w", id, err))
+	}
+	return new(pb.RescheduleResponse), nil
+}
+
+func readNamedReschedule(id store.RunID, q *pb.NamedRescheduleRequest) (*store.Reschedule, error) {
+	var opts []scheduler.RunOption
+	switch {
+	case q.At != 0 && q.Delay != 0:
+		return nil, fmt.Errorf("only one of delay and at may be set: %w", scheduler.ErrInvalid)
+	case q.At != 0:
+		opts = append(opts, scheduler.At(time.Unix(0, q.At)))
+	case q.DueNow || q.Delay != 0:
+		opts = append(opts, scheduler.In(time.Duration(q.Delay)))
+	}
+
+	if q.Priority != "" {
+		var class scheduler.PriorityClass
+		if err := class.UnmarshalText([]byte(q.Priority)); err != nil {
+			return nil, err
+		}
+		opts = append(opts, scheduler.Priority(class))
+	}
+	if q.Queue != "" {
+		opts = append(opts, scheduler.InQueue(q.Queue))
+	}
+	return root.Reschedule(id, opts)
 }

@@ -1,4 +1,4 @@
-"""Enqueueing, querying and canceling runs."""
+"""Enqueueing, querying, moving and canceling runs."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import time
 import uuid
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, get_args, overload
 
 import grpc
 
@@ -17,7 +17,7 @@ from . import _pb as pb
 from ._blocking import Check, cancelable, now, until
 from ._connection import Call, Connection, M, logger
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
-from ._execution import CURRENT, check_handler, waiting
+from ._execution import CURRENT, check_handler, handler_tenant, waiting
 from ._options import Duration
 from ._run import Run
 from ._run_options import EnqueueOptions
@@ -27,10 +27,18 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 T = TypeVar("T")
+_Priority = Literal["low", "normal", "high", "critical"]
 
 _LONG_POLL_TIMEOUT = 40.0  # nodes answer Await within 30 s
 _MIN_LOOKUP = 2.0  # seconds that wait allows for its first answer, whatever its timeout
 _MAX_BATCH = 4 << 20  # bytes; the limit of a node and of its gRPC server
+
+
+class _DefaultText(str):
+    """A parameter's default, which can be told from an argument of the same value."""
+
+
+_OWN_TENANT = _DefaultText()
 
 
 class Client:
@@ -174,6 +182,64 @@ class Client:
     async def get_async(self, run_id: str) -> Run:
         """Like get."""
         return await cancelable(lambda check: self._get(run_id, check))
+
+    def find(self, task: str, key: str, /, *, tenant: str = _OWN_TENANT) -> str:
+        """Return the ID of the task's run that was enqueued with unique=key.
+
+        That is the unfinished run if there is one, and otherwise the one that finished last.
+
+        Args:
+            tenant: Only this tenant's runs match. In a tenant's handler it defaults to that
+                tenant. With "", any tenant's runs match, unless they have unique_per_tenant.
+
+        Raises:
+            Error: No such run is retained ("not_found"), or as for get.
+        """
+        return self._find(_find_request(task, key, tenant), check_handler)
+
+    async def find_async(self, task: str, key: str, /, *, tenant: str = _OWN_TENANT) -> str:
+        """Like find."""
+        request = _find_request(task, key, tenant)
+        return await cancelable(lambda check: self._find(request, check))
+
+    def reschedule(
+        self,
+        run_id: str,
+        /,
+        *,
+        delay: Duration | None = None,
+        at: datetime | None = None,
+        priority: _Priority | None = None,
+        queue: str | None = None,
+    ) -> None:
+        """Atomically change a run that is waiting to start or retry.
+
+        It keeps its ID, input and unique key, and whatever has no argument here.
+
+        Args:
+            delay: Time from now until the run is due.
+            at: When the run is due, with a time zone.
+
+        Raises:
+            OutcomeUnknownError: No node confirmed the call in time. It is safe to repeat.
+            Error: The run is assigned to a worker, has finished or would expire first
+                ("conflict"), or as for get.
+        """
+        self._reschedule(_reschedule_request(run_id, delay, at, priority, queue), check_handler)
+
+    async def reschedule_async(
+        self,
+        run_id: str,
+        /,
+        *,
+        delay: Duration | None = None,
+        at: datetime | None = None,
+        priority: _Priority | None = None,
+        queue: str | None = None,
+    ) -> None:
+        """Like reschedule. If it is canceled, the run may or may not have been changed."""
+        request = _reschedule_request(run_id, delay, at, priority, queue)
+        await cancelable(lambda check: self._reschedule(request, check))
 
     def cancel(self, run_id: str) -> bool:
         """Cancel a run: if it is pending it never starts, and otherwise its handler is stopped.
@@ -367,6 +433,28 @@ class Client:
         call = Call(self._connection, "Runs/Get", pb.RunRequest(run=run), pb.RunResponse)
         return self._send(call, check).run
 
+    def _find(self, request: pb.FindRequest, check: Check) -> str:
+        call = Call(
+            self._connection, "RunLookup/Find", request, pb.FindResponse, _LONG_POLL_TIMEOUT
+        )
+        try:
+            return _format_run_id(self._send(call, check).run)
+        except Error as error:
+            what = f"find run of {request.task!r} with key {request.key!r}"
+            raise Error(f"{what}: {error}", error.code) from None
+
+    def _reschedule(self, request: pb.NamedRescheduleRequest, check: Check) -> None:
+        call = Call(self._connection, "NamedRunUpdates/Reschedule", request, pb.RescheduleResponse)
+        try:
+            self._send(call, check)
+        except Error as error:
+            if not call.uncertain:
+                raise
+            # Even after a conflict: an earlier try may have made the run start.
+            run_id = _format_run_id(request.run)
+            message = f"run {run_id} may or may not be rescheduled: {error}"
+            raise OutcomeUnknownError(message, run_id) from None
+
     def _cancel(self, run_id: str, check: Check) -> bool:
         run = parse_run_id(run_id)
         call = Call(self._connection, "Runs/Cancel", pb.RunRequest(run=run), pb.CancelResponse)
@@ -484,6 +572,48 @@ def _follow(connection: Connection, method: str, run_id: bytes, check: Check) ->
         else:
             message = f"run {run.id} {run.state}" + (f": {run.error}" if run.error else "")
             raise RunError(message, run.state, run.id, run.outcome_unknown)
+
+
+def _find_request(task: str, key: str, tenant: Any) -> pb.FindRequest:
+    if tenant is _OWN_TENANT:
+        tenant = handler_tenant()
+    elif isinstance(tenant, int | uuid.UUID):  # enqueue stores these as text
+        tenant = str(tenant)
+    for name, value in (("task", task), ("key", key), ("tenant", tenant)):
+        if not isinstance(value, str):  # tenant=None must not select every tenant
+            raise TypeError(f"{name} must be a string, got {value!r}")
+    if "" in (task, key):
+        raise ValueError("task and key must not be empty")
+    return pb.FindRequest(task=task, key=key, tenant=tenant)
+
+
+def _reschedule_request(
+    run_id: str,
+    delay: Duration | None,
+    at: datetime | None,
+    priority: str | None,
+    queue: str | None,
+) -> pb.NamedRescheduleRequest:
+    _child.refuse_repetition("reschedule a run")
+    if delay is None and at is None and priority is None and queue is None:
+        raise TypeError("reschedule requires at least one of delay, at, priority and queue")
+    if delay is not None and at is not None:
+        raise TypeError("reschedule takes only one of delay and at")
+    if priority is not None and priority not in get_args(_Priority):
+        raise ValueError(f"priority must be one of {get_args(_Priority)}, got {priority!r}")
+    if queue == "":
+        raise ValueError("queue must not be empty")
+
+    delay_ns = 0 if delay is None else _options.nanoseconds("delay", delay)
+    at_ns = 0 if at is None else _options.unix_nanoseconds("at", at)
+    return pb.NamedRescheduleRequest(
+        run=parse_run_id(run_id),
+        due_now=(delay is not None or at is not None) and not (delay_ns or at_ns),
+        delay=delay_ns,
+        at=at_ns,
+        priority=priority or "",
+        queue=queue or "",
+    )
 
 
 def _run_ids(response: pb.EnqueueResponse) -> list[str]:

@@ -16,7 +16,7 @@ from ._errors import Error
 class FakeSchedules:
     """Answers the calls of the Schedules service. It is thread-safe."""
 
-    def __init__(self, start: Callable[[bytes, str, object], None]) -> None:
+    def __init__(self, start: Callable[[bytes, str, object], object]) -> None:
         """start records a manual run, given its ID, task and input."""
         self.rejected: list[tuple[str, object, str]] = []
         """The field, value and error message of invalid definitions."""

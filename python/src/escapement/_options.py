@@ -6,9 +6,10 @@ import math
 import os
 import typing
 from collections.abc import Iterable, Mapping, Sequence
-from datetime import date, datetime, timedelta
+from datetime import date, datetime, timedelta, tzinfo
 from pathlib import Path
 from typing import Any
+from zoneinfo import ZoneInfo
 
 from . import _payload
 from ._run_options import Duration as Duration
@@ -50,6 +51,15 @@ def unix_nanoseconds(name: str, value: datetime) -> int:
     return round(_aware(name, value).timestamp() * 1e6) * 1000
 
 
+def zone_name(name: str, value: tzinfo) -> str:
+    """Return the IANA name of the zone argument called name."""
+    if not isinstance(value, ZoneInfo) or not value.key:
+        raise TypeError(
+            f'{name} must be a name or a ZoneInfo with one, such as "UTC", got {value!r}'
+        )
+    return value.key
+
+
 def encode(options: Mapping[str, Any], declared: type = EnqueueOptions) -> str:
     """Return run options as the JSON object that workers.proto describes."""
     return json.dumps(fields("run", declared, options), allow_nan=False)
@@ -80,6 +90,8 @@ def _convert(name: str, hint: Any, value: Any) -> Any:
         return f"{nanoseconds(name, value)}ns"
     if hint is datetime:
         return _aware(name, value).isoformat()
+    if isinstance(value, tzinfo) and hint == str | ZoneInfo:
+        return zone_name(name, value)
     if hint is date and isinstance(value, datetime):
         raise TypeError(f"{name} takes dates without a time, got {value!r}")
     if hint == FileText and isinstance(value, os.PathLike):

@@ -566,6 +566,15 @@ class RescheduleRequest(_Message):
     command: _b.bytes
     def __init__(self, *, command: _b.bytes = ...) -> None: ...
 
+class NamedRescheduleRequest(_Message):
+    run: _b.bytes
+    due_now: _b.bool
+    delay: _b.int
+    at: _b.int
+    priority: _b.str
+    queue: _b.str
+    def __init__(self, *, run: _b.bytes = ..., due_now: _b.bool = ..., delay: _b.int = ..., at: _b.int = ..., priority: _b.str = ..., queue: _b.str = ...) -> None: ...
+
 class RescheduleResponse(_Message):
     def __init__(self) -> None: ...
 

@@ -5,6 +5,7 @@ import threading
 from collections.abc import Mapping, Sequence
 from datetime import date, datetime
 from typing import Any, Literal, TypedDict
+from zoneinfo import ZoneInfo
 
 from . import _options, _payload, _queues, _trailer
 from . import _pb as pb
@@ -73,7 +74,7 @@ class ScheduleOptions(ScheduledRunOptions, total=False):
     times: Sequence[datetime]
     custom: CustomTrigger
 
-    zone: str
+    zone: str | ZoneInfo
     dst: Literal["run-once", "skip", "shift", "both"]
     dialect: str
     hash_key: str

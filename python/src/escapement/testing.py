@@ -9,7 +9,7 @@ import threading
 import time
 import uuid
 from collections.abc import Mapping, Sequence
-from datetime import datetime
+from datetime import datetime, tzinfo
 from typing import Any
 
 from . import _options, _payload, _types
@@ -20,6 +20,7 @@ from ._client import Client, new_run_id, parse_run_id
 from ._connection import Call, M
 from ._errors import Error
 from ._execution import CURRENT, Execution
+from ._fake_runs import FakeRuns
 from ._fake_schedules import FakeSchedules
 from ._invoker import encode_result
 from ._options import Duration
@@ -131,35 +132,50 @@ class FakeExecution(Execution):
 class FakeClient(Client):
     """A client that records runs and signals instead of sending them. Nothing executes.
 
-    A repeated run ID or signal key is recorded once; other options have no effect. Calls
-    that need a node, such as wait, raise Error with the code "unimplemented".
+    A repeated run ID or signal key is recorded once. find, reschedule and cancel act on the
+    recorded runs, which stay pending until they are canceled. Calls that need a node, such as
+    get and wait, raise Error with the code "unimplemented".
 
     Schedules are stored as they are given, and never tick; run_now adds to enqueued. Only a
     node validates them, so use reject_schedules to test the handling of a ScheduleError, and
     warn_schedules for that of a warning.
+
+    Args:
+        enforce_unique: Refuse a run whose unique key is held, as a node does. By default
+            it is recorded, and the earlier run keeps the key.
     """
 
     enqueued: list[tuple[str, Any]]
     """The task and JSON input of each run."""
     signals: list[tuple[str, str, Any]]
     """The run ID, name and JSON value of each signal."""
+    rescheduled: list[tuple[str, dict[str, Any]]]
+    """The run ID and the arguments of each reschedule. delay is in seconds, and at in UTC."""
+    canceled: list[str]
+    """The ID of each run that was canceled."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, enforce_unique: bool = False) -> None:
         super().__init__("fake.invalid:0")
         self.close()
         self.enqueued, self.signals = [], []
         self._lock = threading.Lock()
         self._seen: set[object] = set()
+        self._runs = FakeRuns(enforce_unique)
+        self.rescheduled, self.canceled = self._runs.rescheduled, self._runs.canceled
         self._schedules = FakeSchedules(
-            lambda run, task, value: self._record(self.enqueued, run, (task, value))
+            lambda run, task, value: self._add_run(pb.NamedRun(id=run, task=task), value)
         )
 
     def reject_schedules(self, field: str, value: object, message: str = "invalid value") -> None:
         """Make schedules in which field has this JSON value fail with a ScheduleError."""
+        if isinstance(value, tzinfo):
+            value = _options.zone_name(field, value)
         self._schedules.rejected.append((field, value, message))
 
     def warn_schedules(self, field: str, value: object, kind: str, text: str = "warning") -> None:
         """Make schedules in which field has this JSON value succeed with a ScheduleWarning."""
+        if isinstance(value, tzinfo):
+            value = _options.zone_name(field, value)
         self._schedules.warned.append((field, value, pb.ScheduleWarning(kind=kind, text=text)))
 
     def _edit_schedules(
@@ -175,9 +191,24 @@ class FakeClient(Client):
     def _send_runs(
         self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check
     ) -> pb.EnqueueResponse:
-        for run, plain in zip(runs, inputs, strict=True):
-            self._record(self.enqueued, run.id, (run.task, _payload.loads(plain)))
-        return pb.EnqueueResponse(runs=[run.id for run in runs])
+        pairs = zip(runs, map(_payload.loads, inputs), strict=True)
+        return pb.EnqueueResponse(runs=[self._add_run(run, value) for run, value in pairs])
+
+    def _add_run(self, run: pb.NamedRun, value: object) -> bytes:
+        holder = self._runs.add(run)
+        if holder == run.id:
+            self._record(self.enqueued, run.id, (run.task, value))
+        return holder
+
+    def _find(self, request: pb.FindRequest, check: Check) -> str:
+        return self._runs.find(request)
+
+    def _reschedule(self, request: pb.NamedRescheduleRequest, check: Check) -> None:
+        self._runs.reschedule(request)
+
+    def _cancel(self, run_id: str, check: Check) -> bool:
+        self._runs.cancel(parse_run_id(run_id))
+        return True
 
     def _send_signal(self, request: pb.SignalRequest, check: Check) -> None:
         run_id, name = str(uuid.UUID(bytes=request.run)), request.extended.name

@@ -5804,6 +5804,91 @@ func (x *RescheduleRequest) GetCommand() []byte {
 	return nil
 }
 
+// NamedRescheduleRequest must change at least one of the due time, priority and queue.
+type NamedRescheduleRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	DueNow        bool                   `protobuf:"varint,2,opt,name=due_now,json=dueNow,proto3" json:"due_now,omitempty"` // makes the run due now, if delay and at are 0
+	Delay         int64                  `protobuf:"varint,3,opt,name=delay,proto3" json:"delay,omitempty"`                 // time from now until the run is due
+	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                       // Unix time at which it is due, in place of delay; 0: none
+	Priority      string                 `protobuf:"bytes,5,opt,name=priority,proto3" json:"priority,omitempty"`            // low, normal, high or critical; empty: unchanged
+	Queue         string                 `protobuf:"bytes,6,opt,name=queue,proto3" json:"queue,omitempty"`                  // empty: unchanged
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedRescheduleRequest) Reset() {
+	*x = NamedRescheduleRequest{}
+	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedRescheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedRescheduleRequest) ProtoMessage() {}
+
+func (x *NamedRescheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedRescheduleRequest.ProtoReflect.Descriptor instead.
+func (*NamedRescheduleRequest) Descriptor() ([]byte, []int) {
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *NamedRescheduleRequest) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *NamedRescheduleRequest) GetDueNow() bool {
+	if x != nil {
+		return x.DueNow
+	}
+	return false
+}
+
+func (x *NamedRescheduleRequest) GetDelay() int64 {
+	if x != nil {
+		return x.Delay
+	}
+	return 0
+}
+
+func (x *NamedRescheduleRequest) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *NamedRescheduleRequest) GetPriority() string {
+	if x != nil {
+		return x.Priority
+	}
+	return ""
+}
+
+func (x *NamedRescheduleRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
 type RescheduleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -5812,7 +5897,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	mi := &file_escapement_v1_workers_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5824,7 +5909,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	mi := &file_escapement_v1_workers_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5837,7 +5922,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{80}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{81}
 }
 
 type EditSchedulesRequest struct {
@@ -5850,7 +5935,7 @@ type EditSchedulesRequest struct {
 
 func (x *EditSchedulesRequest) Reset() {
 	*x = EditSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[81]
+	mi := &file_escapement_v1_workers_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5862,7 +5947,7 @@ func (x *EditSchedulesRequest) String() string {
 func (*EditSchedulesRequest) ProtoMessage() {}
 
 func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[81]
+	mi := &file_escapement_v1_workers_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5875,7 +5960,7 @@ func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*EditSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{81}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *EditSchedulesRequest) GetAction() string {
@@ -5912,7 +5997,7 @@ type ScheduleEdit struct {
 
 func (x *ScheduleEdit) Reset() {
 	*x = ScheduleEdit{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[82]
+	mi := &file_escapement_v1_workers_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5924,7 +6009,7 @@ func (x *ScheduleEdit) String() string {
 func (*ScheduleEdit) ProtoMessage() {}
 
 func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[82]
+	mi := &file_escapement_v1_workers_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5937,7 +6022,7 @@ func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleEdit.ProtoReflect.Descriptor instead.
 func (*ScheduleEdit) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{82}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ScheduleEdit) GetId() string {
@@ -6005,7 +6090,7 @@ type EditSchedulesResponse struct {
 
 func (x *EditSchedulesResponse) Reset() {
 	*x = EditSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[83]
+	mi := &file_escapement_v1_workers_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6017,7 +6102,7 @@ func (x *EditSchedulesResponse) String() string {
 func (*EditSchedulesResponse) ProtoMessage() {}
 
 func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[83]
+	mi := &file_escapement_v1_workers_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6030,7 +6115,7 @@ func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*EditSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{83}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
@@ -6056,7 +6141,7 @@ type ScheduleResult struct {
 
 func (x *ScheduleResult) Reset() {
 	*x = ScheduleResult{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[84]
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6068,7 +6153,7 @@ func (x *ScheduleResult) String() string {
 func (*ScheduleResult) ProtoMessage() {}
 
 func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[84]
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6081,7 +6166,7 @@ func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleResult.ProtoReflect.Descriptor instead.
 func (*ScheduleResult) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{84}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ScheduleResult) GetOutcome() string {
@@ -6151,7 +6236,7 @@ type ScheduleWarning struct {
 
 func (x *ScheduleWarning) Reset() {
 	*x = ScheduleWarning{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6163,7 +6248,7 @@ func (x *ScheduleWarning) String() string {
 func (*ScheduleWarning) ProtoMessage() {}
 
 func (x *ScheduleWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6176,7 +6261,7 @@ func (x *ScheduleWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleWarning.ProtoReflect.Descriptor instead.
 func (*ScheduleWarning) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ScheduleWarning) GetKind() string {
@@ -6214,7 +6299,7 @@ type ReadSchedulesRequest struct {
 
 func (x *ReadSchedulesRequest) Reset() {
 	*x = ReadSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6226,7 +6311,7 @@ func (x *ReadSchedulesRequest) String() string {
 func (*ReadSchedulesRequest) ProtoMessage() {}
 
 func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6239,7 +6324,7 @@ func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ReadSchedulesRequest) GetId() string {
@@ -6336,7 +6421,7 @@ type ReadSchedulesResponse struct {
 
 func (x *ReadSchedulesResponse) Reset() {
 	*x = ReadSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[87]
+	mi := &file_escapement_v1_workers_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6348,7 +6433,7 @@ func (x *ReadSchedulesResponse) String() string {
 func (*ReadSchedulesResponse) ProtoMessage() {}
 
 func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[87]
+	mi := &file_escapement_v1_workers_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6361,7 +6446,7 @@ func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ReadSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -6397,7 +6482,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[88]
+	mi := &file_escapement_v1_workers_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6409,7 +6494,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[88]
+	mi := &file_escapement_v1_workers_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6422,7 +6507,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{88}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ScheduleInfo) GetId() string {
@@ -6965,7 +7050,14 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x03run\x18\x02 \x01(\fR\x03run\x12\x16\n" +
 	"\x06merged\x18\x03 \x01(\bR\x06merged\"-\n" +
 	"\x11RescheduleRequest\x12\x18\n" +
-	"\acommand\x18\x01 \x01(\fR\acommand\"\x14\n" +
+	"\acommand\x18\x01 \x01(\fR\acommand\"\x9b\x01\n" +
+	"\x16NamedRescheduleRequest\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x17\n" +
+	"\adue_now\x18\x02 \x01(\bR\x06dueNow\x12\x14\n" +
+	"\x05delay\x18\x03 \x01(\x03R\x05delay\x12\x0e\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
+	"\bpriority\x18\x05 \x01(\tR\bpriority\x12\x14\n" +
+	"\x05queue\x18\x06 \x01(\tR\x05queue\"\x14\n" +
 	"\x12RescheduleResponse\"a\n" +
 	"\x14EditSchedulesRequest\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x121\n" +
@@ -7052,7 +7144,10 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\n" +
 	"RunUpdates\x12Q\n" +
 	"\n" +
-	"Reschedule\x12 .escapement.v1.RescheduleRequest\x1a!.escapement.v1.RescheduleResponse2\xb2\x01\n" +
+	"Reschedule\x12 .escapement.v1.RescheduleRequest\x1a!.escapement.v1.RescheduleResponse2i\n" +
+	"\x0fNamedRunUpdates\x12V\n" +
+	"\n" +
+	"Reschedule\x12%.escapement.v1.NamedRescheduleRequest\x1a!.escapement.v1.RescheduleResponse2\xb2\x01\n" +
 	"\aStreams\x12T\n" +
 	"\vAppendItems\x12!.escapement.v1.AppendItemsRequest\x1a\".escapement.v1.AppendItemsResponse\x12Q\n" +
 	"\n" +
@@ -7086,107 +7181,108 @@ func file_escapement_v1_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_escapement_v1_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
 var file_escapement_v1_workers_proto_goTypes = []any{
-	(Refused_Why)(0),              // 0: escapement.v1.Refused.Why
-	(Ended_Why)(0),                // 1: escapement.v1.Ended.Why
-	(Report_Outcome)(0),           // 2: escapement.v1.Report.Outcome
-	(*AppendItemsRequest)(nil),    // 3: escapement.v1.AppendItemsRequest
-	(*AppendItemsResponse)(nil),   // 4: escapement.v1.AppendItemsResponse
-	(*ReadStreamRequest)(nil),     // 5: escapement.v1.ReadStreamRequest
-	(*ReadStreamResponse)(nil),    // 6: escapement.v1.ReadStreamResponse
-	(*StreamItem)(nil),            // 7: escapement.v1.StreamItem
-	(*SiteCall)(nil),              // 8: escapement.v1.SiteCall
-	(*ExchangeRequest)(nil),       // 9: escapement.v1.ExchangeRequest
-	(*ExchangeResponse)(nil),      // 10: escapement.v1.ExchangeResponse
-	(*ClaimRunsRequest)(nil),      // 11: escapement.v1.ClaimRunsRequest
-	(*ClaimRunsResponse)(nil),     // 12: escapement.v1.ClaimRunsResponse
-	(*HeldRun)(nil),               // 13: escapement.v1.HeldRun
-	(*SyncSiteRequest)(nil),       // 14: escapement.v1.SyncSiteRequest
-	(*SiteDeletion)(nil),          // 15: escapement.v1.SiteDeletion
-	(*SyncSiteResponse)(nil),      // 16: escapement.v1.SyncSiteResponse
-	(*OpenSiteRequest)(nil),       // 17: escapement.v1.OpenSiteRequest
-	(*OpenSiteResponse)(nil),      // 18: escapement.v1.OpenSiteResponse
-	(*OpenRequest)(nil),           // 19: escapement.v1.OpenRequest
-	(*ProcessExit)(nil),           // 20: escapement.v1.ProcessExit
-	(*OpenResponse)(nil),          // 21: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),    // 22: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil),   // 23: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),        // 24: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),          // 25: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),        // 26: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),       // 27: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),            // 28: escapement.v1.FromWorker
-	(*FromLeader)(nil),            // 29: escapement.v1.FromLeader
-	(*Fragment)(nil),              // 30: escapement.v1.Fragment
-	(*Attach)(nil),                // 31: escapement.v1.Attach
-	(*Credit)(nil),                // 32: escapement.v1.Credit
-	(*Ping)(nil),                  // 33: escapement.v1.Ping
-	(*Said)(nil),                  // 34: escapement.v1.Said
-	(*Retire)(nil),                // 35: escapement.v1.Retire
-	(*Attached)(nil),              // 36: escapement.v1.Attached
-	(*Refused)(nil),               // 37: escapement.v1.Refused
-	(*Assign)(nil),                // 38: escapement.v1.Assign
-	(*Assignment)(nil),            // 39: escapement.v1.Assignment
-	(*Cancel)(nil),                // 40: escapement.v1.Cancel
-	(*Pong)(nil),                  // 41: escapement.v1.Pong
-	(*Retired)(nil),               // 42: escapement.v1.Retired
-	(*Lease)(nil),                 // 43: escapement.v1.Lease
-	(*Ended)(nil),                 // 44: escapement.v1.Ended
-	(*Report)(nil),                // 45: escapement.v1.Report
-	(*ReportRequest)(nil),         // 46: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),        // 47: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),     // 48: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),    // 49: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),            // 50: escapement.v1.SayRequest
-	(*Speech)(nil),                // 51: escapement.v1.Speech
-	(*Line)(nil),                  // 52: escapement.v1.Line
-	(*SayResponse)(nil),           // 53: escapement.v1.SayResponse
-	(*WaitRequest)(nil),           // 54: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),          // 55: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),          // 56: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),         // 57: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),          // 58: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),         // 59: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),        // 60: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),              // 61: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),       // 62: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),            // 63: escapement.v1.RunRequest
-	(*RunResponse)(nil),           // 64: escapement.v1.RunResponse
-	(*FindRequest)(nil),           // 65: escapement.v1.FindRequest
-	(*FindResponse)(nil),          // 66: escapement.v1.FindResponse
-	(*WatchRequest)(nil),          // 67: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),         // 68: escapement.v1.WatchResponse
-	(*ListRequest)(nil),           // 69: escapement.v1.ListRequest
-	(*ListResponse)(nil),          // 70: escapement.v1.ListResponse
-	(*CancelResponse)(nil),        // 71: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),         // 72: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),        // 73: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),        // 74: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),        // 75: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),     // 76: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),    // 77: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),           // 78: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),          // 79: escapement.v1.LogsResponse
-	(*Fault)(nil),                 // 80: escapement.v1.Fault
-	(*ExistingRun)(nil),           // 81: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),     // 82: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),    // 83: escapement.v1.RescheduleResponse
-	(*EditSchedulesRequest)(nil),  // 84: escapement.v1.EditSchedulesRequest
-	(*ScheduleEdit)(nil),          // 85: escapement.v1.ScheduleEdit
-	(*EditSchedulesResponse)(nil), // 86: escapement.v1.EditSchedulesResponse
-	(*ScheduleResult)(nil),        // 87: escapement.v1.ScheduleResult
-	(*ScheduleWarning)(nil),       // 88: escapement.v1.ScheduleWarning
-	(*ReadSchedulesRequest)(nil),  // 89: escapement.v1.ReadSchedulesRequest
-	(*ReadSchedulesResponse)(nil), // 90: escapement.v1.ReadSchedulesResponse
-	(*ScheduleInfo)(nil),          // 91: escapement.v1.ScheduleInfo
-	nil,                           // 92: escapement.v1.OpenRequest.LabelsEntry
-	nil,                           // 93: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                           // 94: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                           // 95: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                           // 96: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                           // 97: escapement.v1.Assignment.MetaEntry
-	nil,                           // 98: escapement.v1.Assignment.UsesEntry
+	(Refused_Why)(0),               // 0: escapement.v1.Refused.Why
+	(Ended_Why)(0),                 // 1: escapement.v1.Ended.Why
+	(Report_Outcome)(0),            // 2: escapement.v1.Report.Outcome
+	(*AppendItemsRequest)(nil),     // 3: escapement.v1.AppendItemsRequest
+	(*AppendItemsResponse)(nil),    // 4: escapement.v1.AppendItemsResponse
+	(*ReadStreamRequest)(nil),      // 5: escapement.v1.ReadStreamRequest
+	(*ReadStreamResponse)(nil),     // 6: escapement.v1.ReadStreamResponse
+	(*StreamItem)(nil),             // 7: escapement.v1.StreamItem
+	(*SiteCall)(nil),               // 8: escapement.v1.SiteCall
+	(*ExchangeRequest)(nil),        // 9: escapement.v1.ExchangeRequest
+	(*ExchangeResponse)(nil),       // 10: escapement.v1.ExchangeResponse
+	(*ClaimRunsRequest)(nil),       // 11: escapement.v1.ClaimRunsRequest
+	(*ClaimRunsResponse)(nil),      // 12: escapement.v1.ClaimRunsResponse
+	(*HeldRun)(nil),                // 13: escapement.v1.HeldRun
+	(*SyncSiteRequest)(nil),        // 14: escapement.v1.SyncSiteRequest
+	(*SiteDeletion)(nil),           // 15: escapement.v1.SiteDeletion
+	(*SyncSiteResponse)(nil),       // 16: escapement.v1.SyncSiteResponse
+	(*OpenSiteRequest)(nil),        // 17: escapement.v1.OpenSiteRequest
+	(*OpenSiteResponse)(nil),       // 18: escapement.v1.OpenSiteResponse
+	(*OpenRequest)(nil),            // 19: escapement.v1.OpenRequest
+	(*ProcessExit)(nil),            // 20: escapement.v1.ProcessExit
+	(*OpenResponse)(nil),           // 21: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),     // 22: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil),    // 23: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),         // 24: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),           // 25: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),         // 26: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),        // 27: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),             // 28: escapement.v1.FromWorker
+	(*FromLeader)(nil),             // 29: escapement.v1.FromLeader
+	(*Fragment)(nil),               // 30: escapement.v1.Fragment
+	(*Attach)(nil),                 // 31: escapement.v1.Attach
+	(*Credit)(nil),                 // 32: escapement.v1.Credit
+	(*Ping)(nil),                   // 33: escapement.v1.Ping
+	(*Said)(nil),                   // 34: escapement.v1.Said
+	(*Retire)(nil),                 // 35: escapement.v1.Retire
+	(*Attached)(nil),               // 36: escapement.v1.Attached
+	(*Refused)(nil),                // 37: escapement.v1.Refused
+	(*Assign)(nil),                 // 38: escapement.v1.Assign
+	(*Assignment)(nil),             // 39: escapement.v1.Assignment
+	(*Cancel)(nil),                 // 40: escapement.v1.Cancel
+	(*Pong)(nil),                   // 41: escapement.v1.Pong
+	(*Retired)(nil),                // 42: escapement.v1.Retired
+	(*Lease)(nil),                  // 43: escapement.v1.Lease
+	(*Ended)(nil),                  // 44: escapement.v1.Ended
+	(*Report)(nil),                 // 45: escapement.v1.Report
+	(*ReportRequest)(nil),          // 46: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),         // 47: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),      // 48: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),     // 49: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),             // 50: escapement.v1.SayRequest
+	(*Speech)(nil),                 // 51: escapement.v1.Speech
+	(*Line)(nil),                   // 52: escapement.v1.Line
+	(*SayResponse)(nil),            // 53: escapement.v1.SayResponse
+	(*WaitRequest)(nil),            // 54: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),           // 55: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),           // 56: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),          // 57: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),           // 58: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),          // 59: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),         // 60: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),               // 61: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),        // 62: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),             // 63: escapement.v1.RunRequest
+	(*RunResponse)(nil),            // 64: escapement.v1.RunResponse
+	(*FindRequest)(nil),            // 65: escapement.v1.FindRequest
+	(*FindResponse)(nil),           // 66: escapement.v1.FindResponse
+	(*WatchRequest)(nil),           // 67: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),          // 68: escapement.v1.WatchResponse
+	(*ListRequest)(nil),            // 69: escapement.v1.ListRequest
+	(*ListResponse)(nil),           // 70: escapement.v1.ListResponse
+	(*CancelResponse)(nil),         // 71: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),          // 72: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),         // 73: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),         // 74: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),         // 75: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),      // 76: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),     // 77: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),            // 78: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),           // 79: escapement.v1.LogsResponse
+	(*Fault)(nil),                  // 80: escapement.v1.Fault
+	(*ExistingRun)(nil),            // 81: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),      // 82: escapement.v1.RescheduleRequest
+	(*NamedRescheduleRequest)(nil), // 83: escapement.v1.NamedRescheduleRequest
+	(*RescheduleResponse)(nil),     // 84: escapement.v1.RescheduleResponse
+	(*EditSchedulesRequest)(nil),   // 85: escapement.v1.EditSchedulesRequest
+	(*ScheduleEdit)(nil),           // 86: escapement.v1.ScheduleEdit
+	(*EditSchedulesResponse)(nil),  // 87: escapement.v1.EditSchedulesResponse
+	(*ScheduleResult)(nil),         // 88: escapement.v1.ScheduleResult
+	(*ScheduleWarning)(nil),        // 89: escapement.v1.ScheduleWarning
+	(*ReadSchedulesRequest)(nil),   // 90: escapement.v1.ReadSchedulesRequest
+	(*ReadSchedulesResponse)(nil),  // 91: escapement.v1.ReadSchedulesResponse
+	(*ScheduleInfo)(nil),           // 92: escapement.v1.ScheduleInfo
+	nil,                            // 93: escapement.v1.OpenRequest.LabelsEntry
+	nil,                            // 94: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                            // 95: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                            // 96: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                            // 97: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                            // 98: escapement.v1.Assignment.MetaEntry
+	nil,                            // 99: escapement.v1.Assignment.UsesEntry
 }
 var file_escapement_v1_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
@@ -7197,14 +7293,14 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	13, // 5: escapement.v1.SiteDeletion.runs:type_name -> escapement.v1.HeldRun
 	15, // 6: escapement.v1.SyncSiteResponse.deletions:type_name -> escapement.v1.SiteDeletion
 	19, // 7: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	92, // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	93, // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	94, // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	93, // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	94, // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	95, // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
 	20, // 11: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	95, // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	96, // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
 	25, // 13: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
 	26, // 14: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	96, // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	97, // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
 	31, // 16: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	32, // 17: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	33, // 18: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -7223,8 +7319,8 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	44, // 31: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 32: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	39, // 33: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	97, // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	98, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	98, // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	99, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
 	44, // 36: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 37: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 38: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
@@ -7236,12 +7332,12 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	67, // 44: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
 	73, // 45: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
 	51, // 46: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	85, // 47: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
+	86, // 47: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
 	26, // 48: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
-	87, // 49: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
+	88, // 49: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
 	80, // 50: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
-	88, // 51: escapement.v1.ScheduleResult.warnings:type_name -> escapement.v1.ScheduleWarning
-	91, // 52: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
+	89, // 51: escapement.v1.ScheduleResult.warnings:type_name -> escapement.v1.ScheduleWarning
+	92, // 52: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
 	19, // 53: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
 	28, // 54: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
 	46, // 55: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
@@ -7259,51 +7355,53 @@ var file_escapement_v1_workers_proto_depIdxs = []int32{
 	63, // 67: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
 	72, // 68: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
 	78, // 69: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	84, // 70: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
-	89, // 71: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
+	85, // 70: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
+	90, // 71: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
 	82, // 72: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 73: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 74: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	65, // 75: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	67, // 76: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	72, // 77: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	76, // 78: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	17, // 79: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	14, // 80: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
-	11, // 81: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
-	9,  // 82: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
-	21, // 83: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	29, // 84: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	47, // 85: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	49, // 86: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	53, // 87: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	55, // 88: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	57, // 89: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	59, // 90: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	23, // 91: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	27, // 92: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	62, // 93: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	64, // 94: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	64, // 95: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	70, // 96: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	71, // 97: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	74, // 98: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	79, // 99: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	86, // 100: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
-	90, // 101: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
-	83, // 102: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 103: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 104: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	66, // 105: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	68, // 106: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	75, // 107: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	77, // 108: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	18, // 109: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	16, // 110: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
-	12, // 111: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
-	10, // 112: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
-	83, // [83:113] is the sub-list for method output_type
-	53, // [53:83] is the sub-list for method input_type
+	83, // 73: escapement.v1.NamedRunUpdates.Reschedule:input_type -> escapement.v1.NamedRescheduleRequest
+	3,  // 74: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 75: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	65, // 76: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	67, // 77: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	72, // 78: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	76, // 79: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	17, // 80: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	14, // 81: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	11, // 82: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
+	9,  // 83: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
+	21, // 84: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	29, // 85: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	47, // 86: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	49, // 87: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	53, // 88: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	55, // 89: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	57, // 90: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	59, // 91: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	23, // 92: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	27, // 93: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	62, // 94: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	64, // 95: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	64, // 96: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	70, // 97: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	71, // 98: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	74, // 99: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	79, // 100: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	87, // 101: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
+	91, // 102: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
+	84, // 103: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	84, // 104: escapement.v1.NamedRunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 105: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 106: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	66, // 107: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	68, // 108: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	75, // 109: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	77, // 110: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	18, // 111: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	16, // 112: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	12, // 113: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
+	10, // 114: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
+	84, // [84:115] is the sub-list for method output_type
+	53, // [53:84] is the sub-list for method input_type
 	53, // [53:53] is the sub-list for extension type_name
 	53, // [53:53] is the sub-list for extension extendee
 	0,  // [0:53] is the sub-list for field type_name
@@ -7347,9 +7445,9 @@ func file_escapement_v1_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_escapement_v1_workers_proto_rawDesc), len(file_escapement_v1_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   96,
+			NumMessages:   97,
 			NumExtensions: 0,
-			NumServices:   11,
+			NumServices:   12,
 		},
 		GoTypes:           file_escapement_v1_workers_proto_goTypes,
 		DependencyIndexes: file_escapement_v1_workers_proto_depIdxs,

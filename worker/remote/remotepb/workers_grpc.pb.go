@@ -1219,6 +1219,116 @@ var RunUpdates_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
+	NamedRunUpdates_Reschedule_FullMethodName = "/escapement.v1.NamedRunUpdates/Reschedule"
+)
+
+// NamedRunUpdatesClient is the client API for NamedRunUpdates service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// NamedRunUpdates is RunUpdates for clients in any language.
+type NamedRunUpdatesClient interface {
+	// Reschedule changes a run that is waiting to start or retry. It fails with the Fault
+	// "conflict" once the run is assigned to a worker or has finished.
+	Reschedule(ctx context.Context, in *NamedRescheduleRequest, opts ...grpc.CallOption) (*RescheduleResponse, error)
+}
+
+type namedRunUpdatesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewNamedRunUpdatesClient(cc grpc.ClientConnInterface) NamedRunUpdatesClient {
+	return &namedRunUpdatesClient{cc}
+}
+
+func (c *namedRunUpdatesClient) Reschedule(ctx context.Context, in *NamedRescheduleRequest, opts ...grpc.CallOption) (*RescheduleResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RescheduleResponse)
+	err := c.cc.Invoke(ctx, NamedRunUpdates_Reschedule_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// NamedRunUpdatesServer is the server API for NamedRunUpdates service.
+// All implementations must embed UnimplementedNamedRunUpdatesServer
+// for forward compatibility.
+//
+// NamedRunUpdates is RunUpdates for clients in any language.
+type NamedRunUpdatesServer interface {
+	// Reschedule changes a run that is waiting to start or retry. It fails with the Fault
+	// "conflict" once the run is assigned to a worker or has finished.
+	Reschedule(context.Context, *NamedRescheduleRequest) (*RescheduleResponse, error)
+	mustEmbedUnimplementedNamedRunUpdatesServer()
+}
+
+// UnimplementedNamedRunUpdatesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedNamedRunUpdatesServer struct{}
+
+func (UnimplementedNamedRunUpdatesServer) Reschedule(context.Context, *NamedRescheduleRequest) (*RescheduleResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Reschedule not implemented")
+}
+func (UnimplementedNamedRunUpdatesServer) mustEmbedUnimplementedNamedRunUpdatesServer() {}
+func (UnimplementedNamedRunUpdatesServer) testEmbeddedByValue()                         {}
+
+// UnsafeNamedRunUpdatesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to NamedRunUpdatesServer will
+// result in compilation errors.
+type UnsafeNamedRunUpdatesServer interface {
+	mustEmbedUnimplementedNamedRunUpdatesServer()
+}
+
+func RegisterNamedRunUpdatesServer(s grpc.ServiceRegistrar, srv NamedRunUpdatesServer) {
+	// If the following call panics, it indicates UnimplementedNamedRunUpdatesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&NamedRunUpdates_ServiceDesc, srv)
+}
+
+func _NamedRunUpdates_Reschedule_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(NamedRescheduleRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NamedRunUpdatesServer).Reschedule(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: NamedRunUpdates_Reschedule_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NamedRunUpdatesServer).Reschedule(ctx, req.(*NamedRescheduleRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// NamedRunUpdates_ServiceDesc is the grpc.ServiceDesc for NamedRunUpdates service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var NamedRunUpdates_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.NamedRunUpdates",
+	HandlerType: (*NamedRunUpdatesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Reschedule",
+			Handler:    _NamedRunUpdates_Reschedule_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "escapement/v1/workers.proto",
+}
+
+const (
 	Streams_AppendItems_FullMethodName = "/escapement.v1.Streams/AppendItems"
 	Streams_ReadStream_FullMethodName  = "/escapement.v1.Streams/ReadStream"
 )

@@ -3,8 +3,10 @@
 import concurrent.futures
 import sys
 import threading
+from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
+from zoneinfo import ZoneInfo
 
 import escapement
 
@@ -48,7 +50,7 @@ worker.schedule(
     "stamp",
     Page(""),
     cron="0 9 * * MON",
-    zone="Europe/Berlin",
+    zone=ZoneInfo("Europe/Berlin"),
     start=NOW + timedelta(days=10),
     end=NOW + timedelta(days=100),
     max_runs=2,
@@ -87,10 +89,38 @@ def check(client):
     (merged,) = {client.enqueue("copy", text, debounce="k", debounce_delay=3600) for text in "ab"}
     assert client.get(merged).input == "b"
 
-    review = client.enqueue("review")
+    review = client.enqueue("review", unique="order-7")
     for _ in range(2):  # the key outlasts the run
-        client.signal(review, "verdict", Page("fine"), key="first")
+        client.signal(client.find("review", "order-7"), "verdict", Page("fine"), key="first")
         assert client.wait(review) == "fine"
+
+
+def code_of(call: Callable[[], object]) -> str:
+    try:
+        call()
+    except escapement.Error as error:
+        return error.code
+    return ""
+
+
+def check_reminders(client: escapement.Client) -> None:
+    ids = [
+        client.enqueue("copy", "a", unique="due", unique_per_tenant=True, tenant=name, delay=3600)
+        for name in ("acme", "zeta")
+    ]
+    assert [client.find("copy", "due", tenant=name) for name in ("acme", "zeta")] == ids
+    assert code_of(lambda: client.find("copy", "due")) == "not_found"
+
+    later = datetime(2099, 1, 1, 9, tzinfo=ZoneInfo("Asia/Tokyo"))
+    client.reschedule(ids[0], at=later)
+    client.reschedule(ids[0], priority="high", queue="late")
+    run = client.get(ids[0])
+    assert (run.due, run.queue) == (later, "late")
+    assert client.cancel(ids[0])
+    assert code_of(lambda: client.reschedule(ids[0], delay=1)) == "conflict"
+
+    client.reschedule(ids[1], delay=0)
+    assert client.wait(ids[1]) == "a"
 
 
 if __name__ == "__main__":
@@ -100,6 +130,7 @@ if __name__ == "__main__":
         ticked.wait()
         try:
             check(client)
+            check_reminders(client)
         finally:
             worker.stop()
             running.result()

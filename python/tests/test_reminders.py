@@ -1,0 +1,135 @@
+"""Finding a run by its key, moving it, and zones."""
+
+import asyncio
+from datetime import datetime, timedelta, timezone
+from typing import Any
+from uuid import UUID
+from zoneinfo import ZoneInfo
+
+import grpc
+import pytest
+
+import escapement
+from escapement.testing import FakeClient, FakeExecution
+
+RUN = str(UUID(int=0))
+NINE = datetime(2030, 1, 2, 9, tzinfo=ZoneInfo("Asia/Tokyo"))
+
+
+def test_find_and_reschedule_send_their_arguments(node: Any) -> None:
+    with escapement.Client(node.address, enqueue_timeout=120) as client:
+        assert asyncio.run(client.find_async("remind", "renewal", tenant="acme")) == RUN
+        asyncio.run(client.reschedule_async(RUN, at=NINE, queue="late"))
+        client.reschedule(RUN, delay=0)
+        client.reschedule(RUN, priority="low")
+
+    find = node.next("Find")
+    assert (find.task, find.key, find.tenant) == ("remind", "renewal", "acme")
+    sent = [node.next("Reschedule") for _ in range(3)]
+    assert [(q.at, q.due_now, q.priority, q.queue) for q in sent] == [
+        (NINE.timestamp() * 1e9, False, "", "late"),
+        (0, True, "", ""),
+        (0, False, "low", ""),
+    ]
+
+
+def test_older_node_is_named_as_the_cause(node: Any) -> None:
+    for method in ("Find", "Reschedule"):
+        node.faults[method].append((grpc.StatusCode.UNIMPLEMENTED, "unimplemented"))
+    with escapement.Client(node.address, enqueue_timeout=120) as client:
+        for call in (lambda: client.find("remind", "k"), lambda: client.reschedule(RUN, delay=1)):
+            with pytest.raises(escapement.Error, match="upgrade it") as raised:
+                call()
+            assert raised.value.code == "unimplemented"
+
+
+def test_conflict_after_lost_response_is_unknown(node: Any) -> None:
+    conflict = (grpc.StatusCode.FAILED_PRECONDITION, "conflict")
+    node.faults["Reschedule"] += [(grpc.StatusCode.UNAVAILABLE, "no_leader"), conflict]
+    with (
+        escapement.Client(node.address, enqueue_timeout=120) as client,
+        pytest.raises(escapement.OutcomeUnknownError),
+    ):
+        client.reschedule(RUN, delay=0)
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        {},
+        {"delay": 1, "at": NINE},
+        {"delay": -1},
+        {"at": NINE.replace(tzinfo=None)},
+        {"priority": "urgent"},
+        {"queue": ""},
+    ],
+)
+def test_reschedule_rejects(arguments: dict[str, Any]) -> None:
+    with pytest.raises((TypeError, ValueError)):
+        FakeClient().reschedule(RUN, **arguments)
+
+
+def test_find_does_not_take_none_for_every_tenant() -> None:
+    tenant: Any = None
+    with pytest.raises(TypeError, match="tenant"):
+        FakeClient().find("remind", "renewal", tenant=tenant)
+
+
+def test_fake_client_finds_moves_signals_and_cancels() -> None:
+    client = FakeClient()
+    first = client.enqueue("remind", unique="renewal", delay=60)
+    client.enqueue("remind", unique="renewal")
+    assert client.find("remind", "renewal") == first
+    client.reschedule(first, at=NINE)
+    client.reschedule(first, delay=timedelta(minutes=1), priority="high")
+    client.signal(client.find("remind", "renewal"), "paid")
+    assert client.cancel(first)
+    assert client.cancel(first)
+
+    assert client.rescheduled == [(first, {"at": NINE}), (first, {"delay": 60, "priority": "high"})]
+    assert (client.canceled, client.signals) == ([first], [(first, "paid", None)])
+    assert client.find("remind", "renewal") == first
+    second = client.enqueue("remind", unique="renewal")
+    assert client.find("remind", "renewal") == second
+
+    for code, call in [
+        ("conflict", lambda: client.reschedule(first, delay=1)),
+        ("not_found", lambda: client.cancel(RUN)),
+        ("not_found", lambda: client.find("other", "renewal")),
+        ("not_found", lambda: client.find("remind", "renewal", tenant="acme")),
+    ]:
+        with pytest.raises(escapement.Error) as raised:
+            call()
+        assert raised.value.code == code
+
+
+def test_fake_client_enforces_unique_keys_on_request() -> None:
+    client = FakeClient(enforce_unique=True)
+    tenants = ["acme", "zeta"]
+    ids = [client.enqueue("remind", unique="k", unique_per_tenant=True, tenant=t) for t in tenants]
+    assert [client.find("remind", "k", tenant=t) for t in tenants] == ids
+    with pytest.raises(escapement.DuplicateError) as raised:
+        client.enqueue("remind", unique="k", unique_per_tenant=True, tenant="zeta")
+    assert (raised.value.run_id, len(client.enqueued)) == (ids[1], 2)
+
+
+def test_zone_may_be_a_zoneinfo() -> None:
+    client, berlin = FakeClient(), ZoneInfo("Europe/Berlin")
+    client.schedules.set("bill", "charge", cron="@daily", zone=berlin)
+    assert client.schedules.get("bill").definition["zone"] == "Europe/Berlin"
+
+    client.reject_schedules("zone", berlin)
+    offset: Any = timezone(timedelta(hours=1))
+    specs = [escapement.ScheduleSpec("b", "c", cron="@daily", zone=z) for z in (berlin, offset)]
+    rejected, unnamed = client.schedules.set_each(specs)
+    assert "invalid value" in str(rejected.error)
+    assert "zone must be a name or a ZoneInfo" in str(unnamed.error)
+
+
+def test_find_defaults_to_the_tenant_of_a_handler() -> None:
+    client = FakeClient()
+    foreign = client.enqueue("remind", unique="k", tenant="zeta")
+    with FakeExecution(tenant="acme"):
+        with pytest.raises(escapement.Error, match="not found"):
+            client.find("remind", "k")
+        assert client.find("remind", "k", tenant="") == foreign
