@@ -9,6 +9,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -199,7 +200,8 @@ func ExampleScheduler_ExplainTick() {
 	)
 	defer s.Shutdown(ctx)
 	e, err := s.ExplainTick(ctx, "report", time.Date(2099, 12, 25, 2, 0, 0, 0, time.UTC))
-	fmt.Println(e.Reason, err)
+	reason, _, _ := strings.Cut(e.Reason, ";") // the rest names who added the exclusion, and when
+	fmt.Println(reason, err)
 	// Output: this time is excluded by a calendar until 2099-12-26 00:00:00 UTC <nil>
 }
 

@@ -378,6 +378,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		return s.describeWorkers(ctx, w)
 	},
 	Lookup:   func(s *Scheduler) bridge.RunLookup[Run] { return localLookup{s} },
+	Tick:     func(row *store.Tick, zone *time.Location) any { return explainedTick(row, zone) },
 	Replay:   replay,
 	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
 })

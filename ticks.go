@@ -11,6 +11,7 @@ import (
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/ledger"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -132,27 +133,30 @@ func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.TickReade
 
 // ExplainTick explains, in the result's Reason, why a schedule did or did not run
 // at the given time. If the tick history has no entry for that time, Outcome is
-// zero and the reason is derived from the trigger and current state. Errors: [ErrNotFound].
+// zero. The reason then names the edit, deletion or calendar that removed the tick,
+// with its author and time, as far as [Scheduler.ScheduleVersions] reaches back. It also
+// answers for a deleted schedule, while its history remains. Errors: [ErrNotFound].
 func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (tick Tick, err error) {
 	defer annotate(&err, "explain a tick of schedule %q", id)
 	if err := runspec.CheckTime(at); err != nil {
 		return Tick{}, err
 	}
-	reader, err := openLedger(ctx, s, id)
-	if err != nil {
+	if err := s.awaitReadable(ctx); err != nil {
 		return Tick{}, err
 	}
 
-	row, why, err := reader.Explain(at.UnixNano())
+	answer, err := componentsOf(s).reconciler.ExplainTicks(ctx, reconcile.TickQuery{Schedule: id, At: at})
 	if err != nil {
 		return Tick{}, err
 	}
+	return explainedTick(&answer.Ticks[0], answer.Start.Location()), nil
+}
+
+func explainedTick(row *store.Tick, zone *time.Location) Tick {
 	if row.Outcome == 0 {
-		return Tick{Nominal: at.In(reader.Zone), Reason: why}, nil
+		return Tick{Nominal: time.Unix(0, row.From).In(zone), Reason: row.Reason}
 	}
-	tick = publicTick(&row, reader.Zone)
-	tick.Reason = why
-	return tick, nil
+	return publicTick(row, zone)
 }
 
 // Backfill queues a schedule's ticks in [from, to) that never ran, and returns their

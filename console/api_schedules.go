@@ -162,6 +162,7 @@ type Version struct {
 	OnTrial bool              `json:"on_trial,omitempty"`
 	Trial   string            `json:"trial,omitempty"` // outcome of its canary
 	Task    string            `json:"task"`
+	Tenant  string            `json:"tenant,omitempty"`
 	Trigger scheduler.Trigger `json:"trigger"`
 	Says    Words             `json:"says"`
 	Input   json.RawMessage   `json:"input,omitempty"`

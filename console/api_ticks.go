@@ -1,9 +1,20 @@
 package console
 
-import "time"
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+)
+
+// tickHistoryParams names a live or deleted schedule by its tick history.
+type tickHistoryParams struct {
+	schedulePathParams
+
+	owner reconcile.HistoryOwner // set by target
+}
 
 type tickRangeQuery struct {
-	schedulePathParams
+	tickHistoryParams
 	From time.Time `query:"from"` // start of the range; default: 14 days before to for ticks, 30 for days
 	To   time.Time `query:"to"`   // end of the range, exclusive; default: now
 }
@@ -14,6 +25,9 @@ type Ticks struct {
 	Ticks []Tick      `json:"ticks"`
 	Soon  []time.Time `json:"soon,omitempty"` // today's remaining ticks, in that zone
 	More  time.Time   `json:"more,omitzero"`  // set if the response was truncated; pass it as from to continue
+
+	Deleted   time.Time `json:"deleted,omitzero"` // set if the schedule was deleted
+	DeletedBy string    `json:"deleted_by,omitempty"`
 }
 
 // A Tick is one scheduled firing time and its outcome.
@@ -43,15 +57,19 @@ type Day struct {
 }
 
 type explainTickQuery struct {
-	schedulePathParams
-	At time.Time `query:"at"` // the time to explain
+	tickHistoryParams
+	At   time.Time `query:"at"`   // the time to explain
+	Date string    `query:"date"` // in place of at, a whole day in the schedule's zone, such as 2026-01-31
 }
 
-// A TickAnswer explains why a schedule did or did not run at a given time.
+// A TickAnswer explains why a schedule did or did not run at a given time, or on a date.
 type TickAnswer struct {
-	At   time.Time `json:"at"`
-	Tick Tick      `json:"tick"`
+	At   time.Time `json:"at"`            // for a date, the start of that day
+	Tick Tick      `json:"tick"`          // for a date, the first of ticks
 	Run  *Run      `json:"run,omitempty"` // the run that the tick created, or that blocked it
+
+	Ticks     []Tick `json:"ticks,omitempty"`     // for a date: its ticks, including removed ones, or one entry that explains why it has none
+	Truncated bool   `json:"truncated,omitempty"` // only the day's first 100 ticks are listed
 }
 
 type triggerPreviewInput struct {

@@ -98,7 +98,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST schedules/{id}/bring-back", ChangeSchedule, "Restore a changed or deleted schedule from a point in time.", h.editor.restore),
 		newRoute("GET schedules/{id}/ticks", Read, "List a schedule's ticks and their outcomes.", h.ticks.list),
 		newRoute("GET schedules/{id}/days", Read, "Count a schedule's tick outcomes by day.", h.ticks.days),
-		newRoute("GET schedules/{id}/explain", Read, "Explain why a schedule did or did not run at a given time.", h.ticks.explain),
+		newRoute("GET schedules/{id}/explain", Read, "Explain why a schedule did or did not run at a given time, or on a date.", h.ticks.explain),
 		newRoute("GET schedules/{id}/versions", Read, "List a schedule's versions, newest first.", h.schedules.versions),
 
 		newRoute("GET schedules/bulk/preview", Read, "Preview a bulk pause, resume, delete or undo of schedules.", h.bulk.previewSchedules),

@@ -13,6 +13,39 @@ import (
 // A schedule's history continues when it moves to another tenant or queue, and when its ID is
 // reused. A caller with a restricted scope sees only the part that was made in that scope.
 
+// target authorizes access to the ticks of a deleted schedule by the version that was in force
+// last. If that was erased, its tenant is unknown, and only an unrestricted caller has access.
+func (p *tickHistoryParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
+	unknown := Target{Schedule: p.ID}
+	target, err := p.load(q, v.sched)
+	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+		return target, err
+	}
+	owner, ownerErr := internals.Reconciler(v.sched).HistoryOwner(p.ID)
+	if ownerErr != nil {
+		return unknown, scheduler.ErrNotFound
+	}
+	if p.owner = owner; owner.Deleted.IsZero() {
+		return target, err
+	}
+
+	p.schedule = scheduler.Schedule{ID: p.ID}
+	inScope := q.scope.unrestricted()
+	for version, err := range v.sched.ScheduleVersions(q.ctx(), p.ID) {
+		if err != nil {
+			return unknown, err
+		}
+		if uint64(version.Version) == owner.Version {
+			p.schedule.Task, p.schedule.Queue, p.schedule.Tenant = version.Task, version.Queue, version.Tenant
+			inScope = q.scope.contains(version.Tenant, version.Queue)
+		}
+	}
+	if !inScope {
+		return unknown, scheduler.ErrNotFound
+	}
+	return scheduleTarget(&p.schedule), nil
+}
+
 // visibleTicks omits the ticks of schedule id that were made outside of scope, and the IDs of
 // such runs from the others.
 func visibleTicks(ctx context.Context, sched *scheduler.Scheduler, scope Scope, id string, ticks iter.Seq2[scheduler.Tick, error]) iter.Seq2[scheduler.Tick, error] {

@@ -162,7 +162,8 @@ func (h *scheduleReadHTTPHandler) versions(q *apiRequest, in scheduleHistoryPara
 			continue
 		}
 		row := Version{
-			Version: v.Version, At: v.At, Author: v.Author, Note: v.Note, Trial: message.Display(v.Trial), Task: v.Task, Trigger: v.Trigger, Says: describeTrigger(v.Trigger),
+			Version: v.Version, At: v.At, Author: v.Author, Note: v.Note, Trial: message.Display(v.Trial), Task: v.Task, Tenant: v.Tenant,
+			Trigger: v.Trigger, Says: describeTrigger(v.Trigger),
 			Current: v.Version == in.schedule.Version, OnTrial: v.Version == in.schedule.Trial,
 		}
 

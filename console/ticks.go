@@ -9,7 +9,6 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/chansync"
-	"github.com/escapement-go/scheduler/internal/message"
 )
 
 type tickHTTPHandler struct {
@@ -116,7 +115,8 @@ func (h *tickHTTPHandler) describeTick(ctx context.Context, s *scheduler.Schedul
 func (h *tickHTTPHandler) list(q *apiRequest, in tickRangeQuery) (Ticks, error) {
 	now := h.now()
 	from, to := in.timeRange(now, 14)
-	out := Ticks{Zone: "UTC", Ticks: []Tick{}}
+	zone := in.owner.Zone
+	out := Ticks{Zone: zone.String(), Ticks: []Tick{}, Deleted: in.owner.Deleted, DeletedBy: in.owner.DeletedBy}
 
 	for t, err := range h.history(q.ctx(), q.scope, in.ID, from, to) {
 		if err != nil {
@@ -133,14 +133,6 @@ func (h *tickHTTPHandler) list(q *apiRequest, in tickRangeQuery) (Ticks, error) 
 		out.Ticks = append(out.Ticks, tick)
 	}
 
-	zone := time.UTC
-	if !in.schedule.Next.IsZero() {
-		zone = in.schedule.Next.Location()
-	} else if len(out.Ticks) > 0 {
-		zone = out.Ticks[0].At.Location()
-	}
-
-	out.Zone = zone.String()
 	today := now.In(zone)
 	tomorrow := time.Date(today.Year(), today.Month(), today.Day()+1, 0, 0, 0, 0, zone)
 	for _, at := range upcomingTicks(&in.schedule, 1500) {
@@ -152,7 +144,7 @@ func (h *tickHTTPHandler) list(q *apiRequest, in tickRangeQuery) (Ticks, error) 
 }
 
 func (h *tickHTTPHandler) days(q *apiRequest, in tickRangeQuery) (Days, error) {
-	out := Days{Zone: "UTC", Days: []Day{}}
+	out := Days{Zone: in.owner.Zone.String(), Days: []Day{}}
 	from, to := in.timeRange(h.now(), 30)
 
 	var durations []time.Duration
@@ -198,72 +190,6 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	if late > time.Second {
 		d.Late++
 	}
-}
-
-// resolveTickTime returns the exact time of the schedule's tick that a user meant by
-// at, which may be truncated. It searches one second ahead if at has no fractional
-// seconds, and one millisecond otherwise. If it finds no tick, it returns at.
-func (h *tickHTTPHandler) resolveTickTime(q *apiRequest, id string, at time.Time) (time.Time, error) {
-	precision := time.Millisecond
-	if at.Nanosecond() == 0 {
-		precision = time.Second
-	}
-	for t, err := range h.history(q.ctx(), q.scope, id, at, at.Add(precision)) {
-		return t.Nominal, err
-	}
-	return at, nil
-}
-
-func (h *tickHTTPHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, error) {
-	if in.At.IsZero() {
-		return TickAnswer{}, invalid("parameter \"at\" is required")
-	}
-
-	at, err := h.resolveTickTime(q, in.ID, in.At)
-	if err != nil {
-		return TickAnswer{}, err
-	}
-	t, err := h.explainInScope(q, in.ID, at)
-	if err != nil {
-		return TickAnswer{}, err
-	}
-
-	tick, _, err := h.describeTick(q.ctx(), &in.schedule, t)
-	if err != nil {
-		return TickAnswer{}, err
-	}
-
-	out := TickAnswer{At: in.At, Tick: tick}
-	if !t.Run.IsZero() {
-		switch r, err := h.sched.Get(q.ctx(), t.Run); {
-		case err == nil:
-			if q.scope.contains(r.Tenant, r.Queue) { // an earlier version may have had another tenant or queue
-				row := q.runSummary(r)
-				out.Run = &row
-			}
-		case !errors.Is(err, scheduler.ErrNotFound):
-			return out, err
-		}
-	}
-	return out, nil
-}
-
-// explainInScope is like [scheduler.Scheduler.ExplainTick], but treats a tick outside the
-// caller's scope as one that is no longer retained.
-func (h *tickHTTPHandler) explainInScope(q *apiRequest, id string, at time.Time) (scheduler.Tick, error) {
-	t, err := h.sched.ExplainTick(q.ctx(), id, at)
-	if err != nil || q.scope.unrestricted() {
-		return t, err
-	}
-	if t.Outcome == 0 {
-		t.Reason = q.scope.hideRuns(q.ctx(), h.sched, t.Reason, scheduler.RunID{})
-		return t, nil
-	}
-	history := scopedHistory{sched: h.sched, scope: q.scope, id: id}
-	if visible, err := history.restrict(q.ctx(), &t); !visible {
-		return scheduler.Tick{Nominal: t.Nominal, Reason: message.TickNotRetained}, err
-	}
-	return t, nil
 }
 
 type scheduleStats struct {

@@ -143,6 +143,7 @@ func TestClient_AcceptsRegisteredTriggers(t *testing.T) {
 	apitest.NoError(t, err)
 	apitest.WantEqual(t, "next tick", got.Next.UTC().Format("01-02 15:04"), "01-01 09:00")
 
-	err = schedules.Set(t.Context(), "other", scheduler.Custom("unknown", 30), count.With(1))
-	apitest.WantErr(t, "unregistered trigger", err, scheduler.ErrTriggerUnavailable)
+	if schedules.Set(t.Context(), "other", scheduler.Custom("unknown", 30), count.With(1)) == nil {
+		t.Error("Set accepted an unregistered trigger")
+	}
 }

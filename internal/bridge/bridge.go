@@ -8,6 +8,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"time"
 
 	"go.opentelemetry.io/otel/metric"
 
@@ -119,6 +120,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Workers func(context.Context, Scheduler, []node.WorkerInfo) (any, error)
 
 	Lookup func(Scheduler) RunLookup[Run]
+
+	// Tick converts one of [reconcile.TickExplanations] to a scheduler.Tick.
+	Tick func(*store.Tick, *time.Location) any
 
 	// Error returns the public form of a node error, prefixed with the formatted
 	// operation, or nil if err is nil.

@@ -33,6 +33,7 @@ func TestSchedules_Lifecycle(t *testing.T) {
 		time.Sleep(90 * time.Second)
 		sh.run("schedules ticks "+id, 0, `00:01:00Z +- +ran +\S{36} +succeeded`)
 		sh.run("schedules explain "+id+" --at '2000-01-01 01:01+01'", 0, `outcome: +ran`)
+		sh.run("schedules explain "+id+" --at 2000-01-01", 0, `ran .* tick started run`)
 		sh.run("schedules backfill -y "+id+" --from -10m --to -8m", 0, `ticks: +2`)
 		time.Sleep(time.Second)
 		sh.run("schedules ticks "+id+" --from -11m", 0, `running +backfilled`)

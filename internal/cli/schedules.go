@@ -2,9 +2,12 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,10 +37,7 @@ func (a *app) schedulesCommand() *cobra.Command {
 			example: "  escapement schedules backfill digest --from -48h --to now", required: []string{"from", "to"},
 		}),
 		a.buildCommand(apiCommand{use: "ticks SCHEDULE", route: "GET schedules/{id}/ticks", renderer: table("ticks", "at", "until", "outcome", "run", "state", "reason")}),
-		a.buildCommand(apiCommand{
-			use: "explain SCHEDULE", route: "GET schedules/{id}/explain", renderer: details("run"),
-			example: "  escapement schedules explain digest --at 2026-01-05T09:00:00Z", required: []string{"at"},
-		}),
+		a.explainScheduleCommand(),
 		a.buildCommand(apiCommand{
 			use: "versions SCHEDULE", route: "GET schedules/{id}/versions", renderer: table("versions", "version", "current", "at", "author", "trigger=says.en", "note"),
 		}),
@@ -45,6 +45,47 @@ func (a *app) schedulesCommand() *cobra.Command {
 		a.buildCommand(apiCommand{use: "promote SCHEDULE", route: "POST schedules/{id}/promote", renderer: row}),
 		a.buildCommand(apiCommand{use: "revert SCHEDULE", route: "POST schedules/{id}/revert", renderer: row}),
 	)
+}
+
+// explainScheduleCommand has one flag, --at, for the route's parameters at and date.
+func (a *app) explainScheduleCommand() *cobra.Command {
+	var at, date string
+	cmd := a.buildCommand(apiCommand{
+		use: "explain SCHEDULE", route: "GET schedules/{id}/explain", hidden: []string{"at", "date"},
+		example: "  escapement schedules explain digest --at 2026-01-05\n  escapement schedules explain digest --at 2026-01-05T09:00:00Z",
+		run: func(ctx context.Context, r *apiRequest, _ []string) error {
+			if date == "" {
+				t, err := parseValue("time", at, nil) // now, since --watch repeats a relative time
+				if err != nil {
+					return exit.Errorf(exit.Usage, "invalid at: %w", err)
+				}
+				r.query.Set("at", fmt.Sprint(t))
+				return a.callAndPrint(ctx, r, details("run"))
+			}
+
+			r.query.Set("date", date)
+			var doc json.RawMessage
+			if err := a.client.call(ctx, r, &doc); err != nil {
+				return err
+			}
+			if jsonField(doc, "truncated") != nil {
+				defer a.notef("The list is truncated. For a later tick, give --at its time")
+			}
+			return a.print(doc, table("ticks", "at", "outcome", "state", "reason"))
+		},
+	})
+	cmd.Flags().Func("at", "the `time` to explain, or a date in the schedule's zone", func(text string) error {
+		if at != "" {
+			return errors.New("must be given only once")
+		}
+		at = text
+		if _, err := time.Parse(time.DateOnly, text); err == nil {
+			date = text
+		}
+		return nil
+	})
+	_ = cmd.MarkFlagRequired("at") // the flag exists
+	return cmd
 }
 
 func (a *app) setScheduleCommand() *cobra.Command {

@@ -37,6 +37,21 @@ const (
 	ClockMovesBack         = "clocks in %v move back by %v at %s"
 )
 
+// The edit, deletion or calendar that removed a tick, and days without ticks.
+const (
+	TickRemovedByEdit     = "an edit of the trigger removed this tick"
+	TickAddedLater        = "this time had already passed when the trigger was changed to include it"
+	NamedCalendarExcludes = "this time is excluded by calendar %q until %s"
+	CalendarChangedSince  = "no tick is recorded: either calendar %q excluded this time before it was changed, or the record is no longer retained"
+	VersionSavedBy        = "%q saved version %d at %s"
+	VersionSavedAt        = "version %d was saved at %s"
+	CalendarChangedBy     = "%q last changed the calendar at %s"
+	CalendarChangedAt     = "the calendar was last changed at %s"
+	ScheduleDeletedBy     = "the schedule was deleted by %q at %s"
+	NoTickOnDay           = "no tick on this day"
+	NoTickOnDayNextAt     = "no tick on this day: the next one is at %s"
+)
+
 // Lint findings about schedules.
 const (
 	LintTicksUnavailable = "cannot compute upcoming ticks: %s"

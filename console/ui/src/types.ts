@@ -1283,9 +1283,13 @@ export type TickAnswer = {
   at: string;
   run?: Run;
   tick: Tick;
+  ticks?: Array<Tick>;
+  truncated?: boolean;
 };
 
 export type Ticks = {
+  deleted?: string;
+  deleted_by?: string;
   more?: string;
   soon?: Array<string>;
   ticks: Array<Tick>;
@@ -1360,6 +1364,7 @@ export type Version = {
   on_trial?: boolean;
   says: Words;
   task: string;
+  tenant?: string;
   trial?: string;
   trigger: Record<string, unknown>;
   version: number;

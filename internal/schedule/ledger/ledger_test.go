@@ -211,3 +211,27 @@ func TestMissing_RejectsInterval(t *testing.T) {
 		t.Errorf("Missing = %v, want ErrInvalid", err)
 	}
 }
+
+func TestDayBounds_FollowClockChanges(t *testing.T) {
+	for _, tc := range []struct {
+		zone, date string
+		hours      int64
+	}{
+		{"America/Sao_Paulo", "2018-11-03", 24},
+		{"America/Sao_Paulo", "2018-11-04", 23}, // it has no midnight
+		{"Asia/Beirut", "2026-03-29", 23},       // nor has this one
+		{"Europe/Berlin", "2026-10-25", 25},
+		{"Pacific/Apia", "2011-12-29", 24},
+		{"Pacific/Apia", "2011-12-30", 0},
+	} {
+		zone, err := time.LoadLocation(tc.zone)
+		date, dateErr := time.Parse(time.DateOnly, tc.date)
+		if err := errors.Join(err, dateErr); err != nil {
+			t.Fatal(err)
+		}
+		from, to := ledger.DayBounds(date, zone)
+		if start := time.Unix(0, from).In(zone); to-from != tc.hours*hour || tc.hours > 0 && start.Day() != date.Day() {
+			t.Errorf("%s in %s lasts %v from %v, want %d hours", tc.date, tc.zone, time.Duration(to-from), start, tc.hours)
+		}
+	}
+}

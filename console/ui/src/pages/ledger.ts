@@ -55,9 +55,13 @@ const rowHeight = 25;
 const top = 20;
 const markHeight = 17;
 
+// An Edit is a change of the schedule, which the ledger marks at its time.
+export type Edit = { at: number; text: string };
+
 type Props = {
   ticks: Tick[];
   soon: number[];
+  edits: Edit[];
   until: number; // a moment in the last row
   since: number; // rows before it are left out: there was no schedule
   scale: Scale;
@@ -67,7 +71,7 @@ type Props = {
 };
 
 // Ledger draws one outcome for each tick, at its time. Clicks choose the nearest tick, and so do the arrow keys.
-export function Ledger({ ticks, soon, until, since, scale, zone, chosen, choose }: Props) {
+export function Ledger({ ticks, soon, edits, until, since, scale, zone, chosen, choose }: Props) {
   const { ref, width } = useWidth();
   const box = useRef<SVGSVGElement>(null);
   const narrow = width < 640;
@@ -115,7 +119,9 @@ export function Ledger({ ticks, soon, until, since, scale, zone, chosen, choose 
     const svg = box.current;
     const move = (ev: PointerEvent) => {
       const k = under(ev);
-      if (k) svg!.setAttribute('data-tip', `${clock(k.at, zone)}  ${t(outcomes[k.kind]!)}`);
+      const edit = (ev.target as Element).getAttribute('data-edit');
+      if (edit) svg!.setAttribute('data-tip', edit);
+      else if (k) svg!.setAttribute('data-tip', `${clock(k.at, zone)}  ${t(outcomes[k.kind]!)}`);
       else svg!.removeAttribute('data-tip');
     };
     svg?.addEventListener('pointermove', move);
@@ -163,6 +169,10 @@ export function Ledger({ ticks, soon, until, since, scale, zone, chosen, choose 
           w,
           markHeight,
         ),
+        edits.map((edit, n) => {
+          const k = rows.findLastIndex(r => r.from <= edit.at);
+          return k >= 0 && h('path.edit', { key: n, 'data-edit': `${clock(edit.at, zone)}  ${edit.text}`, d: `M${x(rows[k]!.from, edit.at) + w / 2 - 5} ${top + k * rowHeight + 1}h10l-5 8z` });
+        }),
         present > 0 &&
           h('line.now-line', { x1: x(rows.at(-1)!.from, present), x2: x(rows.at(-1)!.from, present), y1: height - rowHeight, y2: height }),
         row && chosen > 0 && h('rect.chosen', { x: x(row.from, chosen) - 1, y: top + i * rowHeight + 1, width: w + 2, height: rowHeight - 1, rx: 2 }),

@@ -1,7 +1,8 @@
 import { useSignal } from '@preact/signals';
 import { bringBack, confirmRunSchedule, pauseSchedule } from '../actions';
+import { Problem } from '../api';
 import { dialog } from '../floats';
-import { h } from '../h';
+import { type Kids, h } from '../h';
 import { useData } from '../live';
 import { legend, outcomes } from '../marks';
 import { button, link, note, pending, waiting, when } from '../parts';
@@ -9,14 +10,14 @@ import { go, route, to } from '../router';
 import { can, has } from '../session';
 import { clock, date, hm, hms, ms, now, relative, weekday, zoneText } from '../time';
 import { tickKind } from '../ticks';
-import type { Days, Schedule as Answer, Ticks } from '../types';
-import { type Key, num, say, t, tn } from '../words';
+import type { Days, Schedule as Answer, Ticks, Version } from '../types';
+import { type Key, num, say, t, tn, word } from '../words';
 import { Advice } from './ask';
 import { Backfill } from './backfill';
 import { taskCommand } from './command';
 import { Editor } from './editor';
-import { Ledger, rowStart, scaleFor } from './ledger';
-import { Asked, Chosen } from './tick';
+import { type Edit, Ledger, rowStart, scaleFor } from './ledger';
+import { Asked, Chosen, type Shown, topicOf } from './tick';
 import { Took } from './took';
 import { Versions } from './versions';
 
@@ -24,14 +25,8 @@ import { Versions } from './versions';
 export function Schedule({ id }: { id: string }) {
   const data = useData<Answer>(`schedules/${encodeURIComponent(id)}`, `schedule:${id}`);
   const s = data.value;
-  if (!s) return waiting(data);
-  const tab = route.value.path[2] ?? '';
+  if (!s) return data.problem instanceof Problem && data.problem.status === 404 ? h(Deleted, { id, reload: data.reload }) : waiting(data);
   const next = ms(s.next);
-  const tabs = [
-    ['', 'History'],
-    ['versions', 'Versions'],
-    ...(can('change_schedule') && s.definition ? [['edit', 'Edit']] : []),
-  ] as [string, Key][];
   const then = (what: Promise<unknown>) => what.then(data.reload);
 
   return h(
@@ -47,6 +42,7 @@ export function Schedule({ id }: { id: string }) {
           say(s.says),
           s.paused ? [h('span.faint', ' · '), t('paused')] : next > 0 && [h('span.faint', ' · '), t('next tick'), ' ', when(next, false)],
         ),
+        subject(s),
       ),
       h(
         'div.row.wrap',
@@ -59,6 +55,48 @@ export function Schedule({ id }: { id: string }) {
       ),
     ),
     taskCommand(s.task),
+    sections(s, data.reload),
+  );
+}
+
+// Deleted shows the history that a deleted schedule has left, or that there is none.
+function Deleted({ id, reload }: { id: string; reload: () => Promise<void> }) {
+  const path = `schedules/${encodeURIComponent(id)}`;
+  const ticksIn = (from: number, to: number) => `${path}/ticks?from=${new Date(from).toISOString()}&to=${new Date(to).toISOString()}`;
+  const head = useData<Ticks>(ticksIn(1000, 2000), '', 60000); // a range without ticks
+  const deleted = ms(head.value?.deleted);
+  const recent = useData<Ticks>(deleted ? ticksIn(deleted - 864e5, deleted + 1000) : null, '', 60000); // for the ledger's scale
+  const versions = useData<{ versions: Version[] }>(deleted ? `${path}/versions` : null, '', 60000).value?.versions;
+  if (!head.value || !deleted) return waiting(head);
+  if (!recent.value) return waiting(recent);
+
+  const last = versions?.[0];
+  const by = head.value.deleted_by;
+  const s = { id, deleted, zone: head.value.zone, task: last?.task, tenant: last?.tenant, last: recent.value.ticks } as unknown as Shown;
+  return h(
+    'div',
+    h('nav.crumb', { 'aria-label': t('Breadcrumb') }, link(to('schedules'), t('Schedules'))),
+    h('div.page-head', h('div.stack.tight', h('h1.break', id), last && h('p.lead', say(last.says)), subject(s))),
+    note('amber', 'note', by ? t('{author} deleted this schedule at {at}.', { author: by, at: clock(deleted, s.zone) }) : t('This schedule was deleted at {at}.', { at: clock(deleted, s.zone) })),
+    sections(s, reload, !!versions),
+  );
+}
+
+// subject names the task and tenant of a schedule's runs.
+const subject = (s: Shown): Kids =>
+  !!s.task &&
+  h(
+    'p.small.break.subject',
+    h('span.faint', t('Task')),
+    ' ',
+    link(to('runs', { task: s.task }), s.task),
+    !!s.tenant && [h('span.faint', ` · ${t('Tenant')}`), ' ', link(to('runs', { tenant: s.tenant }), s.tenant)],
+  );
+
+function sections(s: Shown, reload: () => Promise<void>, hasVersions = true): Kids {
+  const tab = route.value.path[2] ?? '';
+  const tabs = [['', 'History'], ...(hasVersions ? [['versions', 'Versions']] : []), ...(can('change_schedule') && s.definition ? [['edit', 'Edit']] : [])] as [string, Key][];
+  return [
     h(
       'nav.tabs',
       { 'aria-label': t('Page sections') },
@@ -66,9 +104,33 @@ export function Schedule({ id }: { id: string }) {
         h('a', { key: p, href: p ? to('schedules', s.id, p) : to('schedules', s.id), 'aria-current': p === tab ? 'page' : undefined }, t(name), p === 'versions' && s.trial && h('span.count.gap', '1')),
       ),
     ),
-    tab === 'versions' ? h(Versions, { schedule: s, reload: data.reload }) : tab === 'edit' && s.definition ? h(Editor, { schedule: s, reload: data.reload }) : h(Past, { schedule: s }),
-  );
+    tab === 'versions' ? h(Versions, { schedule: s, reload }) : tab === 'edit' && s.definition ? h(Editor, { schedule: s, reload }) : h(Past, { schedule: s }),
+  ];
 }
+
+// editsOf describes the versions after the first that were saved in a period, oldest first.
+function editsOf(versions: Version[], from: number, to: number): Edit[] {
+  const describe = (v: Version) => {
+    const saved = v.author ? t('{author} saved version {n}', { author: v.author, n: v.version }) : t('Version {n} saved', { n: v.version });
+    const fields = (v.changes ?? []).map(c => c.field);
+    return [saved, fields.includes('trigger') ? say(v.says) : fields.map(word).join(', ')].filter(Boolean).join(' · ');
+  };
+  return versions
+    .slice(0, -1)
+    .filter(v => ms(v.at) >= from && ms(v.at) < to)
+    .map(v => ({ at: ms(v.at), text: describe(v) }))
+    .reverse();
+}
+
+const editList = (s: Shown, edits: Edit[], zone: string) =>
+  h(
+    'section',
+    h('h2.h3.gap-below', t('Edits')),
+    h(
+      'ol.list.edits',
+      edits.map((edit, i) => h('li', { key: i }, h('i', { 'aria-hidden': true }), h('span.num', clock(edit.at, zone)), link(to('schedules', s.id, 'versions'), edit.text))),
+    ),
+  );
 
 const titles: Record<string, Key> = {
   month: 'one row per month, times in {zone}',
@@ -77,8 +139,10 @@ const titles: Record<string, Key> = {
   minute: 'one row per minute, times in {zone}',
 };
 
-function Past({ schedule: s }: { schedule: Answer }) {
-  const zone = s.zone ?? 'UTC';
+function Past({ schedule: s }: { schedule: Shown }) {
+  const path = `schedules/${encodeURIComponent(s.id)}`;
+  const days = useData<Days>(`${path}/days`, '', 60000).value;
+  const zone = s.zone ?? days?.zone ?? 'UTC'; // a paused schedule has no next tick to take it from
   const soon = (s.soon ?? []).map(ms);
   const before = (s.last ?? []).map(k => ms(k.at));
   const near = soon.length > 1 ? soon : before;
@@ -86,14 +150,16 @@ function Past({ schedule: s }: { schedule: Answer }) {
 
   // "until" is a moment in the last row that is shown. Without it that is the present one.
   const until = ms(route.value.query.get('until') ?? '');
-  const last = until || now.peek();
+  const last = until || s.deleted || now.peek();
   const from = rowStart(last, scale, zone, scale.rows - 1);
   const end = until ? rowStart(until, scale, zone, -1) : 0;
   const span = new URLSearchParams({ from: new Date(from).toISOString(), ...(end && { to: new Date(end).toISOString() }) });
-  const path = `schedules/${encodeURIComponent(s.id)}`;
-  const data = useData<Ticks>(`${path}/ticks?${span}`, `schedule:${s.id}`);
-  const days = useData<Days>(`${path}/days`, '', 60000).value;
-  const asked = useSignal(0);
+  const data = useData<Ticks>(`${path}/ticks?${span}`, topicOf(s));
+  const versions = useData<{ versions: Version[] }>(`${path}/versions`, topicOf(s), 30000).value?.versions ?? [];
+  const edits = editsOf(versions, from, end || Infinity);
+  const first = versions.at(-1);
+  const since = first?.version === 1 ? ms(first.at) : ms(s.created); // an earlier schedule may have had the ID
+  const asked = useSignal<number | string>(0);
 
   const ticks = data.value?.ticks ?? [];
   const wanted = ms(route.value.query.get('at') ?? '');
@@ -122,10 +188,11 @@ function Past({ schedule: s }: { schedule: Answer }) {
         button(t('Show earlier'), () => show(rowStart(last, scale, zone, scale.rows - 1)), { kind: 'tiny quiet' }),
         until > 0 && button(t('Show latest'), () => show(Infinity), { kind: 'tiny quiet' }),
       ),
-      data.value ? h(Ledger, { ticks, soon: [...new Set(coming)], until: last, since: ms(s.created), scale, zone, chosen: wanted || ms(chosen?.at), choose }) : pending(data, { height: '95px' }),
+      data.value ? h(Ledger, { ticks, soon: [...new Set(coming)], edits, until: last, since, scale, zone, chosen: wanted || ms(chosen?.at), choose }) : pending(data, { height: '95px' }),
       kinds.length > 0 && legend(kinds, Object.fromEntries([...counts].map(([k, n]) => [k, num(n)]))),
       data.value && !ticks.length && h('p.muted', t('No ticks in this period.')),
       data.value?.more && note('', 'note', t('Too many ticks to display. The chart ends at {at}.', { at: clock(ms(data.value.more), zone) })),
+      edits.length > 0 && editList(s, edits, zone),
       days && h(Took, { days: days.days, zone, live: live ? now.value - ms(live.at) : 0 }),
     ),
     h(
@@ -133,7 +200,7 @@ function Past({ schedule: s }: { schedule: Answer }) {
       h(Asked, { schedule: s, zone, at: asked }),
       !asked.value && (chosen || wanted > 0) && h(Chosen, { key: wanted || chosen?.at, schedule: s, zone, tick: chosen, at: wanted || ms(chosen!.at) }),
       soon.length > 0 && !s.paused && upcoming(s, soon, zone),
-      h(Advice, { key: s.id, kind: 'schedule', id: s.id }),
+      !s.deleted && h(Advice, { key: s.id, kind: 'schedule', id: s.id }),
     ),
   );
 }

@@ -9,6 +9,7 @@ import { can } from '../session';
 import { ms } from '../time';
 import type { Schedule, Version } from '../types';
 import { say, t, word } from '../words';
+import { type Shown, topicOf } from './tick';
 
 type Change = { field: string; from: string; to: string };
 
@@ -22,8 +23,8 @@ export const diff = (changes: Change[]) =>
   );
 
 // Versions are what the schedule was, is and tries to be: who changed what, and why.
-export function Versions({ schedule: s, reload }: { schedule: Schedule; reload: () => Promise<void> }) {
-  const data = useData<{ versions: Version[] }>(`schedules/${encodeURIComponent(s.id)}/versions`, `schedule:${s.id}`);
+export function Versions({ schedule: s, reload }: { schedule: Shown; reload: () => Promise<void> }) {
+  const data = useData<{ versions: Version[] }>(`schedules/${encodeURIComponent(s.id)}/versions`, topicOf(s));
   const list = data.value?.versions;
   if (!list) return waiting(data);
   const trial = list.find(v => v.on_trial);
@@ -36,7 +37,7 @@ export function Versions({ schedule: s, reload }: { schedule: Schedule; reload: 
   );
 }
 
-const version = (s: Schedule, v: Version, again: () => Promise<unknown>) =>
+const version = (s: Shown, v: Version, again: () => Promise<unknown>) =>
   h(
     'li.version',
     { key: v.version },
@@ -48,7 +49,8 @@ const version = (s: Schedule, v: Version, again: () => Promise<unknown>) =>
         v.author ? h('span', h('b', v.author), ' ', h('span.faint', when(ms(v.at)))) : h('b', when(ms(v.at))),
         v.trial && h('span.faint', said(v.trial)),
         h('span.grow'),
-        !v.current &&
+        !s.deleted &&
+          !v.current &&
           !v.on_trial &&
           can('change_schedule') &&
           button(t('Roll back …'), () => rollBack(s, v.version, again), { kind: 'tiny' }),
