@@ -79,7 +79,7 @@ func build() error {
 			"_vnode": "__v", "_component": "__c", "_parent": "__", "_dom": "__e", "_hook": "__h",
 			"_diff": "__b", "_render": "__r", "_catchError": "__e", "_hasScuFromHooks": "__f",
 		},
-		Plugins:  []api.Plugin{{Name: "hash label keys", Setup: hashLabelKeys}},
+		Plugins:  []api.Plugin{{Name: "hash label keys", Setup: hashLabelKeys}, {Name: "shorten message IDs", Setup: shortenMessageIDs}},
 		LogLevel: api.LogLevelInfo,
 	})
 	if len(result.Errors) > 0 {
