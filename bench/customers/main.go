@@ -75,7 +75,7 @@ type benchmark struct {
 
 	bulkRate    float64
 	bulkCost    float64 // µs of CPU per run
-	emptyHeap   uint64  // before the schedules exist
+	baseHeap    uint64  // before the schedules exist, with the buffers that the bulk runs left
 	defineTime  time.Duration
 	lastDue     time.Time
 	slowestPage time.Duration // of routinePages
@@ -250,17 +250,15 @@ func (b *benchmark) liveHeap(ctx context.Context) (uint64, error) {
 // bulkRuns returns the number of runs that the steps bulk and inputs enqueue.
 func (b *benchmark) bulkRuns() int { return program.Pick(b.config, 300_000, 200) }
 
-func (b *benchmark) bulk(ctx context.Context) (err error) {
-	if b.emptyHeap, err = b.liveHeap(ctx); err != nil {
-		return err
-	}
+func (b *benchmark) bulk(ctx context.Context) error {
 	c, err := b.doAndFlush(ctx, "bulk", action{Name: "bulk", Count: b.bulkRuns()})
 	if err != nil {
 		return err
 	}
 	b.bulkRate, b.bulkCost = float64(b.bulkRuns())/c.took.Seconds(), c.each(b.bulkRuns())
 	b.addResult("CPU per bulk run, µs", "", b.bulkCost)
-	return nil
+	b.baseHeap, err = b.liveHeap(ctx)
+	return err
 }
 
 // inputs enqueues the runs that ticks would create, each with its tenant and input.
@@ -311,7 +309,7 @@ func (b *benchmark) idleWith(ctx context.Context, condition string) error {
 	b.addResult("Idle CPU"+condition+", % of a core", "2", 100*c.CPU.Seconds()/c.took.Seconds())
 	b.addResult("Resident and idle"+condition+", MB", "600 per million", megabytes(c.Resident))
 	b.addResult("Heap"+condition+", MB", "250 per million", megabytes(heap))
-	b.addResult("Heap above an empty node's"+condition+", B per schedule", "250", (float64(heap)-float64(b.emptyHeap))/float64(*number))
+	b.addResult("Heap added by each schedule"+condition+", B", "250", (float64(heap)-float64(b.baseHeap))/float64(*number))
 	return nil
 }
 
