@@ -1,5 +1,5 @@
 // Package process connects a command to the arguments, streams, signals and exit status
-// of the process.
+// of the process, and returns unused memory while it is idle.
 package process
 
 import (
@@ -20,11 +20,13 @@ import (
 func Run(ctx context.Context, command func(context.Context, []string, cmdline.Env) int) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal kills the process
+	stopReleasing := releaseIdleMemory()
 
 	code := command(ctx, os.Args[1:], cmdline.Env{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, IsTerminal: isTerminal,
 		NotifyReload: notifyHangup, SetLogger: slog.SetDefault,
 	})
+	stopReleasing()
 	stop()
 	if code != 0 {
 		os.Exit(code)
