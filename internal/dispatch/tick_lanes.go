@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A lane is a class of schedules whose ticks never wait behind those of another. In a log
-// entry, every lane has its own allowance of ticks, except that bulkLane gets what is left.
+// A lane is a class of schedules whose ticks never wait behind another class. In a log
+// entry, every lane has its own allowance of ticks, except that bulkLane gets the remainder.
 type lane uint8
 
 const (

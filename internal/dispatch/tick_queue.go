@@ -18,7 +18,7 @@ import (
 type tickQueue struct {
 	minutes map[int64]*tickMinute // by start
 	starts  tickHeap              // the keys of minutes, without numbers
-	opened  tickHeap              // ticks of minutes that have begun
+	opened  tickHeap              // ticks of the minutes whose first tick was due
 	n       int
 }
 

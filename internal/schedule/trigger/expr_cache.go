@@ -84,8 +84,8 @@ func (c *ExprCache) add(key ExprKey, shared *sharedExpr) {
 	c.exprs[key] = shared
 }
 
-// A sharedExpr remembers an expression's latest results. Schedules that tick together ask
-// the same few questions: the tick after this one, and the next three for the default timeout.
+// A sharedExpr remembers an expression's latest results. Schedules that tick together need
+// the same few: the tick after this one, and the next three for the default timeout.
 type sharedExpr struct {
 	expr     *cron.Expr
 	interval bool // "@every", whose results depend on fractions of a second
