@@ -218,7 +218,7 @@ var mutants = []struct {
 	{"calendar change does not rearm ticks", singleNode, []patch{
 		{"internal/dispatch/rearm.go", `a.queries.invalidate(sc.Number)
 		a.recompute(sc)`, `a.queries.invalidate(sc.Number)`},
-		{"internal/dispatch/catch_up.go", `done || excluded {`, `done {`},
+		{"internal/dispatch/catch_up.go", `done || excluded && !isOwedTick(sc) {`, `done {`},
 	}},
 	{"rollback version is off by one", singleNode, []patch{
 		{"internal/schedule/reconcile/put.go", `if row.Version == version {`, `if row.Version == version+1 {`},
