@@ -330,6 +330,9 @@ func (x *Execution) Schedule() string { return x.attempt.Schedule() }
 // attempt. Interval ticks ([Every], [After]) use the cluster's monotonic clock,
 // which diverges from the wall clock if that is adjusted.
 //
+// With [OncePerMonth] and the like, a tick keeps its zone if the schedule moves before
+// its run starts, so the date identifies the period.
+//
 // For other runs, it returns the attempt's due time in UTC.
 func (x *Execution) ScheduledAt() time.Time {
 	return x.attempt.ScheduledAt().In(loadZoneOrUTC(x.attempt.Run().Spec.Zone))

@@ -311,6 +311,7 @@ func (h *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 // adoptOptions gives next, a mutable copy of the pending run r, the options of schedule n.
 func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
 	next.Spec, next.More.Meta = h.schedules.defaults.forRun(n.Spec, n.Meta)
+	h.keepTickZone(next, n, r.Spec.Zone)
 	next.Key = next.Spec.Key
 	next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
 	next.adoptDeadlines(r)

@@ -1,6 +1,9 @@
 package store
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // checkPeriodPlan rejects p if it needs a [PeriodPlan] and has no current one.
 func (h *scheduleCommandHandler) checkPeriodPlan(p *PutSchedule) Result {
@@ -61,6 +64,31 @@ func (h *scheduleCommandHandler) applyPeriodPlan(n *Schedule, plan *PeriodPlan) 
 		reason := "its " + n.Trigger.OncePer.String() + " already had a tick"
 		h.tickRecorder.write(n, Tick{From: at, To: at, Outcome: TickMerged, Reason: reason})
 	}
+}
+
+// keepTickZone gives r, a mutable run of sc, the zone in which its tick was due, if sc has a
+// period. Handlers derive the period from the tick's local date, which a later zone could change.
+func (h *scheduleCommandHandler) keepTickZone(r *Run, sc *Schedule, zone string) {
+	if sc.Trigger.OncePer == 0 || r.Spec.Zone == zone {
+		return
+	}
+	spec := r.Spec.Copy()
+	spec.Zone = zone
+	r.Spec = h.specs.internSpec(spec)
+}
+
+// zoneName returns the [Spec].Zone of the runs of t.
+func (t *Trigger) zoneName() string {
+	name := t.Zone
+	if fields := strings.Fields(t.Expr); len(fields) > 0 {
+		if zone, ok := strings.CutPrefix(strings.TrimPrefix(fields[0], "CRON_"), "TZ="); ok {
+			name = zone
+		}
+	}
+	if name == "UTC" {
+		return ""
+	}
+	return name
 }
 
 // withoutSpan returns a copy of spans that omits the times in cut.

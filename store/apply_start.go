@@ -152,6 +152,9 @@ func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 
 	// Expiry counts from the nominal time, or from now for a backfill.
 	r := s.newRun(n, start)
+	if w.Since != 0 {
+		s.scheduleHandler.keepTickZone(r, n, n.TriggerOf(w).zoneName())
+	}
 	r.More.Late = w.Kind == WaitMissed
 	from := r.Due
 	if w.Kind.OfTrigger() {

@@ -2,7 +2,6 @@ package store
 
 import (
 	"slices"
-	"strings"
 )
 
 // finishMigration converts a state from the first release ([Legacy]) to [Level1].
@@ -78,15 +77,7 @@ func withoutIndexes(ticks []Tick) []Tick {
 
 func (h legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	spec = spec.Copy()
-	spec.Zone = t.Zone
-	if fields := strings.Fields(t.Expr); len(fields) > 0 {
-		if zone, ok := strings.CutPrefix(strings.TrimPrefix(fields[0], "CRON_"), "TZ="); ok {
-			spec.Zone = zone
-		}
-	}
-	if spec.Zone == "UTC" {
-		spec.Zone = ""
-	}
+	spec.Zone = t.zoneName()
 	return h.specs.internSpec(spec)
 }
 
