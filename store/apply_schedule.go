@@ -71,7 +71,9 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 	if res := h.setDependencies(n); res.Code != OK {
 		return res
 	}
-	h.chargeRequest(n)
+	if !h.onlyStartsFollowing(old, n) {
+		h.chargeRequest(n)
+	}
 	var follows *ScheduleDeletion
 	if old == nil {
 		if tombstone := h.schedules.DeletedSchedule(n.ID); tombstone != nil {
@@ -103,13 +105,27 @@ func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	if limit := h.queues.limits(q).MaxSchedules; adds && limit > 0 && h.schedules.index.byTenant[tenant].Len() >= int(limit) {
 		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.displayName(), limit)}
 	}
-	if n.Declared != 0 { // declarations are exempt: a deploy may change thousands
+	if n.Declared != 0 || h.onlyStartsFollowing(old, n) { // a deploy or an upgrade may change thousands
 		return Result{}
 	}
 	if reason := h.queues.oversizedReason(h.schedules.defaults.RunOptions(n.Spec, 0)); reason != "" {
 		return Result{Code: CodeInvalid, Text: reason}
 	}
 	return h.queues.checkRequestRate(q, h.meta.Elapsed)
+}
+
+// onlyStartsFollowing reports whether n differs from old, which may be nil, only in following
+// the task whose options old has copied. Steps are opaque here, and count as equal.
+func (h *scheduleCommandHandler) onlyStartsFollowing(old, n *Schedule) bool {
+	if old == nil || old.Spec.follows() || !n.Spec.follows() {
+		return false
+	}
+	resolved := n.definition()
+	resolved.Spec, resolved.Meta = h.schedules.defaults.TaskDefaults(n.Spec.Task, 0).Complete(n.Spec, n.Meta)
+	if n.Spec.Task == format.StepsTask {
+		resolved.Input = old.Input
+	}
+	return SameDefinition(old, resolved)
 }
 
 func (h *scheduleCommandHandler) chargeRequest(n *Schedule) {

@@ -67,6 +67,10 @@ type pendingEdit struct {
 	*Edit
 	result *EditResult
 	done   bool
+
+	// converts means that the edit only makes the stored schedule follow its task. That is
+	// written, but is no change to the caller.
+	converts bool
 }
 
 func (e *pendingEdit) finish(outcome Outcome, err error) {
@@ -95,7 +99,7 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 		tried[e.ID] = true
 
 		old, d, err := m.prepare(action, e.Edit)
-		if err != nil || d != nil && old != nil && store.SameDefinition(old, &d.Schedule) {
+		if err != nil || d != nil && old != nil && !m.needsWrite(e, old, d) {
 			e.finish(Unchanged, err)
 			if err == nil {
 				e.result.Warnings = m.warnings(e.Edit, old, d, m.r.tickWarnings(old, &d.Schedule, nil))
@@ -108,6 +112,23 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 			m.write(ctx, action, e, old, d)
 		})
 	}
+}
+
+// needsWrite reports whether d, the definition of e, must replace old. It sets e.converts.
+func (m Manager) needsWrite(e *pendingEdit, old *store.Schedule, d *ScheduleDefinition) bool {
+	if store.SameDefinition(old, &d.Schedule) {
+		return false
+	}
+	e.converts = !templateOf(old).Follows() && templateOf(&d.Schedule).Follows() && m.equalsCopy(e.Edit, old)
+	return !e.converts || old.Canary == nil && d.Canary == nil // a conversion must not end or start a rollout
+}
+
+// equalsCopy reports whether e would equal old if it copied the current options of its task.
+func (m Manager) equalsCopy(e *Edit, old *store.Schedule) bool {
+	cfg := m.r.adHocConfig(e.ID)
+	cfg.follows = false
+	d, err := m.define(cfg, e, old)
+	return err == nil && store.SameDefinition(old, &d.Schedule)
 }
 
 // prepare validates and authorizes e. It returns the current schedule, if there is one,
@@ -135,7 +156,7 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 	if err := m.checkLimits(e, old); err != nil {
 		return nil, nil, err
 	}
-	if d, err = m.define(e, old); err != nil {
+	if d, err = m.define(m.r.adHocConfig(e.ID), e, old); err != nil {
 		return nil, nil, err
 	}
 	m.r.keepIfUnchanged(d, old)
@@ -159,13 +180,13 @@ func (m Manager) checkLimits(e *Edit, old *store.Schedule) error {
 }
 
 // define returns the definition with which e replaces old, which may be nil, as it is stored.
-func (m Manager) define(e *Edit, old *store.Schedule) (*ScheduleDefinition, error) {
+// It modifies cfg.
+func (m Manager) define(cfg *Config, e *Edit, old *store.Schedule) (*ScheduleDefinition, error) {
 	if e.HandlerTenant != "" {
 		if err := runspec.CheckName("handler's tenant", e.HandlerTenant); err != nil {
 			return nil, err
 		}
 	}
-	cfg := m.r.adHocConfig(e.ID)
 	cfg.tenant = m.r.defaultTenant(e.HandlerTenant, old)
 	if e.Definition == nil {
 		return cfg.Change(e.ID, nil, e.Fields)
@@ -219,6 +240,9 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 	guard, outcome := &store.ScheduleGuard{ID: e.ID}, Created
 	if old != nil {
 		guard.Version, outcome = old.Version, Updated
+		if e.converts {
+			outcome = Unchanged
+		}
 	}
 
 	var err error
