@@ -5,10 +5,12 @@
 // worker is redeployed, bad jobs crash another, and a third and one node are killed. A site
 // executes some of the runs, and is killed and disconnected too. A fourth worker loses its
 // link briefly while it executes at-most-once runs. No node's clock is synchronized, and
-// 100,000 customers have a daily schedule each.
+// 100,000 customers have a daily schedule each. The redeployed worker alternates between two
+// releases of a billing application, which differ in a task's name and default timeout.
 //
 // The test fails if a process exits or logs an unexpected error, if a run does not finish,
 // if a brief outage fails an at-most-once run, if a customer's schedule is lost or overdue,
+// if a day is not billed exactly once with the options of the deployed release,
 // or if the heap, the goroutines or the open files of a process keep growing.
 //
 // Run it with "make soak". ESCAPEMENT_SOAK is its duration and ESCAPEMENT_SEED selects

@@ -35,6 +35,8 @@ type processArgs struct {
 	ID, Dir    string
 	Profiles   string // directory for heap and goroutine profiles
 	Seed       uint64
+	Release    release             // of the billing application, on the redeployed worker
+	Bills      string              // file to which that worker appends each bill
 	Customers  int                 // each has a schedule
 	Raft, GRPC map[string]string   // addresses by node ID
 	Proxies    map[string][]string // by process ID, the gRPC addresses behind its link
@@ -53,6 +55,10 @@ const (
 	takeSample      command = "take sample"
 	continueBadJobs command = "continue bad jobs"
 	finishBadJobs   command = "finish bad jobs"
+	startBilling    command = "start billing" // under the next release
+	pollBilling     command = "poll billing"
+	awaitBilling    command = "await billing"
+	checkBills      command = "check bills"
 	stopLoad        command = "stop load" // also waits for the process's acknowledged runs
 	awaitIdle       command = "await idle"
 	shutDown        command = "shut down" // the process exits instead of replying
@@ -63,7 +69,7 @@ type report struct {
 	Problem string
 	Sample  sample
 	Leader  string
-	Active  bool // an episode of bad jobs is in progress
+	Active  bool // an episode of bad jobs or a round of billing is in progress
 }
 
 // A process is a node, a site or a remote worker, as seen from the inside.
@@ -77,6 +83,7 @@ type process struct {
 	health func() error
 
 	load      *load
+	billing   *billing
 	episode   []scheduler.RunID // the unchecked runs of the current episode of bad jobs
 	samples   int
 	loadedCPU time.Duration // CPU time before the load started
@@ -119,6 +126,9 @@ func runProcess(parent *harness.ParentProcessConn) error {
 	}
 	if p.ID == cutWorker {
 		opts = append(opts, scheduler.WithFunc(paymentJob, pay))
+	}
+	if p.ID == deployedWorker {
+		opts = append(opts, p.Release.options(p.recordBill)...)
 	}
 	run, err := setUp(opts)
 	if err != nil {
@@ -171,7 +181,7 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 }
 
 func (p *process) setNode(s *scheduler.Scheduler) {
-	p.client, p.node = s, s
+	p.client, p.node, p.billing = s, s, newBilling(p)
 	p.health = func() error {
 		if h := s.Health(context.Background()); !h.OK {
 			return fmt.Errorf("%s: %q", h.Role, h.Reasons)
@@ -226,6 +236,14 @@ func (p *process) execute(ctx context.Context, c command) (r report) {
 		r.Sample, err = p.sample(ctx)
 	case continueBadJobs, finishBadJobs:
 		r.Active, err = p.advanceEpisode(ctx, c == continueBadJobs)
+	case startBilling:
+		p.billing.startRound(ctx)
+	case pollBilling:
+		r.Active = p.billing.active.Load()
+	case awaitBilling:
+		p.billing.round.Wait()
+	case checkBills:
+		err = p.billing.check()
 	case stopLoad:
 		p.load.stop(ctx)
 	case awaitIdle:

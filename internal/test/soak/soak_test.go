@@ -68,6 +68,7 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 	} else {
 		d.do(startLoad, steadyIDs...)
 	}
+	d.do(startBilling, nodeIDs[0])
 	history := d.observe(duration)
 	if duration >= minFaultsDuration {
 		for _, l := range d.links {
@@ -77,9 +78,11 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 		d.finishBadJobs()
 	}
 
+	d.finishReleases()
 	d.do(stopLoad, steadyIDs...)
 	d.do(awaitIdle, nodeIDs[0], lostSite)
 	d.do(checkCustomers, nodeIDs[0])
+	d.do(checkBills, nodeIDs[0])
 	totals := d.totals
 	for _, r := range d.do(takeSample, steadyIDs...) {
 		for name, n := range r.Sample.Counts {
@@ -95,6 +98,9 @@ func TestLongSoak_StaysHealthyAndLevelsOff(t *testing.T) {
 
 	if totals[countFinished+"succeeded"] == 0 {
 		t.Error("no run succeeded")
+	}
+	if totals[countBills] == 0 {
+		t.Error("no customer was billed")
 	}
 	if !long {
 		t.Logf("trends are checked only in a soak of %v or more", minTrendDuration)
@@ -162,7 +168,7 @@ func deploy(t *testing.T, seed uint64, customers int) *deployment {
 	d := &deployment{
 		t: t,
 		args: processArgs{
-			Dir: dir, Profiles: profileDir(t, dir), Customers: customers,
+			Dir: dir, Profiles: profileDir(t, dir), Customers: customers, Bills: filepath.Join(dir, "bills.jsonl"),
 			Raft: make(map[string]string), GRPC: make(map[string]string), Proxies: make(map[string][]string),
 		},
 		rnd: rand.New(rand.NewPCG(seed, 0)), processes: make(map[string]*child),
@@ -310,9 +316,7 @@ func (d *deployment) observe(duration time.Duration) map[string][]sample {
 		}
 
 		if time.Since(deployed) >= min(duration/3, 20*time.Second) {
-			d.do(awaitReady, deployedWorker) // fails if it has exited
-			d.stop(deployedWorker)
-			d.start(deployedWorker)
+			d.redeploy()
 			deployed = time.Now()
 		}
 	}
