@@ -48,6 +48,9 @@
 //     [Except], [Overlap], [CatchUp], [Scheduler.Schedule], [Scheduler.Backfill]
 //   - A schedule per customer: [SchedulesOf] sets and deletes them from any client;
 //     [Scheduler.FindSchedules] and [Scheduler.PauseSchedules] take a filter
+//   - Billing: [OncePerMonth] with [CatchUpAll] gives each month one run, even if the
+//     customer changes zone; see docs/customers.md
+//   - Reminders: [At] and [Unique], then [Task.Find] and [Future.Reschedule]
 //   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
 //   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
