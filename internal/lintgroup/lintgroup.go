@@ -10,6 +10,8 @@ const MinSchedules = 5
 // A Finding holds the fields by which findings are compared.
 type Finding struct {
 	Schedule, Severity, Rule, Text string
+
+	Task string // optional; findings about different tasks stay apart
 }
 
 // A Group is one finding, or one that at least [MinSchedules] schedules share.
@@ -19,9 +21,12 @@ type Group struct {
 }
 
 // variedRules have one cause and remedy, but texts that differ in times, zones or durations.
-var variedRules = []string{"gap", "overlap", "predicted-overlap", "catch-up-storm"}
+var variedRules = []string{
+	"gap", "overlap", "predicted-overlap", "catch-up-storm",
+	"skipped", "timeout", "near-timeout", // the advisor's
+}
 
-// Of groups findings by severity, rule and text. It ignores the text of notes and of the
+// Of groups findings by severity, rule, task and text. It ignores the text of notes and of the
 // rules about daylight saving time and load. Groups are in the order of their first members.
 func Of(findings []Finding) (groups []Group) {
 	keyOf := func(f Finding) Finding {

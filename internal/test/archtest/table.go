@@ -172,7 +172,7 @@ var Escapement = ImportPolicy{
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge"}},
 		// A test in the ai module checks these rows.
-		{Path: "ai", May: []string{".", "console", "engine/cron", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
+		{Path: "ai", May: []string{".", "console", "engine/cron", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/lintgroup", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai", "ai/internal/overflow"}},
