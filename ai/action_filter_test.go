@@ -125,7 +125,66 @@ func TestFilter_ResumeSparesLaterOptOuts(t *testing.T) {
 		accept(t, a.Approve, p)
 		wantPaused(t, s, "excepted opts-out unpaused")
 		wantLastEntry(t, a, p.ID, ai.Kept, "resumed 2 of 3")
-		apitest.WantErr(t, "revert", apitest.ErrOf(a.Revert(ctx, p.ID, "bob")), scheduler.ErrConflict)
+	})
+}
+
+func TestFilter_RevertPausesOnlyWhatItResumed(t *testing.T) {
+	withCustomers(t, strings.Fields("a b,c edited excepted recreated running toggled x-bulk y-bulk"), func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		ctx := t.Context()
+		apitest.NoError(t, apitest.ErrOf(s.PauseSchedules(ctx, scheduler.ScheduleFilter{})))
+		apitest.NoError(t, s.ResumeSchedule(ctx, "weekly/running"))
+		p := proposeByFilter(t, a, "resume", `{"prefix": "weekly/", "except_tenants": ["excepted"]}`)
+		apitest.NoError(t, apitest.ErrOf(s.ResumeSchedules(ctx, scheduler.ScheduleFilter{Text: "bulk"})))
+		accept(t, a.Approve, p)
+		wantPaused(t, s, "excepted")
+
+		apitest.NoError(t, s.DefineSchedule(ctx, "weekly/edited", 0, []byte(`{"cron": "0 8 * * MON"}`)))
+		apitest.NoError(t, s.PauseSchedule(ctx, "weekly/toggled"))
+		apitest.NoError(t, s.ResumeSchedule(ctx, "weekly/toggled"))
+		apitest.NoError(t, s.DeleteSchedule(ctx, "weekly/recreated"))
+		addCustomers(t, s, "recreated", "later")
+		apitest.NoError(t, ai.PruneProposalsAt(ctx, a, time.Now().Add(13*24*time.Hour)))
+		apitest.NoError(t, apitest.ErrOf(a.Revert(ctx, p.ID, "bob")))
+		wantPaused(t, s, "a b,c excepted")
+		wantLastEntry(t, a, p.ID, ai.Reverted, "paused 2")
+
+		p = proposeByFilter(t, a, "resume", `{"prefix": "weekly/"}`)
+		accept(t, a.Approve, p)
+		apitest.NoError(t, ai.PruneProposalsAt(ctx, a, time.Now().Add(15*24*time.Hour)))
+		apitest.WantErr(t, "late revert", apitest.ErrOf(a.Revert(ctx, p.ID, "bob")), scheduler.ErrConflict)
+		apitest.WantEqual(t, "stored selections", len(apitest.Collect(t, records.Open[any](s, "advisor.selections").All(ctx))), 0)
+	})
+}
+
+func TestFilter_KeepsChoiceMadeDuringBatch(t *testing.T) {
+	withCustomers(t, strings.Fields("a b c"), func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		ctx := t.Context()
+		ai.BeforeBatch(a, func() {
+			apitest.NoError(t, s.PauseSchedule(ctx, "weekly/a"))
+			apitest.NoError(t, s.ResumeSchedule(ctx, "weekly/a"))
+		})
+		p := proposeByFilter(t, a, "pause", `{"prefix": "weekly/"}`)
+		accept(t, a.Approve, p)
+		wantPaused(t, s, "b c")
+		wantLastEntry(t, a, p.ID, ai.Kept, "paused 2 of 3")
+
+		ai.BeforeBatch(a, func() { apitest.NoError(t, s.PauseSchedule(ctx, "weekly/b")) })
+		p = proposeByFilter(t, a, "resume", `{"prefix": "weekly/"}`)
+		accept(t, a.Approve, p)
+		wantPaused(t, s, "b")
+		wantLastEntry(t, a, p.ID, ai.Kept, "resumed 1 of 2")
+	})
+}
+
+func TestFilter_RevertStopsResumeInProgress(t *testing.T) {
+	const customers = 300
+	withCustomers(t, numbered(customers), func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		ctx := t.Context()
+		apitest.NoError(t, apitest.ErrOf(s.PauseSchedules(ctx, scheduler.ScheduleFilter{})))
+		p := proposeByFilter(t, a, "resume", `{"prefix": "weekly/"}`)
+		ai.BeforeBatch(a, func() { apitest.NoError(t, apitest.ErrOf(a.Revert(ctx, p.ID, "carol"))) }) // fails in a second batch
+		apitest.WantErr(t, "approve", apitest.ErrOf(a.Approve(ctx, p.ID, p.Digest, "bob")), scheduler.ErrConflict)
+		apitest.WantEqual(t, "paused", len(pausedCustomers(t, s)), customers)
 	})
 }
 
@@ -171,7 +230,7 @@ func TestFilter_MistakesNeverWidenIt(t *testing.T) {
 		wantRefusal(t, a, ash, "propose_action", pause(`{"tenants": ["birch"]}`), "another tenant")
 		wantRefusal(t, a, ash, "propose_action", pause(`{"text": "w", "except": ["weekly/birch"]}`), "not the ID")
 		apitest.NoError(t, apitest.ErrOf(s.PauseSchedules(t.Context(), scheduler.ScheduleFilter{})))
-		wantResult(t, a, ash, "propose_action", `{"do": "resume", "filter": {"text": "w"}}`, `"count":1`, "!birch")
+		wantResult(t, a, ash, "propose_action", `{"do": "resume", "filter": {"text": "w"}}`, `"count":1`, "!birch", "customers paused")
 	})
 }
 
@@ -193,8 +252,11 @@ func TestFilter_PauseRequiresUndo(t *testing.T) {
 	withCustomers(t, []string{"ash"}, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
 		wantRefusal(t, a, proposer, "propose_action", `{"do": "pause", "filter": {"text": "w"}}`, "format level 7")
 		apitest.NoError(t, s.PauseSchedule(t.Context(), "weekly/ash"))
-		accept(t, a.Approve, proposeByFilter(t, a, "resume", `{"text": "w"}`))
+		p := proposeByFilter(t, a, "resume", `{"text": "w"}`)
+		accept(t, a.Approve, p)
 		wantPaused(t, s, "")
+		apitest.NoError(t, apitest.ErrOf(a.Revert(t.Context(), p.ID, "bob")))
+		wantPaused(t, s, "ash")
 	}, apitest.WithMaxLevel(store.Level6))
 }
 

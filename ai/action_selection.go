@@ -14,16 +14,22 @@ import (
 const (
 	maxSelected = 5000 // the fingerprints must fit in a record
 	sampleSize  = 10
+	undoLevel   = 7 // the format level that records bulk pauses
 )
 
 // A selection holds the schedules that a proposal with a filter previewed, and the progress
-// of changing them. It is stored apart from the proposal, and only until that is closed.
+// of changing them. It is stored apart from the proposal, until that is closed or, for a
+// resume, can no longer be reverted.
 type selection struct {
 	Fingerprints []byte `json:"fingerprints"`
 	Index        uint64 `json:"index"` // of the last log entry before the preview
 
 	After   string `json:"after,omitzero"`   // the schedules up to this ID are done
 	Changed int    `json:"changed,omitzero"` // how many of those were changed
+
+	// Begun has a bit for each fingerprint. It is stored before that schedule is changed, so
+	// that it covers an interrupted batch.
+	Begun []byte `json:"begun,omitempty"`
 }
 
 // A fingerprint identifies a version of a schedule. The queue is part of it because a schedule
@@ -40,10 +46,27 @@ func (s *selection) add(sc *scheduler.Schedule) {
 	s.Fingerprints = append(s.Fingerprints, f[:]...)
 }
 
-func (s *selection) members() map[fingerprint]bool {
+// members returns the position of each fingerprint.
+func (s *selection) members() map[fingerprint]int {
+	positions := make(map[fingerprint]int)
+	for i, f := range slices.Collect(slices.Chunk(s.Fingerprints, len(fingerprint{}))) {
+		positions[fingerprint(f)] = i
+	}
+	return positions
+}
+
+func (s *selection) begin(position int) {
+	for len(s.Begun) <= position/8 {
+		s.Begun = append(s.Begun, 0)
+	}
+	s.Begun[position/8] |= 1 << (position % 8)
+}
+
+// begun returns the fingerprints of the schedules that the proposal has begun to change.
+func (s *selection) begun() map[fingerprint]bool {
 	set := make(map[fingerprint]bool)
-	for f := range slices.Chunk(s.Fingerprints, len(fingerprint{})) {
-		set[fingerprint(f)] = true
+	for f, i := range s.members() {
+		set[f] = i/8 < len(s.Begun) && s.Begun[i/8]&(1<<(i%8)) != 0
 	}
 	return set
 }
@@ -69,7 +92,6 @@ func (pl *proposalPlanner) planFilter(ctx context.Context, p *Proposal) (*select
 	act.Filter = f.json()
 	p.Action = &act
 
-	const undoLevel = 7
 	if _, err := pl.sched.StatsFor(ctx); err != nil { // waits for this node to catch up
 		return nil, err
 	}

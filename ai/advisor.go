@@ -284,7 +284,8 @@ func (a *Advisor) Withdraw(ctx context.Context, id string, by Caller) (Proposal,
 }
 
 // Revert undoes an applied change. It reverts a pause by filter, even an unfinished one, with
-// [scheduler.Scheduler.UndoSchedules]. No other [Action] can be reverted.
+// [scheduler.Scheduler.UndoSchedules]. For two weeks after a resume by filter, it pauses the
+// schedules that were resumed and have not changed since. No other [Action] can be reverted.
 //
 // It returns [ErrStale] if the schedule has changed again, [scheduler.ErrConflict]
 // if the proposal was not applied or is already reverted, or [scheduler.ErrNotFound].

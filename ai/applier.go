@@ -16,6 +16,8 @@ type proposalApplier struct {
 	sched     *scheduler.Scheduler
 	redact    *redactor
 	proposals *proposalStore
+
+	beforeBatch func() // lets tests act between the check of a batch and its write
 }
 
 // activate applies an approved change to its schedule or queue. It is idempotent.

@@ -1,9 +1,11 @@
 package ai
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,12 +16,14 @@ import (
 )
 
 // A proposal with a filter is [Watched] while it is applied, and then [Kept]. It is applied
-// in batches, and its [selection] records the progress after each. So the leader can continue
+// in batches, and its [selection] records the progress before each. So the leader can continue
 // after a failure, and of two nodes that work at once, one stops at its next batch.
 
 const (
 	filterBatch   = 250
 	takeoverDelay = time.Minute // for the approver's node to finish
+
+	actionPause, actionResume = "pause schedule", "resume schedule" // in the audit log
 )
 
 // applyFilter pauses or resumes the schedules of an approved proposal that are still as they
@@ -62,7 +66,7 @@ func (p *Proposal) wasStopped() bool {
 
 // changeSelection continues with p's selection, and returns how many schedules p has changed.
 func (ca *proposalApplier) changeSelection(ctx context.Context, p *Proposal) (changed int, err error) {
-	f, err := parseFilter(p.Action.Filter)
+	conditions, err := conditionsOf(p, p.Action.Do == "resume")
 	if err != nil {
 		return 0, err
 	}
@@ -72,67 +76,135 @@ func (ca *proposalApplier) changeSelection(ctx context.Context, p *Proposal) (ch
 	}
 
 	selected, members := &r.Value, r.Value.members()
-	conditions := f.conditions()
-	conditions.Paused = new(p.Action.Do == "resume")
-	conditions.Failing = false // the preview decided that
 	for {
-		var batch []string
 		conditions.After = selected.After
-		for sc, err := range ca.sched.FindSchedules(ctx, conditions) {
-			if err != nil {
-				return selected.Changed, err
-			}
-			if members[fingerprintOf(&sc)] {
-				batch = append(batch, sc.ID)
-			}
-			if len(batch) == filterBatch {
-				break
-			}
-		}
-
-		touched, audited, err := ca.readAudit(ctx, p, selected.Index)
-		selected.Changed = max(selected.Changed, audited) // an interrupted batch is only in the audit log
-		if err != nil || len(batch) == 0 {
+		batch, err := ca.nextBatch(ctx, conditions, members)
+		if err != nil {
 			return selected.Changed, err
 		}
-
-		selected.After = batch[len(batch)-1]
-		n, err := ca.changeBatch(ctx, p, slices.DeleteFunc(batch, func(id string) bool { return touched[id] }))
-		selected.Changed = min(selected.Changed+n, p.Effect.Count)
+		audit, err := ca.readAudit(ctx, p, selected.Index)
 		if err == nil {
-			r.Version, err = ca.proposals.selections.Put(ctx, r.Key, *selected, r.Version)
+			err = ca.restoreOverwritten(ctx, p, selected, &audit)
 		}
+		selected.Changed = max(selected.Changed, audit.own) // an interrupted batch is only in the audit log
+		if err != nil || len(batch) == 0 {
+			return min(selected.Changed, p.Effect.Count) - audit.restored, err
+		}
+
+		var ids []string
+		for i := range batch {
+			if _, touched := audit.others[batch[i].ID]; !touched {
+				selected.begin(members[fingerprintOf(&batch[i])])
+				ids = append(ids, batch[i].ID)
+			}
+		}
+		if r.Version, err = ca.proposals.selections.Put(ctx, r.Key, *selected, r.Version); err != nil {
+			return selected.Changed, err
+		}
+		// A revert that begins after this check finds the batch in the selection.
+		if current, err := ca.proposals.get(ctx, p.ID); err != nil || current.State != Watched {
+			return selected.Changed, err
+		}
+		if ca.beforeBatch != nil {
+			ca.beforeBatch()
+		}
+
+		op := scheduler.AsOperation(scheduler.By(ctx, p.Watch.By, p.note()), p.Watch.Operation)
+		n, err := ca.changeBatch(op, ids, p.Action.Do == "pause")
+		selected.After, selected.Changed = batch[len(batch)-1].ID, min(selected.Changed+n, p.Effect.Count)
 		if err != nil {
 			return selected.Changed, err
 		}
 	}
 }
 
-// readAudit returns the IDs of the schedules that others paused or resumed after the given
-// log index, which leaves their versions as they were. It also counts the changes of p.
-func (ca *proposalApplier) readAudit(ctx context.Context, p *Proposal, since uint64) (touched map[string]bool, own int, _ error) {
-	touched = make(map[string]bool)
+// conditionsOf returns a filter for the paused or unpaused schedules that p may have previewed.
+func conditionsOf(p *Proposal, paused bool) (scheduler.ScheduleFilter, error) {
+	f, err := parseFilter(p.Action.Filter)
+	if err != nil {
+		return scheduler.ScheduleFilter{}, err
+	}
+	conditions := f.conditions()
+	conditions.Paused, conditions.Failing = &paused, false // the preview decided which were failing
+	return conditions, nil
+}
+
+// nextBatch returns the first matches that are still as they were previewed.
+func (ca *proposalApplier) nextBatch(ctx context.Context, f scheduler.ScheduleFilter, members map[fingerprint]int) (batch []scheduler.Schedule, _ error) {
+	for sc, err := range ca.sched.FindSchedules(ctx, f) {
+		if err != nil {
+			return nil, err
+		}
+		if _, ok := members[fingerprintOf(&sc)]; ok {
+			batch = append(batch, sc)
+		}
+		if len(batch) == filterBatch {
+			break
+		}
+	}
+	return batch, nil
+}
+
+// A pauseAudit summarizes the pauses and resumes since a proposal's preview. They leave the
+// versions of schedules as they were.
+type pauseAudit struct {
+	others   map[string]scheduler.Event // the last one of each schedule that is not the proposal's
+	own      int                        // changes that the proposal made
+	restored int                        // those of them that it took back in favor of others
+}
+
+func (ca *proposalApplier) readAudit(ctx context.Context, p *Proposal, since uint64) (pauseAudit, error) {
+	audit := pauseAudit{others: make(map[string]scheduler.Event)}
 	for e, err := range ca.sched.Events(ctx, scheduler.EventFilter{After: since, Kinds: []string{"changed"}}) {
 		switch {
 		case err != nil:
-			return nil, 0, err
-		case e.Action != "pause schedule" && e.Action != "resume schedule":
+			return pauseAudit{}, err
+		case e.Action != actionPause && e.Action != actionResume, e.Note == p.revertNote():
 		case e.Note == p.note():
-			own += e.Count
+			audit.own += e.Count
+		case e.Note == p.restoreNote():
+			audit.restored++
 		default:
-			touched[e.Target] = true
+			audit.others[e.Target] = e
 		}
 	}
-	return touched, own, nil
+	return audit, nil
 }
 
-// changeBatch pauses or resumes schedules as part of p's operation, and returns how many.
-func (ca *proposalApplier) changeBatch(ctx context.Context, p *Proposal, ids []string) (changed int, err error) {
+// restoreOverwritten repeats the pauses and resumes that others made between the check of a
+// batch and its write, such as a customer's opt-out. A version check would not detect them.
+func (ca *proposalApplier) restoreOverwritten(ctx context.Context, p *Proposal, selected *selection, audit *pauseAudit) error {
+	if len(audit.others) == 0 || len(selected.Begun) == 0 {
+		return nil
+	}
+	begun, paused := selected.begun(), p.Action.Do == "pause"
+	for sc, err := range ca.sched.Schedules(ctx, slices.Sorted(maps.Keys(audit.others))...) {
+		if err != nil {
+			return err
+		}
+		last := audit.others[sc.ID]
+		opposed := (last.Action == actionPause) != paused
+		if !opposed || sc.Paused != paused || !begun[fingerprintOf(&sc)] {
+			continue
+		}
+		n, err := ca.changeBatch(scheduler.By(ctx, cmp.Or(last.Author, p.Watch.By), p.restoreNote()), []string{sc.ID}, !paused)
+		if err != nil {
+			return err
+		}
+		audit.restored += n
+	}
+	return nil
+}
+
+// restoreNote returns the note on the changes of restoreOverwritten. It must not change.
+func (p *Proposal) restoreNote() string { return "restored after proposal " + p.ID }
+
+// changeBatch pauses or resumes schedules, and returns how many.
+func (ca *proposalApplier) changeBatch(ctx context.Context, ids []string, pause bool) (changed int, err error) {
 	change := ca.sched.ResumeSchedule
-	if p.Action.Do == "pause" {
+	if pause {
 		change = ca.sched.PauseSchedule
 	}
-	ctx = scheduler.AsOperation(scheduler.By(ctx, p.Watch.By, p.note()), p.Watch.Operation)
 
 	errs := make([]error, len(ids))
 	var changing sync.WaitGroup
@@ -149,35 +221,4 @@ func (ca *proposalApplier) changeBatch(ctx context.Context, p *Proposal, ids []s
 		}
 	}
 	return changed, err
-}
-
-// revertFilter undoes a pause by filter, which may be unfinished. It is safe to repeat.
-func (ca *proposalApplier) revertFilter(ctx context.Context, r records.Record[Proposal], by string) (Proposal, error) {
-	p := &r.Value
-	if p.Action.Do != "pause" {
-		return *p, fmt.Errorf("ai: revert %s: a resume cannot be reverted; propose a pause instead: %w", p.ID, scheduler.ErrConflict)
-	}
-	if p.State == Watched { // keep the leader from continuing it
-		if _, err := ca.proposals.close(ctx, r, Kept, by, "stopped before it was fully applied"); err != nil {
-			return *p, err
-		}
-		var err error
-		if r, err = ca.proposals.records.Get(ctx, p.ID); err != nil {
-			return *p, err
-		}
-	}
-
-	counts, err := ca.undo(ctx, p, by)
-	if err != nil {
-		return *p, err
-	}
-	return ca.proposals.close(ctx, r, Reverted, by, fmt.Sprintf("resumed %d of the schedules; any that others paused or edited stay paused", counts.Changed))
-}
-
-func (ca *proposalApplier) undo(ctx context.Context, p *Proposal, by string) (scheduler.ScheduleCounts, error) {
-	counts, err := ca.sched.UndoSchedules(scheduler.By(ctx, by, p.revertNote()), p.Watch.Operation)
-	if errors.Is(err, scheduler.ErrNotFound) { // already undone
-		return counts, nil
-	}
-	return counts, err
 }

@@ -103,3 +103,10 @@ func LimitScans(n int) (restore func()) {
 func ApproveByPolicy(ctx context.Context, a *Advisor, p Proposal) (Proposal, error) {
 	return a.suggester.approveByPolicy(ctx, p, nil, time.Now())
 }
+
+// BeforeBatch sets a function that runs between the check of a batch of schedules and its write.
+func BeforeBatch(a *Advisor, f func()) { a.reviewer.applier.beforeBatch = f }
+
+func PruneProposalsAt(ctx context.Context, a *Advisor, now time.Time) error {
+	return a.reviewer.proposals.prune(ctx, now)
+}

@@ -170,7 +170,7 @@ func (ps *proposalStore) write(ctx context.Context, r records.Record[Proposal], 
 func (ps *proposalStore) close(ctx context.Context, r records.Record[Proposal], to State, by, what string) (Proposal, error) {
 	r.Value.State = to
 	r, err := ps.write(ctx, r, by, what)
-	if err == nil && r.Value.hasFilter() {
+	if err == nil && r.Value.hasFilter() && !r.Value.isAppliedResume() {
 		if selected, err := ps.selections.Get(ctx, r.Key); err == nil {
 			_ = ps.selections.Delete(ctx, r.Key, selected.Version) // or else pruneSelections does
 		}
@@ -227,13 +227,16 @@ func (ps *proposalStore) prune(ctx context.Context, now time.Time) error {
 	return ps.pruneSelections(ctx, now, all)
 }
 
-// pruneSelections deletes the selections that an interrupted call left behind.
+// pruneSelections deletes the selections that an interrupted call left behind, and those of old resumes.
 func (ps *proposalStore) pruneSelections(ctx context.Context, now time.Time, all []records.Record[Proposal]) error {
 	for r, err := range ps.selections.All(ctx) {
 		if err != nil {
 			return err
 		}
-		inUse := slices.ContainsFunc(all, func(p records.Record[Proposal]) bool { return p.Key == r.Key && p.Value.isPending() })
+		inUse := slices.ContainsFunc(all, func(p records.Record[Proposal]) bool {
+			revertible := p.Value.State == Kept && p.Value.isAppliedResume() && now.Sub(p.Changed) < resumeRevertPeriod
+			return p.Key == r.Key && (p.Value.isPending() || revertible)
+		})
 		if inUse || now.Sub(r.Changed) < time.Hour { // its proposal may be about to follow
 			continue
 		}

@@ -24,6 +24,7 @@ type proposeChangeResult struct {
 	Review   string   `json:"review,omitzero"` // URL of the review page
 	Now      string   `json:"now"`
 	Limit    string   `json:"limit,omitzero"`
+	Warning  string   `json:"warning,omitzero"`
 }
 
 func (ts *toolset) proposeChangeResult(ctx context.Context, p Proposal, err error) (any, error) {
@@ -36,6 +37,9 @@ func (ts *toolset) proposeChangeResult(ctx context.Context, p Proposal, err erro
 		out.Now = "executed; see the log"
 	} else if own, _, err := ts.proposals.countOpen(forWrite(ctx), author); err == nil { // the proposal is stored either way
 		out.Limit = fmt.Sprintf("you have %d of at most %d open proposals", own, maxOpenPerAuthor)
+	}
+	if p.hasFilter() && p.Action.Do == "resume" {
+		out.Warning = "this also resumes schedules that customers paused themselves; to end only the pause of another proposal, ask a reviewer to revert that one"
 	}
 	if ts.cfg.ReviewURL != nil {
 		out.Review = ts.cfg.ReviewURL(p.ID)

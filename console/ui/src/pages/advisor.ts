@@ -83,7 +83,7 @@ function One({ proposal: p, own, reload }: { proposal: Proposal; own?: boolean; 
   const { before, after } = p.effect;
   const next = (p.effect.next ?? []).filter(at => ms(at) > now.value); // predicted when the proposal was made
   const filter = p.action?.filter;
-  const revertible = filter ? p.action?.do === 'pause' : !!p.changes && !!(p.version || p.queue);
+  const revertible = !!filter || (!!p.changes && !!(p.version || p.queue));
   const applied = (p.state === 'watched' || p.state === 'kept') && revertible;
   const listsRuns = p.state === 'open' && !!p.action?.runs;
   const evidence = (p.evidence ?? []).filter(e => !listsRuns || !p.action?.runs?.includes(e.name));
@@ -133,11 +133,17 @@ function One({ proposal: p, own, reload }: { proposal: Proposal; own?: boolean; 
         h(
           'div.row',
           button(t('Revert …'), () =>
-            ask(t('Revert this change?'), t(filter ? 'The schedules that it paused resume and catch up. Those that others paused or edited stay paused.' : 'The previous values will be restored.'), t('Revert'), () => decide('revert', {}, t('Change reverted'))),
+            ask(t('Revert this change?'), revertEffect(p), t('Revert'), () => decide('revert', {}, t('Change reverted'))),
           ),
         ),
     ),
   );
+}
+
+function revertEffect({ action }: Proposal) {
+  if (!action?.filter) return t('The previous values will be restored.');
+  if (action.do === 'resume') return t('The schedules that it resumed are paused again, unless others have changed them.');
+  return t('The schedules that it paused resume and catch up. Those that others paused or edited stay paused.');
 }
 
 const bulkTitle = ({ action, effect: { count = 0 } }: Proposal) =>
@@ -170,7 +176,7 @@ function ResumeWarning({ filter: f }: { filter: Filter }) {
   const texts = Object.entries({ action: 'resume', prefix: f.prefix ?? '', text: f.text ?? '' }).filter(([, value]) => value);
   const groups = useData<Preview>(`schedules/bulk/preview?${new URLSearchParams([...lists, ...texts])}`, '', 600000).value?.paused_by;
   return [
-    note('amber', 'warn', t('This also ends pauses that customers requested, and cannot be reverted.')),
+    note('amber', 'warn', t('This also ends pauses that customers requested.')),
     groups && facts(['Paused by, including exceptions', groups.map((g, i) => h('div.break', { key: i }, `${num(g.n)} · ${g.author ?? t('unknown author')}`))]),
   ];
 }
