@@ -22,8 +22,8 @@ type AffectedRun struct {
 	Error   string          `json:"error,omitzero"`
 	LastLog string          `json:"last_log,omitzero"`
 
-	// OutcomeUnknown means that the last attempt ended without an answer from its handler,
-	// so a retry may repeat its side effects.
+	// OutcomeUnknown means that the last attempt timed out or ended without an answer from
+	// its handler, so a retry may repeat its side effects.
 	OutcomeUnknown bool `json:"outcome_unknown,omitzero"`
 }
 
@@ -102,6 +102,7 @@ func outcomeUnknown(r *scheduler.Run) bool {
 	if len(r.Attempts) == 0 || r.State == scheduler.Succeeded {
 		return false
 	}
-	last := r.Attempts[len(r.Attempts)-1].Outcome
-	return last == "crashed" || last == "interrupted"
+	last, timeout := r.Attempts[len(r.Attempts)-1], timeoutOf(r)
+	timedOut := timeout > 0 && !last.Started.IsZero() && last.Finished.Sub(last.Started) >= timeout
+	return timedOut || last.Outcome == "crashed" || last.Outcome == "interrupted"
 }

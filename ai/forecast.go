@@ -27,6 +27,9 @@ type Load struct {
 	// Estimated means that Ticks repeats the last 24 hours, because there are too many
 	// schedules to evaluate. [Advisor.Forecast] never sets it.
 	Estimated bool `json:"estimated,omitzero"`
+
+	// Incomplete means that Ticks lacks the schedules whose custom triggers are unavailable.
+	Incomplete bool `json:"incomplete,omitzero"`
 }
 
 func (a *ruleBasedAnalyzer) forecast(ctx context.Context, from, to time.Time, estimate bool) ([]Load, error) {
@@ -45,7 +48,8 @@ func (a *ruleBasedAnalyzer) forecast(ctx context.Context, from, to time.Time, es
 
 func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysisInput, from, to time.Time, estimate bool) ([]Load, error) {
 	minutes, err := a.countTicks(ctx, s, from, to, estimate)
-	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
+	incomplete := errors.Is(err, scheduler.ErrTriggerUnavailable) // the other schedules were still counted
+	if err != nil && !incomplete {
 		return nil, fmt.Errorf("ai: forecast: %w", err)
 	}
 	slots, err := totalSlots(ctx, a.sched)
@@ -55,7 +59,7 @@ func (a *ruleBasedAnalyzer) predictLoad(ctx context.Context, s *scheduleAnalysis
 
 	loads := make([]Load, (to.Sub(from)+time.Hour-1)/time.Hour)
 	for i := range loads {
-		loads[i] = Load{Time: from.Add(time.Duration(i) * time.Hour), Slots: slots, Estimated: estimate}
+		loads[i] = Load{Time: from.Add(time.Duration(i) * time.Hour), Slots: slots, Estimated: estimate, Incomplete: incomplete}
 	}
 	for _, m := range minutes {
 		if i := int(m.Time.Sub(from) / time.Hour); i >= 0 && i < len(loads) {

@@ -100,3 +100,20 @@ func TestProposeAction_DescribesRunsToRetry(t *testing.T) {
 		}
 	}, handles)
 }
+
+func TestProposeAction_WarnsOfTimedOutAttempt(t *testing.T) {
+	charge := scheduler.NewJob[bool]("charge", scheduler.Retry(scheduler.Backoff{Attempts: 1}), scheduler.Timeout(time.Minute))
+	handles := scheduler.WithFunc(charge, func(ctx context.Context, hangs bool) error {
+		if hangs {
+			<-ctx.Done()
+		}
+		return errors.New("no receipt")
+	})
+	withCustomers(t, nil, func(t *testing.T, s *scheduler.Scheduler, a *ai.Advisor) {
+		rejected, hung := apitest.Enqueue(t, s, charge, false).ID(), apitest.Enqueue(t, s, charge, true).ID()
+		time.Sleep(2 * time.Minute)
+		const retry = `{"do": "retry", "runs": [%q]}`
+		wantResult(t, a, proposer, "propose_action", fmt.Sprintf(retry, rejected), "!unknown")
+		wantResult(t, a, proposer, "propose_action", fmt.Sprintf(retry, hung), `"outcome_unknown":true`, "its outcome is unknown")
+	}, handles)
+}

@@ -38,18 +38,26 @@ func (a *ruleBasedAnalyzer) checkTimeoutMargins(ctx context.Context, s *schedule
 			}
 		}
 	}
-	timeouts := make(map[string][]time.Duration) // of each task's schedules
+	timeouts := make(map[string]map[string]time.Duration) // by task and schedule
 	for i := range s.schedules {
 		if sc := &s.schedules[i]; longest[sc.Task] > 0 && ctx.Err() == nil {
-			timeouts[sc.Task] = append(timeouts[sc.Task], policyOf(effectiveDefinition(sc)).Timeout)
+			if timeouts[sc.Task] == nil {
+				timeouts[sc.Task] = make(map[string]time.Duration)
+			}
+			timeouts[sc.Task][sc.ID] = scheduleTimeout(sc, s.now)
 		}
 	}
 
 	tasks := slices.SortedFunc(maps.Keys(longest), func(x, y string) int { return cmp.Or(cmp.Compare(longest[y], longest[x]), cmp.Compare(x, y)) })
 	shares := make(map[timedJob]float64)
+	sampled := 0
 	for _, task := range tasks[:min(len(tasks), maxMarginTasks)] {
-		if err := a.addSlowJobs(ctx, s, task, longest[task], timeouts[task], shares); err != nil {
+		complete, err := a.addSlowJobs(ctx, s, task, longest[task], timeouts[task], shares)
+		if err != nil {
 			return nil, err
+		}
+		if !complete {
+			sampled++
 		}
 	}
 
@@ -65,35 +73,64 @@ func (a *ruleBasedAnalyzer) checkTimeoutMargins(ctx context.Context, s *schedule
 			found = append(found, *f)
 		}
 	}
+
+	omitted := slices.Concat(
+		countFact("tasks not examined", max(len(tasks)-maxMarginTasks, 0)),
+		countFact("tasks with too many slow runs to read", sampled),
+		countFact("jobs with a slow run not examined", max(len(jobs)-maxMarginJobs, 0)),
+	)
+	if len(omitted) > 0 {
+		found = append(found, Finding{
+			Rule: ruleNearTimeout, Severity: "note", Facts: omitted,
+			Text: "the search for jobs near their timeout reached its limit, so there may be more; compare a job's durations with its timeout to be sure",
+		})
+	}
 	return found, nil
 }
 
 // addSlowJobs records the jobs of a task that had a run near its timeout, with the largest
-// share of it that one used.
+// share of it that one used. It reports whether it can have found all of them.
 func (a *ruleBasedAnalyzer) addSlowJobs(
-	ctx context.Context, s *scheduleAnalysisInput, task string, longest time.Duration, timeouts []time.Duration, shares map[timedJob]float64,
-) error {
+	ctx context.Context, s *scheduleAnalysisInput, task string, longest time.Duration, bySchedule map[string]time.Duration, shares map[timedJob]float64,
+) (complete bool, err error) {
 	filter := scheduler.RunFilter{Tasks: []string{task}, States: succeeded, From: s.now.AddDate(0, 0, -marginPeriod)}
 	newest, err := newestRun(ctx, a.sched, filter)
-	timeouts = slices.DeleteFunc(append(timeouts, timeoutOf(&newest)), func(d time.Duration) bool { return d <= 0 })
+	timeouts := slices.DeleteFunc(append(slices.Collect(maps.Values(bySchedule)), timeoutOf(&newest)), func(d time.Duration) bool { return d <= 0 })
 	if err != nil || len(timeouts) == 0 {
-		return err
+		return true, err
 	}
 
 	filter.Took, filter.Limit = time.Duration(nearShare*float64(slices.Min(timeouts))), maxSlowRuns
 	if longest < filter.Took {
-		return nil
+		return true, nil
 	}
+	read, seen := 0, make(map[string]bool)
 	for r, err := range scanRuns(ctx, a.sched, filter) {
 		if err != nil {
-			return err
+			return false, err
 		}
-		job, timeout := timedJob{task, r.Schedule}, timeoutOf(&r)
+		read, seen[r.Schedule] = read+1, true
+		job, timeout := timedJob{task, r.Schedule}, cmp.Or(timeoutOf(&r), bySchedule[r.Schedule])
 		if share := float64(r.Finished.Sub(r.Started)) / float64(timeout); timeout > 0 && share >= nearShare {
 			shares[job] = max(shares[job], share)
 		}
 	}
-	return nil
+	maps.DeleteFunc(bySchedule, func(id string, _ time.Duration) bool { return seen[id] })
+	return read < maxSlowRuns || len(bySchedule) == 0, nil
+}
+
+// scheduleTimeout returns the timeout of the run of sc's next tick, or 0 if it has none or it
+// is unknown. The default is as documented at [scheduler.Timeout].
+func scheduleTimeout(sc *scheduler.Schedule, now time.Time) time.Duration {
+	definition := effectiveDefinition(sc)
+	if fieldsOf(definition)["timeout"] != nil || sc.Task == stepsTask {
+		return policyOf(definition).Timeout
+	}
+	ticks, _ := sc.Trigger.Next(now, 4) // fails for custom triggers and named calendars
+	if len(ticks) < 4 {
+		return 0
+	}
+	return max(ticks[3].Sub(ticks[0]), time.Hour)
 }
 
 // timeoutOf returns the configured timeout of r's attempts, or 0.
@@ -156,7 +193,7 @@ func (a *ruleBasedAnalyzer) currentTimeout(ctx context.Context, r *scheduler.Run
 	case sc.Task != r.Task:
 		return 0, nil
 	}
-	return policyOf(effectiveDefinition(&sc)).Timeout, nil
+	return scheduleTimeout(&sc, time.Now()), nil
 }
 
 // typicalDuration returns the median duration of the last day of runs, which must be at least

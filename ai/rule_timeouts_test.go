@@ -235,3 +235,31 @@ func TestLongFindings_DetectShrinkingTimeoutMargin(t *testing.T) {
 		apitest.WantEqual(t, "jobs near their timeout", got, []string{"ad-hoc/", "growing/growing", "shared/big-customer"})
 	}, opts...)
 }
+
+func TestLongFindings_NearDefaultTimeoutAnnouncesItsLimit(t *testing.T) {
+	const customers, days = 52, 8
+	job := scheduler.NewJob[int]("export")
+	opts := []scheduler.Option{
+		apitest.Quiet, scheduler.WithConcurrency(3 * customers), scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour}),
+		scheduler.WithFunc(job, func(ctx context.Context, _ int) error {
+			if daysElapsed() < days/2 {
+				return pause(ctx, 5*time.Hour)
+			}
+			return pause(ctx, 15*time.Hour) // of three periods, or 18 hours
+		}),
+	}
+	for _, name := range numbered(customers) {
+		opts = append(opts, scheduler.WithSchedule(name, scheduler.Cron("0 */6 * * *"), job.With(0), scheduler.Overlap(scheduler.OverlapAllow)))
+	}
+
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		s.Advance(days * 24 * time.Hour)
+		found, err := newAdvisor(t, s.Scheduler, ai.Config{}).Findings(t.Context())
+		apitest.NoError(t, err)
+		found = slices.DeleteFunc(found, func(f ai.Finding) bool { return f.Rule != "near-timeout" })
+		if len(found) != 51 {
+			t.Fatalf("got %d findings, want 50 and a note: %+v", len(found), found)
+		}
+		apitest.WantEqual(t, "note", found[50].Facts, []ai.Fact{{Name: "jobs with a slow run not examined", Value: "2"}})
+	}, opts...)
+}

@@ -114,6 +114,9 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	if note := route.partialNote(result, in.Match); note != "" {
 		result["partial"] = note
 	}
+	if note := route.commaNote(target); note != "" {
+		result["note"] = note
+	}
 	for _, name := range route.omit {
 		delete(result, name)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -56,6 +57,18 @@ func (r *apiRoute) help() routeHelp {
 		h.Parameters = append(h.Parameters, routeParameter{p.Name, cmp.Or(p.Schema.Format, p.Schema.Type), p.Description})
 	}
 	return h
+}
+
+// commaNote warns if the request for target splits what may be one name, such as "Acme, Inc.".
+func (r *apiRoute) commaNote(target string) string {
+	_, encoded, _ := strings.Cut(target, "?")
+	query, _ := url.ParseQuery(encoded) // resolveAPIPath has encoded it
+	for _, p := range r.help().Parameters {
+		if name, exact := strings.CutSuffix(p.Name, "_exact"); exact && strings.Contains(strings.Join(query[name], ""), ",") {
+			return fmt.Sprintf("%s was read as a comma-separated list; for one name with commas, use %s", name, p.Name)
+		}
+	}
+	return ""
 }
 
 // suggestParameters adds the route's parameters to the error for a malformed request.

@@ -316,3 +316,10 @@ func TestLongTools_ObserverAnswersLikeLeader(t *testing.T) {
 		apitest.WantErr(t, "proposal without a leader", err, scheduler.ErrNoLeader)
 	})
 }
+
+func TestReadAPI_NotesSplitName(t *testing.T) {
+	withCustomers(t, []string{"Ash,Ltd"}, func(t *testing.T, _ *scheduler.Scheduler, a *ai.Advisor) {
+		wantResult(t, a, reader, "read_api", apiPath("schedules?tenant=Ash,Ltd"), "use tenant_exact")
+		wantResult(t, a, reader, "read_api", apiPath("schedules?tenant_exact=Ash,Ltd"), "weekly/Ash,Ltd", "!comma-separated")
+	})
+}

@@ -134,6 +134,8 @@ type Forecast struct {
 
 	Schedules []FirstTick `json:"schedules,omitempty"` // if requested; earliest first
 	Omitted   int         `json:"omitted,omitempty"`   // schedules beyond the requested number
+
+	Incomplete bool `json:"incomplete,omitempty"` // schedules are missing because their custom triggers are unavailable
 }
 
 // A FirstTick is a schedule's first tick in a forecast's period, before any jitter.

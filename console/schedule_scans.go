@@ -135,15 +135,19 @@ func (h *tickHTTPHandler) countTicks(ctx context.Context, scope Scope, in foreca
 		if err != nil {
 			return Forecast{}, err
 		}
-		out.Schedules = all[:min(len(all), in.Schedules, maxPageSize)]
-		out.Omitted = len(all) - len(out.Schedules)
+		known := slices.DeleteFunc(all, func(t FirstTick) bool { return t.At.IsZero() })
+		out.Incomplete = len(known) < len(all)
+		out.Schedules = known[:min(len(known), in.Schedules, maxPageSize)]
+		out.Omitted = len(known) - len(out.Schedules)
 	}
 	if !scope.unrestricted() { // the counts would include out-of-scope schedules
 		return out, nil
 	}
 
 	counts, err := h.sched.Forecast(ctx, in.From, in.To)
-	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
+	if errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
+		out.Incomplete = true
+	} else if err != nil {
 		return Forecast{}, err
 	}
 
@@ -157,7 +161,8 @@ func (h *tickHTTPHandler) countTicks(ctx context.Context, scope Scope, in foreca
 	return out, nil
 }
 
-// firstTicks lists the schedules in scope that tick in [from, to), earliest first.
+// firstTicks lists the schedules in scope that tick in [from, to), earliest first. Those whose
+// triggers are unavailable have no time.
 func (h *tickHTTPHandler) firstTicks(ctx context.Context, scope Scope, from, to time.Time) (all []FirstTick, _ error) {
 	if _, err := h.sched.StatsFor(ctx); err != nil { // waits until the state is readable
 		return nil, err

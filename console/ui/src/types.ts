@@ -388,6 +388,7 @@ export type FirstTick = {
 export type Forecast = {
   computed_at?: string;
   counts: Array<Load>;
+  incomplete?: boolean;
   most?: Load;
   omitted?: number;
   schedules?: Array<FirstTick>;

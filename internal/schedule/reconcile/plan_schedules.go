@@ -43,11 +43,8 @@ func (p *Plan) Forecast(ctx context.Context, from, to time.Time) ([]forecast.Per
 			if !yield(sc) {
 				return
 			}
-			err := sc.RuleErr
-			if sc.Rule != nil {
-				err = sc.Rule.Err()
-			}
-			if sc.Paused || !errors.Is(err, triggereval.ErrUnavailable) {
+			err := unavailable(sc)
+			if sc.Paused || err == nil {
 				continue
 			}
 			omitted++
@@ -60,6 +57,18 @@ func (p *Plan) Forecast(ctx context.Context, from, to time.Time) ([]forecast.Per
 		err = fmt.Errorf("%d schedules were omitted because of errors: %w", omitted, errors.Join(errs...))
 	}
 	return minutes, err
+}
+
+// unavailable returns the error of sc's custom trigger if it could not be evaluated.
+func unavailable(sc *forecast.Schedule) error {
+	err := sc.RuleErr
+	if sc.Rule != nil {
+		err = sc.Rule.Err()
+	}
+	if !errors.Is(err, triggereval.ErrUnavailable) {
+		return nil
+	}
+	return err
 }
 
 // dueBefore yields the stored schedules that tick before t or have a custom trigger, in no order.
