@@ -95,6 +95,19 @@ func TestAdvisor_ShowsSelectionAndRuns(t *testing.T) {
 	}
 }
 
+func TestAdvisor_OffersToRevertResume(t *testing.T) {
+	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"list": [{"id": "p-resume", "state": "kept", "author": "agent", "created": "2026-01-02T03:04:05Z",
+			"effect": {"count": 1, "sample": ["report/ash"]}, "action": {"do": "resume", "filter": {"tasks": ["report"]}}}]}`)
+	})
+	_, address := serve(t, console.Config{Advisor: advisor})
+	p := open(t, address)
+	p.visit("advisor")
+	p.waitForText("Resume 1 schedule")
+	p.press("Revert …")
+	p.waitForText("are paused again")
+}
+
 func TestAdvisor_RendersAnswerAsText(t *testing.T) {
 	_, address := serve(t, console.Config{Advisor: new(fakeAdvisor)})
 	p := open(t, address)
