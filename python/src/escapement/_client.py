@@ -189,18 +189,20 @@ class Client:
         That is the unfinished run if there is one, and otherwise the one that finished last.
 
         Args:
-            tenant: Only this tenant's runs match. In a tenant's handler it defaults to that
-                tenant. With "", any tenant's runs match, unless they have unique_per_tenant.
+            tenant: Only this tenant's runs match. With "", any tenant's runs match, unless they
+                have unique_per_tenant. By default, a tenant's handler finds that tenant's runs
+                and those without a tenant, which is what enqueue creates unless it is given one.
 
         Raises:
             Error: No such run is retained ("not_found"), or as for get.
         """
-        return self._find(_find_request(task, key, tenant), check_handler)
+        request = _find_request(task, key, tenant)
+        return self._search(request, tenant is _OWN_TENANT, check_handler)
 
     async def find_async(self, task: str, key: str, /, *, tenant: str = _OWN_TENANT) -> str:
         """Like find."""
         request = _find_request(task, key, tenant)
-        return await cancelable(lambda check: self._find(request, check))
+        return await cancelable(lambda check: self._search(request, tenant is _OWN_TENANT, check))
 
     def reschedule(
         self,
@@ -432,6 +434,37 @@ class Client:
     def _fetch(self, run: bytes, check: Check) -> bytes:
         call = Call(self._connection, "Runs/Get", pb.RunRequest(run=run), pb.RunResponse)
         return self._send(call, check).run
+
+    def _search(self, request: pb.FindRequest, or_no_tenant: bool, check: Check) -> str:
+        """Find a run of request.tenant or, if or_no_tenant is set, one without a tenant."""
+        if not (or_no_tenant and request.tenant):
+            return self._find(request, check)
+        try:
+            own = self._find(request, check)
+        except Error as error:
+            if error.code == "not_found" and (shared := self._find_without_tenant(request, check)):
+                return shared.id
+            raise
+
+        shared = self._find_without_tenant(request, check, unless=own)
+        if shared and not shared.done and self._summary(own, check).done:
+            return shared.id
+        return own
+
+    def _find_without_tenant(
+        self, request: pb.FindRequest, check: Check, unless: str = ""
+    ) -> Run | None:
+        try:
+            run_id = self._find(pb.FindRequest(task=request.task, key=request.key), check)
+            run = None if run_id == unless else self._summary(run_id, check)
+        except Error as error:
+            if error.code != "not_found":
+                raise
+            return None
+        return run if run and not run.tenant else None
+
+    def _summary(self, run_id: str, check: Check) -> Run:
+        return _run.decode(self._fetch(parse_run_id(run_id), check), payloads=False)
 
     def _find(self, request: pb.FindRequest, check: Check) -> str:
         call = Call(

@@ -11,6 +11,7 @@ from typing import Any
 from . import _payload
 from . import _pb as pb
 from ._errors import Error
+from ._run import Run
 
 
 @dataclasses.dataclass
@@ -65,6 +66,12 @@ class FakeRuns:
                 what = f"find run of {request.task!r} with key {request.key!r}"
                 raise Error(f"{what}: not found", "not_found")
             return _text(max(found, key=lambda run: (not run.canceled, run.canceled)).id)
+
+    def summary(self, run_id: bytes) -> Run:
+        with self._lock:
+            run = self._get(run_id)
+            state = "canceled" if run.canceled else "scheduled"
+            return Run(id=_text(run.id), task=run.task, tenant=run.tenant, state=state)
 
     def reschedule(self, request: pb.NamedRescheduleRequest) -> None:
         changes: dict[str, Any] = {}

@@ -24,6 +24,7 @@ from ._fake_runs import FakeRuns
 from ._fake_schedules import FakeSchedules
 from ._invoker import encode_result
 from ._options import Duration
+from ._run import Run
 from ._worker import Worker
 
 __all__ = ["FakeClient", "FakeExecution", "run_task", "run_task_async"]
@@ -202,6 +203,9 @@ class FakeClient(Client):
 
     def _find(self, request: pb.FindRequest, check: Check) -> str:
         return self._runs.find(request)
+
+    def _summary(self, run_id: str, check: Check) -> Run:
+        return self._runs.summary(parse_run_id(run_id))
 
     def _reschedule(self, request: pb.NamedRescheduleRequest, check: Check) -> None:
         self._runs.reschedule(request)
