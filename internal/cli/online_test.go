@@ -47,6 +47,23 @@ func TestSchedules_Lifecycle(t *testing.T) {
 	})
 }
 
+func TestSchedules_TicksOfADate(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.run(`schedules set bill --task echo --input "x" --cron '* * * * *' --zone America/New_York`, 0)
+		time.Sleep(90 * time.Second)
+		sh.run("schedules delete -y bill", 0)
+
+		sh.run("schedules ticks bill --from 1999-12-31 --to 1999-12-31", 0, `1999-12-31T19:01:00-05:00 +- +ran`)
+		for _, outside := range []string{"--from 2000-01-01 --to 2000-01-01", "--to 1999-12-30"} {
+			if out := sh.run("schedules ticks bill "+outside, 0); strings.Contains(out, "ran") {
+				sh.Errorf("%s: got %q, want no tick", outside, out)
+			}
+		}
+		sh.run("schedules ticks bill --from 1999-13-01", 2, `invalid from`)
+		sh.run("schedules ticks other --from 1999-12-31", 3)
+	})
+}
+
 func TestQueues_SetChangesOnlyGivenSettings(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		sh.enqueuePending(2)

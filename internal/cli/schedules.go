@@ -36,7 +36,7 @@ func (a *app) schedulesCommand() *cobra.Command {
 			use: "backfill SCHEDULE", route: "POST schedules/{id}/backfill", confirm: "Run all ticks of schedule %q in this range that have not run?",
 			example: "  escapement schedules backfill digest --from -48h --to now", required: []string{"from", "to"},
 		}),
-		a.buildCommand(apiCommand{use: "ticks SCHEDULE", route: "GET schedules/{id}/ticks", renderer: table("ticks", "at", "until", "outcome", "run", "state", "reason")}),
+		a.scheduleTicksCommand(),
 		a.explainScheduleCommand(),
 		a.buildCommand(apiCommand{
 			use: "versions SCHEDULE", route: "GET schedules/{id}/versions", renderer: table("versions", "version", "current", "at", "author", "trigger=says.en", "note"),
