@@ -93,6 +93,9 @@ func (t *TriggerService) planPeriods(st *store.State, old *store.Schedule, put *
 		if change.New, err = trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil)); err != nil {
 			return nil
 		}
+		if sc.Trigger.Kind == store.TriggerTimes && put.Next <= now.Wall {
+			change.Late = put.Next
+		}
 	}
 	return change.Plan()
 }

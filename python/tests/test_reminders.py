@@ -1,6 +1,7 @@
 """Finding a run by its key, moving it, and zones."""
 
 import asyncio
+import copy
 from datetime import datetime, timedelta, timezone
 from typing import Any
 from uuid import UUID
@@ -10,6 +11,7 @@ import grpc
 import pytest
 
 import escapement
+from escapement import _pb as pb
 from escapement.testing import FakeClient, FakeExecution
 
 RUN = str(UUID(int=0))
@@ -133,3 +135,32 @@ def test_find_defaults_to_the_tenant_of_a_handler() -> None:
         with pytest.raises(escapement.Error, match="not found"):
             client.find("remind", "k")
         assert client.find("remind", "k", tenant="") == foreign
+
+
+def test_handler_finds_the_reminder_that_it_has_set() -> None:
+    client = FakeClient()
+    with FakeExecution(tenant="acme"):
+        own = client.enqueue("remind", unique="k", unique_per_tenant=True, tenant="acme")
+        plain = client.enqueue("remind", unique="k")
+        assert client.find("remind", "k") == own
+        client.cancel(own)
+        assert client.find("remind", "k") == plain
+
+        other = client.enqueue("remind", unique="other")
+        assert asyncio.run(client.find_async("remind", "other")) == other
+        with pytest.raises(escapement.Error, match="not found"):
+            client.find("remind", "other", tenant="acme")
+
+
+def test_older_node_ignores_the_tenant_of_a_handler(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    client = FakeClient()
+    response = pb.EditSchedulesResponse(results=[pb.ScheduleResult(outcome="created")])
+    monkeypatch.setattr(client, "_edit_schedules", lambda *_: (copy.deepcopy(response), False))
+    assert not client.schedules.set("a", "bill", cron="@daily").warnings
+    with FakeExecution(tenant="acme"):
+        assert not client.schedules.set("a", "bill", cron="@daily", tenant="acme").warnings
+        (warning,) = client.schedules.set("a", "bill", cron="@daily").warnings
+    assert warning.kind == "tenant_ignored"
+    assert warning.text in caplog.text

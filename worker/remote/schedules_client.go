@@ -53,8 +53,11 @@ func encodeEdit(e *reconcile.Edit) (_ *pb.ScheduleEdit, err error) {
 	if err := cmp.Or(e.Invalid, runspec.CheckName("schedule ID", e.ID)); err != nil {
 		return nil, err
 	}
-	out := &pb.ScheduleEdit{Id: e.ID, Run: e.Run[:], HandlerTenant: e.HandlerTenant}
+	out := &pb.ScheduleEdit{Id: e.ID, Run: e.Run[:]}
 	if d := e.Definition; d != nil {
+		if d.Schedule.Spec.Tenant == "" {
+			out.HandlerTenant = e.HandlerTenant
+		}
 		out.ZoneResolved = d.ZoneResolved
 		if o := d.Origin; o != nil {
 			out.OptionFlags, out.ExplicitOptions = uint32(o.Flags|store.Inherits), o.Explicit // never zero
@@ -91,6 +94,9 @@ func (c schedulesClient) send(ctx context.Context, action reconcile.Action, batc
 		*into[i] = reconcile.EditResult{Outcome: reconcile.Outcome(r.Outcome), Err: err, Moved: r.Moved, PreviousTenant: r.PreviousTenant}
 		for _, w := range r.Warnings {
 			into[i].Warnings = append(into[i].Warnings, reconcile.Warning{Kind: w.Kind, Text: w.Text})
+		}
+		if err == nil && batch[i].HandlerTenant != "" && !res.ReadHandlerTenant {
+			into[i].Warnings = append(into[i].Warnings, reconcile.ReportIgnoredTenant(ctx, batch[i].Id))
 		}
 	}
 	return nil

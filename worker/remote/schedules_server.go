@@ -75,7 +75,7 @@ func (s schedulesServer) EditSchedules(ctx context.Context, q *pb.EditSchedulesR
 		return nil, statusOf(err)
 	}
 
-	res := new(pb.EditSchedulesResponse)
+	res := &pb.EditSchedulesResponse{ReadHandlerTenant: true}
 	for _, r := range results {
 		field, cause := r.Cause()
 		err := statusOf(cause)

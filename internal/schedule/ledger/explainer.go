@@ -108,7 +108,21 @@ func (e *Explainer) explainRemoval(at int64) string {
 	if reason := e.explainExclusion(i, at); reason != "" || current {
 		return reason
 	}
+	if e.carriedOver(i, at) {
+		return joinClauses(message.TickRemovedByEdit, e.describeVersion(e.terms[i+1].version))
+	}
 	return message.TickNotRetained
+}
+
+// carriedOver reports whether a tick of term i, which is not the last, was overdue when the
+// next trigger took over its period. Such a tick has no record.
+func (e *Explainer) carriedOver(i int, at int64) bool {
+	sc, next := e.reader.Schedule, e.terms[i+1]
+	if sc.Period == nil || next.hidden || next.created || next.trigger().OncePer == 0 {
+		return false
+	}
+	paused := sc.Pause.From != 0 && sc.Pause.From <= at
+	return at > sc.Period.Tick && (paused || at > sc.Period.Through)
 }
 
 // deletionBefore returns the deletion because of which the schedule did not exist at a time.

@@ -82,3 +82,14 @@ func (r *Reconciler) logTenantKept(handler string, old *store.Schedule, d *Sched
 		r.logWarnings(old.ID, warnings)
 	}
 }
+
+// ReportIgnoredTenant returns the warning that a node set schedule id without regard to the
+// [HandlerTenant] of ctx. It also writes it to that handler's log, as not every call returns it.
+func ReportIgnoredTenant(ctx context.Context, id string) Warning {
+	const text = "the node's release ignores the handler's tenant %q: name the tenant, or upgrade the node"
+	w := Warning{warnTenantIgnored, fmt.Sprintf(text, HandlerTenant(ctx))}
+	if x := worker.Current(ctx); x != nil {
+		logWarnings(x.Logger(), id, w)
+	}
+	return w
+}

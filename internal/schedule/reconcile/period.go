@@ -34,6 +34,19 @@ func (u *proposedSchedule) firstTick(rule *trigger.CompiledTrigger, wall, elapse
 	return change.Plan().Next
 }
 
+// overdueTick returns the first past tick of sc that a period is owed if sc replaces old, or 0.
+// old may be nil. rule is the compiled trigger of sc.
+func (r *Reconciler) overdueTick(old, sc *store.Schedule, rule *trigger.CompiledTrigger, now store.Moment) (at int64) {
+	if old == nil || sc.Trigger.OncePer == 0 {
+		return 0
+	}
+	r.node.Replica.View(func(st *store.State) {
+		change := trigger.PeriodChange{Old: old, New: rule, Calendar: st.Calendar, Wall: now.Wall, Elapsed: now.Elapsed}
+		at = change.Overdue()
+	})
+	return at
+}
+
 // FirstTickAfterChange returns the next tick that the schedule id would have after
 // [Reconciler.Change] with the given fields, or 0. It may be in the past.
 func (r *Reconciler) FirstTickAfterChange(ctx context.Context, id string, fields []byte) (int64, error) {

@@ -85,6 +85,9 @@ func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning,
 	} else {
 		r.logWarnings(put.Schedule.ID, warnings)
 	}
+	if put.Declared == 0 && (old == nil || old.Trigger.Expr != put.Schedule.Trigger.Expr) { // declarations are linted
+		r.logWarnings(put.Schedule.ID, r.checkCron(&put.Schedule).warnings)
+	}
 	return warnings, nil
 }
 

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -20,11 +21,12 @@ type Warning struct {
 
 // The kinds of warning, apart from those of [Reconciler.checkCron].
 const (
-	warnNoTicks      = "no_future_ticks"
-	warnTimePassed   = "time_passed"
-	warnTickRepeated = "tick_repeated"
-	warnTickDropped  = "tick_dropped"
-	warnTenantKept   = "tenant_kept"
+	warnNoTicks       = "no_future_ticks"
+	warnTimePassed    = "time_passed"
+	warnTickRepeated  = "tick_repeated"
+	warnTickDropped   = "tick_dropped"
+	warnTenantKept    = "tenant_kept"
+	warnTenantIgnored = "tenant_ignored"
 )
 
 // WatchEdit is called before schedule id is edited other than by a [Manager]. Once the edit is
@@ -55,7 +57,7 @@ func (r *Reconciler) tickWarnings(old, sc *store.Schedule, rule *trigger.Compile
 	}
 	if old != nil && trigger.SameTicks(old.Trigger, sc.Trigger) {
 		if kind == store.TriggerTimes && old.Fired == 0 && old.Next == 0 { // so that a repeated call is warned too
-			return r.passedTimes(nil, sc, old.ChangedAt)
+			return passedTimes(nil, sc, r.timesCutoff(old.ChangedAt))
 		}
 		return nil
 	}
@@ -68,10 +70,13 @@ func (r *Reconciler) tickWarnings(old, sc *store.Schedule, rule *trigger.Compile
 	wall, elapsed := r.node.Replica.Now()
 	from := selectClock(sc.Trigger.TickClock(), wall, elapsed)
 	if kind == store.TriggerTimes {
-		if warnings := r.passedTimes(old, sc, wall); warnings != nil {
+		from = r.timesCutoff(wall)
+		if overdue := r.overdueTick(old, sc, rule, store.Moment{Wall: wall, Elapsed: elapsed}); overdue != 0 {
+			from = min(from, overdue-1)
+		}
+		if warnings := passedTimes(old, sc, from); warnings != nil {
 			return warnings
 		}
-		from = r.timesCutoff(wall)
 	}
 	if rule.Next(from) == 0 { // not an error: code may declare a finished schedule
 		return []Warning{{warnNoTicks, message.LintNoTicks}}
@@ -79,10 +84,9 @@ func (r *Reconciler) tickWarnings(old, sc *store.Schedule, rule *trigger.Compile
 	return r.shiftWarnings(old, sc, rule, wall)
 }
 
-// passedTimes returns a warning if sc, which was set at the time now, has times that were too
-// old to run. It ignores the times that old, which may be nil, already listed.
-func (r *Reconciler) passedTimes(old, sc *store.Schedule, now int64) []Warning {
-	cutoff := r.timesCutoff(now)
+// passedTimes returns a warning if sc has times that are too old to run, as are those up to
+// cutoff. It ignores the times that old, which may be nil, already listed.
+func passedTimes(old, sc *store.Schedule, cutoff int64) []Warning {
 	count, latest := 0, int64(0)
 	for _, at := range sc.Trigger.Times {
 		var listed, decided bool
@@ -122,9 +126,13 @@ func (r *Reconciler) compile(sc *store.Schedule) *trigger.CompiledTrigger {
 
 // logWarnings logs the warnings about schedule id, for the callers that get no result.
 func (r *Reconciler) logWarnings(id string, warnings []Warning) {
+	logWarnings(r.log, id, warnings...)
+}
+
+func logWarnings(log *slog.Logger, id string, warnings ...Warning) {
 	const keyKind, keyWarning = "kind", "warning"
 	for _, w := range warnings {
-		r.log.Warn("schedule was set with a likely mistake", keyScheduleID, id, keyKind, w.Kind, keyWarning, w.Text)
+		log.Warn("schedule was set with a likely mistake", keyScheduleID, id, keyKind, w.Kind, keyWarning, w.Text)
 	}
 }
 

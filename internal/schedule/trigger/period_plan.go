@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -21,6 +22,9 @@ type PeriodChange struct {
 
 	Returns       bool // Old is a tombstone that resumes where it stopped
 	Wall, Elapsed int64
+
+	// Late is a listed time of New that has just passed and still runs, or 0.
+	Late int64
 }
 
 const (
@@ -59,11 +63,24 @@ func (c *PeriodChange) Plan() *store.PeriodPlan {
 	return plan
 }
 
+// Overdue returns the earliest past time of the new trigger, which must have a period, that
+// the change leaves to the catch-up policy. It returns 0 if there is none.
+func (c *PeriodChange) Overdue() int64 {
+	next := c.Plan().Next
+	switch {
+	case next == 0 || next > c.Wall:
+		return 0
+	case c.New.hasTick(next):
+		return next
+	}
+	return next - tickShift
+}
+
 // planNext chooses the new trigger's first tick, and closes the periods before it.
 func (c *PeriodChange) planNext(plan *store.PeriodPlan, oldRule *CompiledTrigger) {
 	rule, state, period := c.New, &plan.State, c.New.def.OncePer
 	was := &c.Old.Trigger
-	plan.Next = rule.Next(c.Wall)
+	plan.Next = cmp.Or(c.Late, rule.Next(c.Wall))
 
 	// The period of the armed tick is owed one. Overdue ticks of another frequency are not,
 	// since the new trigger could have far more of them.
@@ -72,7 +89,7 @@ func (c *PeriodChange) planNext(plan *store.PeriodPlan, oldRule *CompiledTrigger
 	if armed != 0 && (plan.Carry || armed > c.Wall) {
 		first, _ := periodOf(period, oldRule.tickDay(armed))
 		if owed := rule.firstTickFrom(first); owed != 0 && owed <= c.Wall {
-			plan.Next = owed
+			plan.Next = min(owed, cmp.Or(c.Late, owed))
 		}
 	}
 
@@ -96,7 +113,7 @@ func (c *PeriodChange) planNext(plan *store.PeriodPlan, oldRule *CompiledTrigger
 	if plan.Next == 0 {
 		return
 	}
-	if plan.Next <= c.Wall && armed > c.Wall {
+	if plan.Next <= c.Wall && (armed > c.Wall || c.Old.Paused && plan.Next != armed) {
 		state.Moved = c.Wall
 	}
 	if plan.Next == state.Tick || plan.Next < state.Tick && oldRule.hasTick(plan.Next) {

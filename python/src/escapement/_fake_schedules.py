@@ -29,7 +29,7 @@ class FakeSchedules:
     def edit(self, request: pb.EditSchedulesRequest) -> pb.EditSchedulesResponse:
         with self._lock:
             results = [self._apply(request.action, edit) for edit in request.edits]
-        return pb.EditSchedulesResponse(results=results)
+        return pb.EditSchedulesResponse(results=results, read_handler_tenant=True)
 
     def read(self, request: pb.ReadSchedulesRequest) -> pb.ReadSchedulesResponse:
         with self._lock:

@@ -596,7 +596,8 @@ class ScheduleEdit(_Message):
 
 class EditSchedulesResponse(_Message):
     results: _abc.MutableSequence[ScheduleResult]
-    def __init__(self, *, results: _abc.Iterable[ScheduleResult] = ...) -> None: ...
+    read_handler_tenant: _b.bool
+    def __init__(self, *, results: _abc.Iterable[ScheduleResult] = ..., read_handler_tenant: _b.bool = ...) -> None: ...
 
 class ScheduleResult(_Message):
     outcome: _b.str

@@ -15,6 +15,7 @@ import grpc
 from . import _child, _payload, _schedules
 from . import _pb as pb
 from ._blocking import Check, cancelable, pipelined
+from ._connection import logger
 from ._errors import DuplicateError, Error, OutcomeUnknownError, ScheduleError
 from ._execution import check_handler, handler_tenant
 from ._schedules import ScheduleOptions
@@ -277,6 +278,8 @@ class ScheduleClient:
             if result.code and not deleted_before:
                 results.append(ScheduleResult(edit.id, "failed", _error(edit.id, result)))
             else:
+                if not response.read_handler_tenant:
+                    _report_ignored_tenant(edit, result)
                 results.append(_success(edit.id, result))
         return results
 
@@ -337,6 +340,18 @@ def _list_request(where: ScheduleFilter) -> pb.ReadSchedulesRequest:
         else:
             fields[name] = value
     return pb.ReadSchedulesRequest(**fields)
+
+
+def _report_ignored_tenant(edit: pb.ScheduleEdit, result: pb.ScheduleResult) -> None:
+    """Add a warning to an older node's result if edit relies on the handler's tenant."""
+    if not edit.handler_tenant or _payload.loads(edit.fields).get("tenant") not in (None, ""):
+        return
+    text = (
+        f"the node's release ignores the handler's tenant {edit.handler_tenant!r}: "
+        "name the tenant, or upgrade the node"
+    )
+    result.warnings.append(pb.ScheduleWarning(kind="tenant_ignored", text=text))
+    logger.warning("schedule %r: %s", edit.id, text)
 
 
 def _success(schedule_id: str, result: pb.ScheduleResult) -> ScheduleResult:

@@ -6082,10 +6082,11 @@ func (x *ScheduleEdit) GetHandlerTenant() string {
 }
 
 type EditSchedulesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Results       []*ScheduleResult      `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"` // one for each edit
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Results           []*ScheduleResult      `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`                                                 // one for each edit
+	ReadHandlerTenant bool                   `protobuf:"varint,2,opt,name=read_handler_tenant,json=readHandlerTenant,proto3" json:"read_handler_tenant,omitempty"` // false from a node before 0.8.0, which ignores that field
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *EditSchedulesResponse) Reset() {
@@ -6123,6 +6124,13 @@ func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
 		return x.Results
 	}
 	return nil
+}
+
+func (x *EditSchedulesResponse) GetReadHandlerTenant() bool {
+	if x != nil {
+		return x.ReadHandlerTenant
+	}
+	return false
 }
 
 type ScheduleResult struct {
@@ -7070,9 +7078,10 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\rzone_resolved\x18\x05 \x01(\bR\fzoneResolved\x12!\n" +
 	"\foption_flags\x18\x06 \x01(\rR\voptionFlags\x12)\n" +
 	"\x10explicit_options\x18\a \x03(\tR\x0fexplicitOptions\x12%\n" +
-	"\x0ehandler_tenant\x18\b \x01(\tR\rhandlerTenant\"P\n" +
+	"\x0ehandler_tenant\x18\b \x01(\tR\rhandlerTenant\"\x80\x01\n" +
 	"\x15EditSchedulesResponse\x127\n" +
-	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\"\x95\x02\n" +
+	"\aresults\x18\x01 \x03(\v2\x1d.escapement.v1.ScheduleResultR\aresults\x12.\n" +
+	"\x13read_handler_tenant\x18\x02 \x01(\bR\x11readHandlerTenant\"\x95\x02\n" +
 	"\x0eScheduleResult\x12\x18\n" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +

@@ -187,6 +187,98 @@ func TestOncePer_ExplainsSuppressedTick(t *testing.T) {
 	}, missed)
 }
 
+func TestOncePer_ExplainsEditWhilePaused(t *testing.T) {
+	for name, tc := range map[string]struct{ edit, ran, reason string }{
+		"earlier": {`{"zone": "Asia/Tokyo"}`, "01-15 00:00", "an edit moved it into the past"},
+		"later":   {`{"zone": "America/New_York"}`, "01-15 14:00", store.WasPaused},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBilling(t, func(b *billing) {
+				b.do(`{"cron": "0 9 15 * *", "once_per": "month"}`, "at 01-15 08:00", "pause", "at 01-15 10:00", tc.edit, "at 01-16 00:00", "resume")
+				apitest.WantLines(b.T, "runs", b.runs.Take(), tc.ran)
+				for at, want := range map[string]string{tc.ran: tc.reason, "01-15 09:00": "an edit of the trigger removed this tick"} {
+					if tick, err := b.s.ExplainTick(b.Context(), "bill", b.time(at)); err != nil || !strings.Contains(tick.Reason, want) {
+						b.Errorf("%s: got %q, %v; want %q", at, tick.Reason, err, want)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestOncePer_CountsTickThatDidNotStart(t *testing.T) {
+	// Each obstacle lasts from before the first tick until before the second.
+	const obstacle = 2 * time.Minute
+	for outcome, obstruct := range map[string]func(context.Context, *scheduler.Scheduler) error{
+		"skipped": func(ctx context.Context, s *scheduler.Scheduler) error { return apitest.ErrOf(s.RunNow(ctx, "a")) },
+		"blocked": func(ctx context.Context, s *scheduler.Scheduler) error {
+			return apitest.ErrOf(s.Enqueue(ctx, apitest.Echo.With("", scheduler.ForTenant("oak"), scheduler.In(obstacle))))
+		},
+	} {
+		t.Run(outcome, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, scheduler.WithTenant("oak", scheduler.Tenant{MaxWaiting: 1}),
+					scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+						if in == "slow" {
+							time.Sleep(obstacle)
+						}
+						return "", nil
+					}))
+				set := func(expr string) {
+					call := apitest.Echo.With("slow", scheduler.ForTenant("oak"))
+					apitest.NoError(t, s.Schedule(t.Context(), "a", scheduler.Cron(expr, scheduler.OncePerDay()), call))
+				}
+				set("1 0 * * *")
+				apitest.NoError(t, obstruct(t.Context(), s))
+				time.Sleep(3 * time.Minute)
+				set("4 0 * * *")
+				time.Sleep(5 * time.Minute)
+
+				var outcomes []string
+				for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "a", time.Time{}, time.Time{})) {
+					outcomes = append(outcomes, tick.Outcome.String())
+				}
+				apitest.WantLines(t, "outcomes", outcomes, outcome, "merged")
+			})
+		})
+	}
+}
+
+// The warning about a passed time must agree with what runs.
+func TestOncePer_ListedTimeHasPassed(t *testing.T) {
+	const day, now, justNow = 24 * time.Hour, 2 * time.Hour, 2*time.Hour - 30*time.Second
+	for name, tc := range map[string]struct {
+		before, after []time.Duration // since midnight
+		result        string
+		runs          uint64
+	}{
+		"added just now":           {[]time.Duration{3 * day}, []time.Duration{justNow, 3 * day}, "updated", 1},
+		"added to a finished list": {[]time.Duration{-day}, []time.Duration{-day, justNow}, "updated", 1},
+		"added long after":         {[]time.Duration{3 * day}, []time.Duration{time.Hour, 3 * day}, "updated time_passed", 0},
+		"its day has had a tick":   {[]time.Duration{time.Hour}, []time.Duration{justNow}, "updated", 1},
+		"moved into the past":      {[]time.Duration{5 * time.Hour}, []time.Duration{time.Hour}, "updated", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				set := func(offsets []time.Duration) string {
+					var times []time.Time
+					for _, d := range offsets {
+						times = append(times, apitest.Epoch.Add(d))
+					}
+					when := scheduler.Times(times...).With(scheduler.OncePerDay())
+					return setWarned(t, scheduler.SchedulesOf(s), scheduler.ScheduleSpec{ID: "a", When: when, Call: apitest.Echo.With("")})
+				}
+				set(tc.before)
+				time.Sleep(time.Until(apitest.Epoch.Add(now)))
+				apitest.WantEqual(t, "result", set(tc.after), tc.result)
+				time.Sleep(time.Minute)
+				apitest.WantEqual(t, "runs", storedSchedule(s, "a").Fired, tc.runs)
+			})
+		})
+	}
+}
+
 func TestOncePer_RejectsUnverifiableTriggers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),

@@ -1,6 +1,7 @@
 package schedules_test
 
 import (
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -59,6 +60,19 @@ func TestSetEach_ReturnsWarnings(t *testing.T) {
 				t.Errorf("got %q, want the months and the remedy", text)
 			}
 		}
+	})
+}
+
+func TestSet_LogsCronWarningOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log apitest.LogBuffer
+		s := apitest.Start(t, knowsNewsletter, log.Capture(slog.LevelWarn))
+		for _, input := range []string{"a", "b"} {
+			apitest.NoError(t, scheduler.SchedulesOf(s).Set(t.Context(), "client", scheduler.Cron("0 9 31 * *"), newsletter.With(input)))
+			apitest.NoError(t, s.Schedule(t.Context(), "node", scheduler.Cron("0 9 31 * *"), newsletter.With(input)))
+		}
+		time.Sleep(time.Second)
+		apitest.WantEqual(t, "warnings", log.CountLines("missing_days"), 2)
 	})
 }
 
