@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/escapement-go/scheduler/internal/cli/exit"
-	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 )
 
 // scheduleTicksCommand lists a range of ticks. The route takes only times, so the command
@@ -79,13 +78,22 @@ func (f *rangeFlag) apply(query url.Values, zone *time.Location) error {
 
 	var at time.Time
 	if date, err := time.Parse(time.DateOnly, f.text); err == nil {
-		start, end := icalendar.DayBounds(time.Date(date.Year(), date.Month(), date.Day(), 12, 0, 0, 0, zone))
-		if at = start; f.isEnd {
-			at = end
+		if f.isEnd {
+			date = date.AddDate(0, 0, 1)
 		}
+		at = startOfDate(date, zone)
 	} else if at, err = parseTime(f.text); err != nil {
 		return fmt.Errorf("invalid %s: %w", f.name, err)
 	}
 	query.Set(f.name, at.Format(time.RFC3339Nano))
 	return nil
+}
+
+// startOfDate returns the time at which a date begins in zone.
+func startOfDate(date time.Time, zone *time.Location) time.Time {
+	at := time.Date(date.Year(), date.Month(), date.Day(), 0, 0, 0, 0, zone)
+	if at.Day() != date.Day() { // daylight saving time skips its midnight
+		_, at = at.ZoneBounds()
+	}
+	return at
 }
