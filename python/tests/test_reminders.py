@@ -2,6 +2,7 @@
 
 import asyncio
 import copy
+from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from typing import Any
 from uuid import UUID
@@ -164,3 +165,22 @@ def test_older_node_ignores_the_tenant_of_a_handler(
         (warning,) = client.schedules.set("a", "bill", cron="@daily").warnings
     assert warning.kind == "tenant_ignored"
     assert warning.text in caplog.text
+
+
+def test_handler_reads_a_tenant_that_an_older_node_has_not_sent() -> None:
+    client = FakeClient()
+    run_id = client.enqueue("sign_up", tenant="acme")
+    client.enqueue("remind", unique="k", unique_per_tenant=True, tenant="acme")
+    spec = escapement.ScheduleSpec("each", "bill", cron="@daily")
+    calls: list[Callable[[], object]] = [
+        lambda: client.schedules.set("one", "bill", cron="@daily"),
+        lambda: asyncio.run(client.schedules.set_async("async", "bill", cron="@daily")),
+        lambda: client.schedules.set_each([spec]),
+        lambda: client.find("remind", "k"),
+    ]
+    for call in calls:
+        execution = FakeExecution(run_id=run_id)
+        execution._assignment.tenant_known = False
+        with execution:
+            call()
+    assert [schedule.tenant for schedule in client.schedules.list()] == ["acme"] * 3

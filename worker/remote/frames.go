@@ -134,7 +134,7 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 	a := &pb.Assignment{
 		Run: r.ID[:], Fence: r.Fence, Due: g.Due, Task: r.Spec.Task, Input: r.Input, Attempt: r.Attempt, Timeout: max(timeout, 0),
 		ScheduledAt: r.Due, IdempotencyKey: r.ID[:], Exclusive: r.Spec.Exclusive, AtMostOnce: r.Spec.AtMostOnce,
-		HeartbeatTimeout: r.Spec.HeartbeatTimeout, SharedTrace: r.Spec.SharedTrace, Tenant: r.Spec.Tenant,
+		HeartbeatTimeout: r.Spec.HeartbeatTimeout, SharedTrace: r.Spec.SharedTrace, Tenant: r.Spec.Tenant, TenantKnown: true,
 	}
 	if r.Step != nil && !r.Step.First.IsZero() {
 		a.IdempotencyKey = r.Step.First[:]

@@ -435,9 +435,24 @@ class Client:
         call = Call(self._connection, "Runs/Get", pb.RunRequest(run=run), pb.RunResponse)
         return self._send(call, check).run
 
-    def _search(self, request: pb.FindRequest, or_no_tenant: bool, check: Check) -> str:
-        """Find a run of request.tenant or, if or_no_tenant is set, one without a tenant."""
-        if not (or_no_tenant and request.tenant):
+    def _handler_tenant(self, check: Check) -> str:
+        def read(run_id: str) -> str:
+            try:
+                return self._summary(run_id, check).tenant
+            except Error as error:
+                # The run may be another cluster's, or this client may not get runs.
+                if error.code not in ("not_found", "permission_denied"):
+                    raise
+                logger.warning("the tenant of run %s is unknown, and is ignored: %s", run_id, error)
+                return ""
+
+        return handler_tenant(read)
+
+    def _search(self, request: pb.FindRequest, inherit: bool, check: Check) -> str:
+        """If inherit is set, find a run of the handler's tenant, or else one without a tenant."""
+        if inherit:
+            request.tenant = self._handler_tenant(check)
+        if not (inherit and request.tenant):
             return self._find(request, check)
         try:
             own = self._find(request, check)
@@ -608,9 +623,7 @@ def _follow(connection: Connection, method: str, run_id: bytes, check: Check) ->
 
 
 def _find_request(task: str, key: str, tenant: Any) -> pb.FindRequest:
-    if tenant is _OWN_TENANT:
-        tenant = handler_tenant()
-    elif isinstance(tenant, int | uuid.UUID):  # enqueue stores these as text
+    if isinstance(tenant, int | uuid.UUID):  # enqueue stores these as text
         tenant = str(tenant)
     for name, value in (("task", task), ("key", key), ("tenant", tenant)):
         if not isinstance(value, str):  # tenant=None must not select every tenant

@@ -7,7 +7,7 @@ import contextvars
 import functools
 import logging
 import uuid
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta, timezone
 from typing import Any, Protocol
 
@@ -143,10 +143,18 @@ def check_handler() -> None:
             execution.check()
 
 
-def handler_tenant() -> str:
-    """Return the tenant of the run whose handler is the caller, or an empty string."""
+def handler_tenant(read: Callable[[str], str]) -> str:
+    """Return the tenant of the run whose handler is the caller, or an empty string.
+
+    If an older node has not sent it, read is called once with the run's ID.
+    """
     execution = CURRENT.get(None)
-    return execution._assignment.tenant if execution else ""
+    if execution is None:
+        return ""
+    assignment = execution._assignment
+    if not assignment.tenant_known:
+        assignment.tenant, assignment.tenant_known = read(execution.id), True
+    return assignment.tenant
 
 
 def waiting(check: Check) -> Check:

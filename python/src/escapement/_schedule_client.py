@@ -17,7 +17,7 @@ from . import _pb as pb
 from ._blocking import Check, cancelable, pipelined
 from ._connection import logger
 from ._errors import DuplicateError, Error, OutcomeUnknownError, ScheduleError
-from ._execution import check_handler, handler_tenant
+from ._execution import check_handler
 from ._schedules import ScheduleOptions
 
 if TYPE_CHECKING:
@@ -46,8 +46,7 @@ class ScheduleSpec:
         fields = _schedules.entry(self.id, *self._arguments)
         if fields.get("cron") == "":  # a node takes a blank field for an omitted one
             raise ScheduleError("cron must not be empty", "cron")
-        encoded = _payload.dumps(fields)
-        return pb.ScheduleEdit(id=self.id, fields=encoded, handler_tenant=handler_tenant())
+        return pb.ScheduleEdit(id=self.id, fields=_payload.dumps(fields))
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
@@ -114,6 +113,8 @@ class Transport(Protocol):
     def _read_schedules(
         self, request: pb.ReadSchedulesRequest, check: Check
     ) -> pb.ReadSchedulesResponse: ...
+
+    def _handler_tenant(self, check: Check) -> str: ...
 
 
 class ScheduleClient:
@@ -264,6 +265,9 @@ class ScheduleClient:
         self, action: str, edits: builtins.list[pb.ScheduleEdit], check: Check
     ) -> builtins.list[ScheduleResult]:
         _child.refuse_repetition(f"{action.lower()} a schedule")
+        if action == "Set" and (tenant := self._transport._handler_tenant(check)):
+            for edit in edits:
+                edit.handler_tenant = tenant
         request = pb.EditSchedulesRequest(action=action, edits=edits)
         try:
             response, repeated = self._transport._edit_schedules(request, check)

@@ -85,6 +85,7 @@ class FakeExecution(Execution):
             meta=meta or {},
             schedule=schedule or "",
             tenant=tenant,
+            tenant_known=True,
             scheduled_at=(
                 _options.unix_nanoseconds("scheduled_at", scheduled_at)
                 if scheduled_at

@@ -2943,6 +2943,7 @@ type Assignment struct {
 	InputSchedule string `protobuf:"bytes,25,opt,name=input_schedule,json=inputSchedule,proto3" json:"input_schedule,omitempty"`
 	SharedTrace   bool   `protobuf:"varint,26,opt,name=shared_trace,json=sharedTrace,proto3" json:"shared_trace,omitempty"` // the attempt's span is a child of traceparent, instead of linking to it
 	Tenant        string `protobuf:"bytes,27,opt,name=tenant,proto3" json:"tenant,omitempty"`                               // see ScheduleEdit.handler_tenant
+	TenantKnown   bool   `protobuf:"varint,28,opt,name=tenant_known,json=tenantKnown,proto3" json:"tenant_known,omitempty"` // false from a node before 0.8.0; read the tenant with Runs.Get
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3122,6 +3123,13 @@ func (x *Assignment) GetTenant() string {
 		return x.Tenant
 	}
 	return ""
+}
+
+func (x *Assignment) GetTenantKnown() bool {
+	if x != nil {
+		return x.TenantKnown
+	}
+	return false
 }
 
 // Cancel revokes leases. Stop the handlers, and report every attempt that is not LOST.
@@ -6824,7 +6832,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\xa0\x06\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\xc3\x06\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -6852,7 +6860,8 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x11heartbeat_timeout\x18\x12 \x01(\x03R\x10heartbeatTimeout\x12%\n" +
 	"\x0einput_schedule\x18\x19 \x01(\tR\rinputSchedule\x12!\n" +
 	"\fshared_trace\x18\x1a \x01(\bR\vsharedTrace\x12\x16\n" +
-	"\x06tenant\x18\x1b \x01(\tR\x06tenant\x1a7\n" +
+	"\x06tenant\x18\x1b \x01(\tR\x06tenant\x12!\n" +
+	"\ftenant_known\x18\x1c \x01(\bR\vtenantKnown\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
