@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -20,11 +21,12 @@ type corruptRunRepairer interface {
 const (
 	keyRun  = "run"
 	keyRuns = "runs"
+	keyRows = "rows"
 )
 
-// Repair rebuilds the corrupt records of unfinished runs in Storage, and reports
-// whether it rebuilt any. It does nothing unless cause, the error from a failed read,
-// is [store.ErrCorrupt]. [Setup].Eviction.Source must be a boltstore. Repair also
+// Repair rebuilds the corrupt records of unfinished runs and schedules in Storage, and
+// reports whether it rebuilt any. It does nothing unless cause, the error from a failed
+// read, is [store.ErrCorrupt]. [Setup].Eviction.Source must be a boltstore. Repair also
 // happens automatically during a flush and in [Node.LoadPayloads].
 //
 // If a corrupt payload is no longer in memory, [Setup].FindPayloads searches for a
@@ -44,29 +46,58 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.cfg.Eviction == nil || n.haltState.err() != nil || time.Now().Before(f.repairAfter) {
 		return false
 	}
-	storage, ok := n.cfg.Eviction.Source.(corruptRunRepairer)
-	if !ok {
-		return false
+
+	started := time.Now()
+	runs, runsErr := f.repairRunsLocked(cause)
+	schedules, schedulesErr := f.repairSchedulesLocked(cause)
+	if runs || schedules {
+		return true
 	}
 
-	started, b := time.Now(), corruptRunRebuilder{node: n}
-	err := storage.RepairRuns(cause, f.position().index, b.rebuild)
-	if err != nil || b.rebuilt == 0 {
-		// An attempt blocks flushes, so futile ones get a tenth of the time.
-		pause := 9 * time.Since(started)
-		if err != nil {
-			n.log.Error("failed to repair corrupt runs", keyError, err)
-			pause = max(pause, time.Second)
-		}
-		f.repairAfter = time.Now().Add(pause)
-		return false
+	// An attempt blocks flushes, so futile ones get a tenth of the time.
+	pause := 9 * time.Since(started)
+	if runsErr != nil {
+		n.log.Error("failed to repair corrupt runs", keyError, runsErr)
+	}
+	if schedulesErr != nil {
+		n.log.Error("failed to repair corrupt schedules", keyError, schedulesErr)
+	}
+	if runsErr != nil || schedulesErr != nil {
+		pause = max(pause, time.Second)
+	}
+	f.repairAfter = time.Now().Add(pause)
+	return false
+}
+
+func (f *stateFlusher) repairRunsLocked(cause error) (repaired bool, _ error) {
+	n := f.node
+	storage, ok := n.cfg.Eviction.Source.(corruptRunRepairer)
+	if !ok {
+		return false, nil
+	}
+	b := corruptRunRebuilder{node: n}
+	if err := storage.RepairRuns(cause, f.position().index, b.rebuild); err != nil || b.rebuilt == 0 {
+		return false, err
 	}
 
 	n.log.Error("repaired corrupt runs in storage; check the disk", keyRuns, b.rebuilt, keyError, cause)
 	for _, id := range b.lost {
 		n.log.Error("run's input or checkpoint was lost to disk corruption", keyRun, id)
 	}
-	return true
+	return true, nil
+}
+
+func (f *stateFlusher) repairSchedulesLocked(cause error) (repaired bool, _ error) {
+	n := f.node
+	rows, err := storebridge.RepairSchedules(n.cfg.Eviction.Source, cause, f.position().index, func(number uint64) (id string, row []byte) {
+		n.View(func(st *store.State) { id, row = storebridge.FlushedSchedule(st, number) })
+		return id, row
+	})
+	if err != nil || rows == 0 {
+		return false, err
+	}
+	n.log.Error("repaired corrupt schedules in storage; check the disk", keyRows, rows, keyError, cause)
+	return true, nil
 }
 
 // A corruptRunRebuilder reconstructs corrupt stored runs from memory, the intact parts of

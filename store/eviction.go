@@ -55,7 +55,7 @@ var evictStepBytes = threshold.New(1<<20, 256)
 // [State.Evict] afterward.
 func NewEvictingState(e *Eviction) *State {
 	s := NewState()
-	s.runTable.eviction = e
+	s.runTable.eviction, s.scheduleTable.repairs = e, e.repairsSource()
 	return s
 }
 

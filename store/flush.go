@@ -53,6 +53,10 @@ type Flush struct {
 	evictNext    int // position of [State.Evict] in Runs
 
 	replaced []*Run // earlier versions of Runs; see [State.FlushedRuns]
+
+	// replacedSchedules holds the earlier versions of Schedules by number, or nil for a new
+	// number; see [storebridge.FlushedSchedule].
+	replacedSchedules map[uint64]*scheduleEntry
 }
 
 // VersionKey identifies a version of a schedule.

@@ -6,17 +6,22 @@ import (
 	"iter"
 
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // A state with an [Eviction] has every field of the backend's live runs except
 // their evicted payloads, and it has the checksums of those. Its owner can
-// therefore rebuild corrupt rows.
+// therefore rebuild corrupt rows, and likewise the pages of schedules.
+
+// repairsSource reports whether e, which may be nil, reads from the backend that the state flushes to.
+func (e *Eviction) repairsSource() bool { return e != nil && e.Source != nil && e.Spill == nil }
 
 // retainFlushedVersion retains in memory the version of a run that was last written to disk,
 // so that the disk copy can be rebuilt if it is corrupt. Call it before changing r.
 // It does nothing if r has already changed since that write.
 func (t *runTable) retainFlushedVersion(r *Run) {
-	if e := t.eviction; r.lastFlush != t.flushNumber && e != nil && e.Source != nil && e.Spill == nil {
+	if r.lastFlush != t.flushNumber && t.eviction.repairsSource() {
 		t.dirty.replaced = append(t.dirty.replaced, cmp.Or(t.decoded[r.ID], r)) // r may be a modified copy
 	}
 }
@@ -59,6 +64,45 @@ func (t *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 			}
 		}
 	}
+}
+
+// retainFlushedSchedule retains old, the version of a schedule before a change, unless the schedule
+// has changed since the last flush was taken. old is zero for a new schedule.
+func (t *scheduleTable) retainFlushedSchedule(number uint64, old *scheduleEntry) {
+	if _, changed := t.dirty.replacedSchedules[number]; changed || !t.repairs {
+		return
+	}
+	if t.dirty.replacedSchedules == nil {
+		t.dirty.replacedSchedules = make(map[uint64]*scheduleEntry)
+	}
+
+	var retained *scheduleEntry
+	if old.rec.Used() {
+		retained = new(*old)
+	}
+	t.dirty.replacedSchedules[number] = retained
+}
+
+var _ = storebridge.RegisterFlushedSchedules(func(st any, number uint64) (id string, row []byte) {
+	e := st.(*State).scheduleTable.flushedSchedule(number)
+	if e == nil {
+		return "", nil
+	}
+	sc := e.schedule()
+	return sc.ID, mustEncode(sc.MarshalMsg(nil))
+})
+
+// flushedSchedule returns the stored version of the schedule with the given number, or nil.
+func (t *scheduleTable) flushedSchedule(number uint64) *scheduleEntry {
+	for _, f := range t.unflushed() {
+		if old, changed := f.replacedSchedules[number]; changed {
+			return old
+		}
+	}
+	if ref := t.slots.At(number); ref != 0 {
+		return new(t.entry(ref))
+	}
+	return nil
 }
 
 // SalvagePayloads tries to recover the parts of the run that were dropped from

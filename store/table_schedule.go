@@ -19,6 +19,7 @@ type scheduleTable struct {
 	decoded  map[schedtable.Ref]*Schedule // those flagged as such
 	splitter schedtable.Splitter          // for loading, and then for one flush at a time
 	size     int                          // excluding tombstones
+	repairs  bool                         // retain stored versions, to rebuild the backend's pages
 
 	deleted     schedtable.Bits
 	active      schedtable.Bits // see [State.ActiveSchedules]
@@ -56,6 +57,7 @@ func (t *scheduleTable) set(sc *Schedule) {
 	} else {
 		ref = t.add(sc)
 	}
+	t.retainFlushedSchedule(sc.Number, &old)
 	was, now := old.keys(), sc.keys()
 
 	t.decoded[ref] = sc

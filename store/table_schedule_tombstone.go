@@ -65,6 +65,7 @@ func (t *scheduleTable) forgetDeleted(id string) {
 		return
 	}
 	e := t.entry(ref)
+	t.retainFlushedSchedule(e.rec.Number, &e)
 	t.byOperation.move(t.slots, ref, e.operation(), RunID{})
 	t.deleted.Set(ref, false)
 	delete(t.prunedDependents, id)

@@ -14,6 +14,8 @@ var (
 	setScheduleScan    func(img any, scan ScheduleScan)
 	enableScheduleScan func(db any)
 	tombstones         func(st any, elapsed int64) iter.Seq[Tombstone]
+	flushedSchedule    func(st any, number uint64) (string, []byte)
+	repairSchedules    func(db any, cause error, index uint64, source ScheduleSource) (int, error)
 )
 
 // RegisterImage is like [Register] for [SetScheduleScan].
@@ -51,3 +53,36 @@ func RegisterTombstones(list func(st any, elapsed int64) iter.Seq[Tombstone]) st
 
 // Tombstones yields the deleted schedules as of the given time, in no order and without decoding them.
 func Tombstones(st any, elapsed int64) iter.Seq[Tombstone] { return tombstones(st, elapsed) }
+
+// RegisterFlushedSchedules is like [Register] for [FlushedSchedule].
+func RegisterFlushedSchedules(get func(st any, number uint64) (id string, row []byte)) struct{} {
+	flushedSchedule = get
+	return struct{}{}
+}
+
+// FlushedSchedule returns the schedule or tombstone with the given number as the last completed
+// flush left it, encoded. row is nil if there was none. The state's eviction must have its
+// backend as the source.
+func FlushedSchedule(st any, number uint64) (id string, row []byte) {
+	return flushedSchedule(st, number)
+}
+
+// A ScheduleSource returns the result of [FlushedSchedule].
+type ScheduleSource func(number uint64) (id string, row []byte)
+
+// RegisterRepair is like [Register] for [RepairSchedules]. Package boltstore calls it.
+func RegisterRepair(repair func(db any, cause error, index uint64, source ScheduleSource) (int, error)) struct{} {
+	repairSchedules = repair
+	return struct{}{}
+}
+
+// RepairSchedules rewrites the pages of schedules in db that differ from source, and returns
+// the number of rows that were wrong or missing. It does nothing unless db is a *boltstore.Store
+// and cause, the error that prompted the repair, concerns those pages. index must be the log
+// index of the last commit, and no flush may begin or end during the call.
+func RepairSchedules(db any, cause error, index uint64, source ScheduleSource) (rows int, err error) {
+	if repairSchedules == nil {
+		return 0, nil
+	}
+	return repairSchedules(db, cause, index, source)
+}

@@ -30,24 +30,9 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	}
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
-	if s.header.meta.Index != index {
-		return fmt.Errorf("database is at log index %d, expected %d", s.header.meta.Index, index)
-	}
 
 	var repair corruptBlockRepairPlan
-	err := s.view(func(tx *bbolt.Tx) error {
-		releasePages(tx) // only the cached copy may be corrupt
-		disk.DropPageCache(s.path())
-		summary, err := checkFile(s.file.f, nil)
-		if err != nil {
-			return err
-		}
-		if summary.KeyMismatch {
-			return corruptf("the first key of a database page differs from its key in the parent page")
-		}
-		defer releasePages(tx)
-		return repair.scan(tx.Bucket([]byte(runsBucket)))
-	})
+	err := s.checkBeforeRepair(index, func(tx *bbolt.Tx) error { return repair.scan(tx.Bucket([]byte(runsBucket))) })
 	if err != nil || len(repair.ranges) == 0 {
 		return err
 	}
@@ -70,6 +55,27 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 
 	next := databaseHeader{meta: s.header.meta, config: s.header.config, totals: s.header.totals}
 	return s.update(next, repair.write)
+}
+
+// checkBeforeRepair verifies that the database is at the given log index and that its page tree
+// can be rewritten, and then calls scan. The caller holds s.writeMu.
+func (s *Store) checkBeforeRepair(index uint64, scan func(*bbolt.Tx) error) error {
+	if s.header.meta.Index != index {
+		return fmt.Errorf("database is at log index %d, expected %d", s.header.meta.Index, index)
+	}
+	return s.view(func(tx *bbolt.Tx) error {
+		releasePages(tx) // only the cached copy may be corrupt
+		disk.DropPageCache(s.path())
+		summary, err := checkFile(s.file.f, nil)
+		if err != nil {
+			return err
+		}
+		if summary.KeyMismatch {
+			return corruptf("the first key of a database page differs from its key in the parent page")
+		}
+		defer releasePages(tx)
+		return scan(tx)
+	})
 }
 
 // A corruptBlockRepairPlan lists corrupt blocks of unfinished runs and the rebuilt runs.

@@ -105,7 +105,7 @@ var Escapement = ImportPolicy{
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
-		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/telemetry", "internal/throttle"}},
+		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/storebridge", "internal/telemetry", "internal/throttle"}},
 		{Path: "cluster/seglog"},
 		{Path: "internal/typederr", May: []string{"store"}},
 		{Path: "internal/workerbridge", May: []string{"store"}},

@@ -201,3 +201,37 @@ func TestLongRepair_UnreachablePeerCostsOneTimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestRepair_CorruptSchedulePageLosesNothing(t *testing.T) {
+	for _, foundBy := range []string{"tick", "backup"} {
+		t.Run(foundBy, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var seen apitest.LineRecorder
+				ctx, dir := t.Context(), t.TempDir()
+				opts := []scheduler.Option{
+					scheduler.WithDataDir(dir),
+					scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { seen.Add("%s", in); return "", nil }),
+				}
+				s := apitest.Start(t, opts...)
+				for _, id := range []string{"ann", "bob"} {
+					apitest.NoError(t, scheduler.SchedulesOf(s).Set(ctx, id, scheduler.Every(time.Hour), apitest.Echo.With("pay "+id)))
+				}
+				time.Sleep(time.Minute)
+				overwriteStored(t, dir, "\x03bob\x00", "\x03BOB\x00") // its ID and empty tenant, as only a page has them
+
+				if foundBy == "backup" {
+					apitest.WantErr(t, "Backup", s.Backup(ctx, io.Discard), nil)
+				}
+				time.Sleep(time.Hour)
+				if h := s.Health(ctx); !h.OK {
+					t.Errorf("Health: %v", h.Reasons)
+				}
+				apitest.Shutdown(t, s)
+
+				apitest.Start(t, opts...)
+				time.Sleep(time.Hour)
+				apitest.WantLines(t, "calls", slices.Sorted(slices.Values(seen.Take())), "pay ann", "pay ann", "pay bob", "pay bob")
+			})
+		})
+	}
+}
