@@ -27,14 +27,17 @@ type inputChecker struct {
 	inputType  reflect.Type
 	resultType reflect.Type
 	command    *store.CommandInfo // nil unless the handler is from worker/exec
+	decode     func(data []byte, v any) (plain bool, err error)
 }
 
 func newInputChecker[In, Out any]() inputChecker {
-	return inputChecker{inputType: reflect.TypeFor[In](), resultType: reflect.TypeFor[Out]()}
+	in := reflect.TypeFor[In]()
+	return inputChecker{inputType: in, resultType: reflect.TypeFor[Out](), decode: fastjson.Decoder(in)}
 }
 
 func (c inputChecker) decodes(input []byte) error {
-	return json.Unmarshal(input, reflect.New(c.inputType).Interface())
+	_, err := c.decode(input, reflect.New(c.inputType).Interface())
+	return err
 }
 
 // handler adapts a typed function to the worker. Like all generic code of this package,

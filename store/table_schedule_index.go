@@ -221,9 +221,11 @@ func (t *scheduleTable) matches(q *ScheduleQuery, ref schedtable.Ref, id string)
 	if q.Active && !t.active.Has(ref) {
 		return false
 	}
-	e := t.entry(ref)
-	if q.Paused != nil && *q.Paused != (e.flags&schedtable.Paused != 0) {
+	if q.Paused != nil && *q.Paused != (t.slots.Flags(ref)&schedtable.Paused != 0) {
 		return false
+	}
+	if q.Text == "" && len(q.Tenants)+len(q.Tasks)+len(q.Queues) == 0 {
+		return true
 	}
 
 	among := func(names []string, name string) bool {
@@ -233,6 +235,7 @@ func (t *scheduleTable) matches(q *ScheduleQuery, ref schedtable.Ref, id string)
 	hasText := func(s string) bool {
 		return q.Text == "" || strings.Contains(strings.ToLower(s), strings.ToLower(q.Text))
 	}
+	e := t.entry(ref)
 	spec := t.defaults.currentNames(&e)
 	return among(q.Tenants, spec.Tenant) && among(q.Tasks, spec.Task) && among(q.Queues, spec.Queue) && (hasText(id) || hasText(spec.Task))
 }

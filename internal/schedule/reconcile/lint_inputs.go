@@ -46,6 +46,10 @@ func (r *Reconciler) inputLinter(ctx context.Context, c *Config, useLeader bool)
 func (p *Plan) lintCalls(sc *forecast.Schedule, describe inputLinter) (found []forecast.LintFinding) {
 	calls := callsOf(sc.Spec, sc.Input)
 	for _, call := range calls {
+		if p.work.isSound(&call) {
+			continue
+		}
+
 		var problem breakage.Problem
 		if !isSpent(sc.Schedule) {
 			problem = p.work.lintCall(&call)
@@ -69,6 +73,16 @@ func (p *Plan) lintCalls(sc *forecast.Schedule, describe inputLinter) (found []f
 		}
 	}
 	return found
+}
+
+// isSound reports whether this node's handler decodes the input of call and reads all its
+// fields. No rule applies then, so most inputs are decoded only once.
+func (l *workLinter) isSound(call *WorkflowStep) bool {
+	t := l.rules(call.Spec.Task)
+	if call.From != "" || t.lost.Found() || t.defaults == nil || t.defaults.InputType == nil {
+		return false
+	}
+	return t.defaults.describeRejection(call.Spec.Task, call.Input) == "" && len(t.reads.Ignored(call.Input)) == 0
 }
 
 // lintFrom warns of a step whose handler would ignore the whole result that it is passed, as
