@@ -1,6 +1,10 @@
 package store
 
-import "github.com/escapement-go/scheduler/internal/attention"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/attention"
+)
 
 // tickOutcomeRecorder records what happened at each of a schedule's ticks, exactly once.
 // It adds the outcome to the history and marks the tick as processed in
@@ -60,6 +64,9 @@ func (r *tickOutcomeRecorder) emitTick(n *Schedule, t *Tick) {
 
 func (r *tickOutcomeRecorder) writeRow(t Tick) {
 	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), segmentRetention{}, int64(64+len(t.Reason))).Key()
+	if rows := r.dirty.Ticks; len(rows) == cap(rows) { // append grows a large slice by only a quarter
+		r.dirty.Ticks = slices.Grow(rows, len(rows))
+	}
 	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 }
 

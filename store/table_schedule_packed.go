@@ -110,6 +110,16 @@ func (s *Spec) forTenant(tenant string) *Spec {
 	return &n
 }
 
+// forTenant is like [Spec.forTenant], but returns the shared instance if there is one. It does
+// not change c.
+func (c *Specs) forTenant(s *Spec, tenant string) *Spec {
+	var buf [256]byte
+	if shared := c.byRaw[string(s.appendForTenant(buf[:0], tenant))]; shared != nil {
+		return shared
+	}
+	return s.forTenant(tenant)
+}
+
 func (sc *Schedule) flags() schedtable.Flags {
 	flag := func(f schedtable.Flags, set bool) schedtable.Flags {
 		if set {

@@ -35,7 +35,7 @@ func (t *taskDefaultsTable) lookUpOptions(own *Spec, now int64) (spec *Spec, cac
 		spec, _ = defaults.Complete(t.firstDefaults(own.Task).settle(own), nil)
 		return spec, false
 	case perTenant:
-		return c.spec.forTenant(own.Tenant), true
+		return t.specs.forTenant(c.spec, own.Tenant), true
 	default:
 		return c.spec, true
 	}

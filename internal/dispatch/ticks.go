@@ -140,7 +140,7 @@ func (a *timerQueue) decideCustom(e *logEntryBuilder, sc *store.Schedule) {
 		if queried.recovered {
 			blameTrigger(&t)
 		}
-		a.propose(e, sc, &t)
+		a.propose(e, sc, e.st.RunOptions(sc.Spec, e.elapsed), &t)
 	default:
 		a.decideBy(e, precomputedTrigger{sc.Next, result.Next}, sc)
 	}
@@ -166,7 +166,7 @@ func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *stor
 	complete.Spec = e.st.RunOptions(sc.Spec, e.elapsed)
 	t, next := decision(rule, &complete, e.on(sc.Trigger.TickClock()), a.burst.delay(e.elapsed), a.triggers.excluded(e.st, sc))
 	if t != nil {
-		a.propose(e, sc, t)
+		a.propose(e, sc, complete.Spec, t)
 		return
 	}
 
@@ -178,7 +178,8 @@ func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *stor
 
 // propose adds the tick command t for schedule sc to e, the Raft log entry being built.
 // If the command creates a run, propose first fills in that run's ID and default timeout.
-func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.TickCommand) {
+// spec holds the options of that run.
+func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, spec *store.Spec, t *store.TickCommand) {
 	e.decisions++
 	a.schedules.arm(sc.Number, deciding)
 
@@ -195,7 +196,6 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.Ti
 	}
 
 	if t.Nominal != 0 && !sc.Contended() {
-		spec := e.st.RunOptions(sc.Spec, e.elapsed)
 		e.fresh = append(e.fresh, uncommittedRun{t.Run, spec, spec.KeyID(spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
 	}
 }
