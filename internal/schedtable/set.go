@@ -16,10 +16,15 @@ import (
 var maxChunk = threshold.New(1024, 2)
 
 // A Set holds schedules of a [Table] in the order of their IDs, in about 5 bytes each. The
-// zero value is empty, and a nil Set can be read. It is not safe for concurrent use.
+// zero value is empty, and a nil Set can be read. It must not be copied after its first
+// change, and is not safe for concurrent use.
 type Set struct {
 	chunks [][]Ref // none is empty; their concatenation is sorted
 	size   int
+
+	// first backs chunks while there is only one. With a small set for each tenant, a separate
+	// allocation would add a third to the work of the garbage collector.
+	first [1][]Ref
 }
 
 // Len returns the number of members.
@@ -55,7 +60,7 @@ func (s *Set) Append(r Ref) {
 
 func (s *Set) insert(c, i int, r Ref) {
 	if s.size == 0 {
-		s.chunks = make([][]Ref, 1)
+		s.first[0], s.chunks = nil, s.first[:]
 	}
 	s.size++
 
