@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -42,5 +43,29 @@ func TestLint_ChecksInputsAgainstHandlerType(t *testing.T) {
 			`retyped: fault: input: the handler of task "send" cannot decode the input: field to is a JSON number, expected string`,
 			`renamed: warning: input: the handler of task "send" ignores these input fields: recipient`,
 			`steps: warning: input: the handler of task "send" ignores these input fields: cc`)
+	})
+}
+
+// A countedInput counts how often it is decoded.
+type countedInput string
+
+var countedDecodes atomic.Int64
+
+func (*countedInput) UnmarshalJSON([]byte) error {
+	countedDecodes.Add(1)
+	return nil
+}
+
+func TestLint_DecodesValidInputOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithFunc(scheduler.NewJob[countedInput]("send"), func(context.Context, countedInput) error { return nil }))
+		apitest.NoError(t, s.DefineSchedule(t.Context(), "daily", 0, json.RawMessage(`{"every": "24h", "task": "send", "input": "a"}`)))
+
+		before := countedDecodes.Load()
+		_, err := s.Lint(t.Context())
+		apitest.NoError(t, err)
+		if got := countedDecodes.Load() - before; got != 1 {
+			t.Errorf("decoded the input %d times, want 1", got)
+		}
 	})
 }
