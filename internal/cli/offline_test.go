@@ -42,11 +42,11 @@ func TestLint_Files(t *testing.T) {
 func TestLint_GroupsSharedFindings(t *testing.T) {
 	t.Chdir(t.TempDir())
 	sh := newShell(t)
-	file := "schedules:\n"
-	for _, id := range strings.Split("abcdef", "") {
-		file += "  - {id: " + id + ", task: mail, cron: '* 9 * * *'}\n"
+	lines := []string{"schedules:"}
+	for _, id := range "abcdef" {
+		lines = append(lines, "  - {id: "+string(id)+", task: mail, cron: '* 9 * * *'}")
 	}
-	sh.write("many.yaml", file)
+	sh.write("many.yaml", strings.Join(lines, "\n")+"\n")
 	sh.run("lint many.yaml", 0, `a: warning: star-minute: .*\n +and 5 more schedules, such as b, c, d; --all`)
 	sh.run("lint many.yaml --strict", 1, `problems found: 6`)
 	sh.run("lint many.yaml --all", 0, `(.: warning: star-minute: .*\n.*){6}`)

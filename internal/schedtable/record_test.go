@@ -38,9 +38,9 @@ func fill(t *testing.T, rng *rand.Rand, v reflect.Value, zero float64) {
 			fill(t, rng, v.Index(i), zero)
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if v.Field(i).CanSet() && rng.Float64() >= zero {
-				fill(t, rng, v.Field(i), zero)
+		for _, field := range v.Fields() {
+			if field.CanSet() && rng.Float64() >= zero {
+				fill(t, rng, field, zero)
 			}
 		}
 	default:

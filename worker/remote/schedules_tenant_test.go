@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -27,13 +28,13 @@ func TestSchedules_OlderNodeIgnoresHandlerTenant(t *testing.T) {
 				{ID: "unnamed", When: scheduler.Cron("@daily"), Call: echo.With("")},
 				{ID: "named", When: scheduler.Cron("@daily"), Call: echo.With("", scheduler.ForTenant("oak"))},
 			})
-			var warned string
+			var warned strings.Builder
 			for i, r := range results {
 				for kind := range r.Warnings.All() {
-					warned += fmt.Sprint(i, " ", kind)
+					fmt.Fprint(&warned, i, " ", kind)
 				}
 			}
-			return warned, err
+			return warned.String(), err
 		}))
 
 		for tenant, want := range map[string]string{"oak": "0 tenant_ignored", "": ""} {
