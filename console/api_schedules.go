@@ -71,7 +71,7 @@ type Mark struct {
 }
 
 // A Finding is a likely mistake reported by the schedule linter.
-type Finding struct {
+type Finding struct { // must stay comparable
 	Schedule string `json:"schedule,omitempty"`
 	Rule     string `json:"rule"`
 	Severity string `json:"severity"` // note, warning, fault
@@ -81,8 +81,8 @@ type Finding struct {
 
 	// Schedules is the size of a group of schedules that share the finding. Examples names
 	// up to five. Text is that of Schedule, the first; times and zones may differ in the others.
-	Schedules int      `json:"schedules,omitempty"`
-	Examples  []string `json:"examples,omitempty"`
+	Schedules int       `json:"schedules,omitempty"`
+	Examples  *[]string `json:"examples,omitempty"`
 
 	Shared bool `json:"shared,omitempty"` // in a page of schedules: it belongs to one of the page's shared_findings
 }

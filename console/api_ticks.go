@@ -63,13 +63,13 @@ type explainTickQuery struct {
 }
 
 // A TickAnswer explains why a schedule did or did not run at a given time, or on a date.
-type TickAnswer struct {
+type TickAnswer struct { // must stay comparable
 	At   time.Time `json:"at"`            // for a date, the start of that day
 	Tick Tick      `json:"tick"`          // for a date, the first of ticks
 	Run  *Run      `json:"run,omitempty"` // the run that the tick created, or that blocked it
 
-	Ticks     []Tick `json:"ticks,omitempty"`     // for a date: its ticks, including removed ones, or one entry that explains why it has none
-	Truncated bool   `json:"truncated,omitempty"` // only the day's first 100 ticks are listed
+	Ticks     *[]Tick `json:"ticks,omitempty"`     // for a date: its ticks, including removed ones, or one entry that explains why it has none
+	Truncated bool    `json:"truncated,omitempty"` // only the day's first 100 ticks are listed
 }
 
 type triggerPreviewInput struct {

@@ -14,7 +14,7 @@ func groupFindings(all []Finding) ([]Finding, []lintgroup.Group) {
 	grouped := make([]Finding, len(groups))
 	for i, g := range groups {
 		grouped[i] = all[g.Members[0]]
-		grouped[i].Schedules, grouped[i].Examples = len(g.Schedules), g.Schedules[:min(len(g.Schedules), maxExamples)]
+		grouped[i].Schedules, grouped[i].Examples = len(g.Schedules), new(g.Schedules[:min(len(g.Schedules), maxExamples)])
 	}
 	return grouped, groups
 }

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 
@@ -22,7 +23,7 @@ func TestLint_GroupsSharedFindings(t *testing.T) {
 			var out console.Findings
 			w.mustDo(&out, "GET "+path, "")
 			for _, f := range out.Findings {
-				got = append(got, fmt.Sprint(f.Schedule, " ", f.Schedules, f.Examples))
+				got = append(got, fmt.Sprint(f.Schedule, " ", f.Schedules, *cmp.Or(f.Examples, new([]string))))
 			}
 			return got
 		}

@@ -28,7 +28,7 @@ func (h *tickHTTPHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswe
 	}
 	out := TickAnswer{At: in.At, Tick: described[0]}
 	if question.WholeDay {
-		out.At, out.Ticks, out.Truncated = answer.Start, described, answer.Truncated
+		out.At, out.Ticks, out.Truncated = answer.Start, &described, answer.Truncated
 	}
 
 	if id := ticks[0].Run; !id.IsZero() {

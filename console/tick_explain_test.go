@@ -27,8 +27,8 @@ func (w *fixture) explainDay(id, date string) (lines []string) {
 	w.T.Helper()
 	var answer console.TickAnswer
 	w.mustDo(&answer, "GET schedules/"+id+"/explain?date="+date, "")
-	apitest.WantEqual(w.T, "tick", answer.Tick.Reason, answer.Ticks[0].Reason)
-	for _, t := range answer.Ticks {
+	apitest.WantEqual(w.T, "tick", answer.Tick.Reason, (*answer.Ticks)[0].Reason)
+	for _, t := range *answer.Ticks {
 		if t.Outcome == scheduler.TickRan {
 			t.Reason = "ran"
 		}
@@ -65,7 +65,7 @@ func TestExplainTick_ForDate(t *testing.T) {
 
 		var answer console.TickAnswer
 		w.mustDo(&answer, "GET schedules/often/explain?date=2000-02-01", "")
-		apitest.WantEqual(w.T, "a busy day", fmt.Sprint(len(answer.Ticks), answer.Truncated), "100 true")
+		apitest.WantEqual(w.T, "a busy day", fmt.Sprint(len(*answer.Ticks), answer.Truncated), "100 true")
 
 		for _, query := range []string{"", "date=2000-02-30", "date=tuesday", "date=9999-01-01", "date=2000-01-01&at=2000-01-01T00:00:00Z"} {
 			apitest.WantEqual(w.T, query, w.do("GET schedules/daily/explain?"+query, "").StatusCode, http.StatusBadRequest)

@@ -75,7 +75,7 @@ func (t *scheduleTable) set(sc *Schedule) {
 	}
 	t.attention.Changed(ref, was.Task, now.Task)
 	if !was.exists && sc.mayHaveLapsed() {
-		t.attention.MarkUnverified(ref)
+		t.attention.MayHaveLapsed(ref)
 	}
 }
 

@@ -117,7 +117,7 @@ func (l *scheduleLoader) addPlain(ref schedtable.Ref, rec *schedtable.Record, fl
 		}
 	}
 	if flags&schedtable.Deleted == 0 && last != 0 && last != rec.Done { // as in mayHaveLapsed
-		l.attention.MarkUnverified(ref)
+		l.attention.MayHaveLapsed(ref)
 	}
 }
 
@@ -135,6 +135,6 @@ func (l *scheduleLoader) addDecoded(ref schedtable.Ref, rec *schedtable.Record, 
 	l.update(ref, rec.Created, &rec.Slot, flags)
 	l.indexDependencies(sc)
 	if sc.Deleted == 0 && sc.mayHaveLapsed() {
-		l.attention.MarkUnverified(ref)
+		l.attention.MayHaveLapsed(ref)
 	}
 }

@@ -76,8 +76,8 @@ func (x *Index) Succeed(number uint64, tick int64) {
 	}
 }
 
-// MarkUnverified records that a schedule may have had a lapse before it was added.
-func (x *Index) MarkUnverified(r schedtable.Ref) {
+// MayHaveLapsed records that a schedule may have had a lapse before it was added.
+func (x *Index) MayHaveLapsed(r schedtable.Ref) {
 	x.table.Lock()
 	defer x.table.Unlock()
 	x.unverified.Set(r, true)
