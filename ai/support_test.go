@@ -75,7 +75,7 @@ func withSupportHistory(t *testing.T, f func(t *testing.T, s *schedulertest.Sche
 		for i := range 300 {
 			apitest.Enqueue(t, s.Scheduler, importer, i)
 		}
-		for _, endpoint := range strings.Fields(strings.Repeat("endpoint-a endpoint-b ", 5)) {
+		for endpoint := range strings.FieldsSeq(strings.Repeat("endpoint-a endpoint-b ", 5)) {
 			apitest.Enqueue(t, s.Scheduler, webhook, endpoint, scheduler.Key(endpoint), scheduler.ForTenant("shop07"))
 		}
 		s.Advance(10*time.Minute + time.Second)
