@@ -147,7 +147,7 @@ func (pl *proposalPlanner) findMatches(ctx context.Context, p *Proposal, f *acti
 	return matches, nil
 }
 
-// catchUpFacts counts the schedules by what they do with missed ticks when they resume.
+// catchUpFacts counts the schedules by the catch-up policy that applies when they resume.
 func catchUpFacts(ctx context.Context, schedules []scheduler.Schedule) []Fact {
 	policies, limited := make(map[string]int), 0
 	for i := range schedules {

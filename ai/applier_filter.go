@@ -64,7 +64,7 @@ func (p *Proposal) wasStopped() bool {
 	return p.State == Reverted || p.State == Kept && p.Watch.Version == 0
 }
 
-// changeSelection continues with p's selection, and returns how many schedules p has changed.
+// changeSelection continues with p's selection, and returns the number of schedules p has changed.
 func (ca *proposalApplier) changeSelection(ctx context.Context, p *Proposal) (changed int, err error) {
 	conditions, err := conditionsOf(p, p.Action.Do == "resume")
 	if err != nil {
@@ -199,7 +199,7 @@ func (ca *proposalApplier) restoreOverwritten(ctx context.Context, p *Proposal, 
 // restoreNote returns the note on the changes of restoreOverwritten. It must not change.
 func (p *Proposal) restoreNote() string { return "restored after proposal " + p.ID }
 
-// changeBatch pauses or resumes schedules, and returns how many.
+// changeBatch pauses or resumes schedules, and returns their number.
 func (ca *proposalApplier) changeBatch(ctx context.Context, ids []string, pause bool) (changed int, err error) {
 	change := ca.sched.ResumeSchedule
 	if pause {

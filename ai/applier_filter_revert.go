@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// resumeRevertPeriod is how long the selection of an applied resume is kept. All records
+// resumeRevertPeriod is the retention of the selection of an applied resume. All records
 // share a size limit.
 const resumeRevertPeriod = 14 * 24 * time.Hour
 
@@ -45,7 +45,7 @@ func (ca *proposalApplier) revertFilter(ctx context.Context, r records.Record[Pr
 	return ca.proposals.close(ctx, r, Reverted, by, what)
 }
 
-// undo takes back the changes of p, and returns how many.
+// undo reverts the changes of p, and returns their number.
 func (ca *proposalApplier) undo(ctx context.Context, p *Proposal, by string) (int, error) {
 	ctx = scheduler.By(ctx, by, p.revertNote())
 	if p.Action.Do == "resume" {
@@ -58,7 +58,7 @@ func (ca *proposalApplier) undo(ctx context.Context, p *Proposal, by string) (in
 	return counts.Changed, err
 }
 
-// pauseAgain pauses the schedules that p resumed and nobody has changed since.
+// pauseAgain pauses the schedules that p resumed, unless they have changed since.
 func (ca *proposalApplier) pauseAgain(ctx context.Context, p *Proposal) (changed int, err error) {
 	r, err := ca.proposals.selections.Get(ctx, p.ID)
 	if errors.Is(err, scheduler.ErrNotFound) {

@@ -1,6 +1,6 @@
 package store
 
-// A PeriodState is what the last change of a schedule's trigger found out about its earlier
+// A PeriodState summarizes, as of the last change of a schedule's trigger, its earlier
 // ticks. Ticks do not update it: a trigger has at most one per period, so only a change can
 // repeat or skip a period, and [Schedule].Decided shows the ticks since.
 type PeriodState struct {

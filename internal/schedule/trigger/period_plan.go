@@ -64,7 +64,7 @@ func (c *PeriodChange) Plan() *store.PeriodPlan {
 }
 
 // Overdue returns the earliest past time of the new trigger, which must have a period, that
-// the change leaves to the catch-up policy. It returns 0 if there is none.
+// the change leaves to the catch-up policy. It returns 0 if no time is overdue.
 func (c *PeriodChange) Overdue() int64 {
 	next := c.Plan().Next
 	switch {
@@ -135,7 +135,7 @@ func (c *PeriodChange) armedTick() int64 {
 }
 
 // compileOld returns a trigger with all the ticks that the old one may have had, whatever was
-// excluded then. It has none if that cannot be evaluated here.
+// excluded then. It never ticks if the old one cannot be evaluated here.
 func (c *PeriodChange) compileOld() *CompiledTrigger {
 	t := c.Old.Trigger
 	t.Except = slices.DeleteFunc(slices.Clone(t.Except), func(x store.Exclusion) bool {
@@ -205,7 +205,7 @@ func (c *PeriodChange) processedSpans() []store.Span {
 	return spans
 }
 
-// lastTickIn returns the last tick of s, or 0 if it has none that known does not account for.
+// lastTickIn returns the last tick of s, or 0 if known accounts for all its ticks.
 // A span ends with a tick unless it only marks a change, or a change has cut it short.
 func (c *PeriodChange) lastTickIn(s store.Span, oldRule *CompiledTrigger, known *store.PeriodState) int64 {
 	old, at := c.Old, s.To
