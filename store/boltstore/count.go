@@ -15,7 +15,7 @@ import (
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	scanner := newRunScanner(q, s.files)
 	scanner.tallies = &s.tallies
-	scanner.counter = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[runCountGroupKey]*store.Counted)}
+	scanner.counter = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(specCache[runCountGroupKey, *store.Counted])}
 
 	var unreadable error
 	for !scanner.done {
@@ -42,7 +42,7 @@ type runCounter struct {
 	exclude []store.Unflushed
 	tally   store.Tally
 
-	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
+	groups specCache[runCountGroupKey, *store.Counted] // caches lookups in tally, whose string keys are slow
 }
 
 // A runCountGroupKey identifies runs that a [runCounter] counts together.
@@ -82,7 +82,7 @@ func (c *runCounter) add(r *encodedRun) bool {
 		counted = c.tally.Of(c.by.Of(store.Group{
 			Time: key.time, Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: key.state,
 		}))
-		c.groups[key] = counted
+		c.groups.put(key, counted)
 	}
 
 	duration := int64(0)

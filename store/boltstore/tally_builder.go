@@ -11,7 +11,7 @@ import (
 // Consecutive runs tend to increment the same counters, so it caches counter lookups.
 type runCountsBuilder struct {
 	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
-	specs   map[*store.Spec]*runCountersByState
+	specs   specCache[*store.Spec, *runCountersByState]
 }
 
 // runCountersByState saves map lookups by pointing directly to the counters of
@@ -23,7 +23,7 @@ type runCountersByState struct {
 }
 
 func newRunCountsBuilder() *runCountsBuilder {
-	all := &runCountsBuilder{specs: make(map[*store.Spec]*runCountersByState)}
+	all := &runCountsBuilder{specs: make(specCache[*store.Spec, *runCountersByState])}
 	for i := range baseGroupings {
 		all.tallies[i] = make(store.Tally)
 	}
@@ -83,7 +83,7 @@ func (b *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) e
 	counters := b.specs[r.decodedSpec]
 	if counters == nil {
 		counters = new(runCountersByState)
-		b.specs[r.decodedSpec] = counters
+		b.specs.put(r.decodedSpec, counters)
 	}
 	minute := store.ByMinute.Time(keyTime(r.id))
 	if counters.minute != minute {

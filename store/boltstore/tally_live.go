@@ -101,7 +101,7 @@ func (s *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts,
 
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)
 	var block []encodedRun
-	specs := make(map[*store.Spec]*unfinishedRunCounterCache)
+	specs := make(specCache[*store.Spec, *unfinishedRunCounterCache])
 	c := tx.Bucket([]byte(runsBucket)).Cursor()
 	k, row := seekAtOrBefore(c, begin[:])
 	if k == nil {
@@ -143,7 +143,7 @@ type unfinishedRunCounterCache struct {
 	counts [2][briefStates + 1][len(baseGroupings)]*unfinishedRunCounter
 }
 
-func (c *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs map[*store.Spec]*unfinishedRunCounterCache) error {
+func (c *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs specCache[*store.Spec, *unfinishedRunCounterCache]) error {
 	if r.decodedSpec == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := w.reader.read(runsBucket, r)
 		if err != nil {
@@ -158,7 +158,7 @@ func (c *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs map[*store
 	cached, minute := specs[r.decodedSpec], store.ByMinute.Time(keyTime(r.id))
 	if cached == nil || cached.minute != minute {
 		cached = &unfinishedRunCounterCache{minute: minute}
-		specs[r.decodedSpec] = cached
+		specs.put(r.decodedSpec, cached)
 	}
 	counts := &cached.counts[r.brief.Clock&1][r.brief.State]
 	if counts[0] == nil {
