@@ -18,7 +18,7 @@ type tickBurst struct {
 // A tick holds about 5 KB until its records are flushed. So a burst requests a flush at a
 // quarter of maxUnflushedTicks, and at that number waits for it. Other unflushed records do
 // not count, or a flood of enqueues would starve the ticks.
-var maxUnflushedTicks = threshold.New(20_000, 100)
+var maxUnflushedTicks = threshold.New(10_000, 100)
 
 const (
 	burstPoll = int64(20 * time.Millisecond)

@@ -25,6 +25,8 @@ const (
 	gaugeLead = 5 * time.Minute
 	// manyUpcomingTicks take about 0.2 s to estimate.
 	manyUpcomingTicks = 15_000
+	// durationBatch is the number of sources whose durations are read together.
+	durationBatch = 4096
 
 	upcomingTimeout = 5 * time.Second // of a request to the leader
 
@@ -128,7 +130,7 @@ func (e *upcomingEstimator) withDurations(sources iter.Seq[upcoming.Source], rec
 
 		for s := range sources {
 			batch = append(batch, s)
-			if len(batch) == manyUpcomingTicks && !yieldBatch() {
+			if len(batch) == durationBatch && !yieldBatch() {
 				return
 			}
 		}

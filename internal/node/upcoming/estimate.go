@@ -71,8 +71,20 @@ type queueLoad struct {
 
 // A tenantLoad accumulates one tenant's part of a [queueLoad].
 type tenantLoad struct {
-	runs        map[string]int // by concurrency key
+	keyless     int            // runs without a concurrency key
+	byKey       map[string]int // the other runs; nil for most tenants
 	withinQuota int            // how many of its smallest runs fit its resource quota
+}
+
+func (t *tenantLoad) add(key string) {
+	if key == "" {
+		t.keyless++
+		return
+	}
+	if t.byKey == nil {
+		t.byKey = make(map[string]int)
+	}
+	t.byKey[key]++
 }
 
 // add counts a run that starts in the given ns, by when reused slots have become free.
@@ -86,10 +98,10 @@ func (q *queueLoad) add(s *Source, in int64, reused int) {
 
 	t := q.tenants[s.tenant]
 	if t == nil {
-		t = &tenantLoad{runs: make(map[string]int)}
+		t = new(tenantLoad)
 		q.tenants[s.tenant] = t
 	}
-	t.runs[s.key]++
+	t.add(s.key)
 	fit := math.MaxInt
 	for _, u := range s.Spec.Uses {
 		fit = min(fit, quota.Limit(s.tenant.MaxUses, u.Name)/max(int(u.N), 1))
@@ -117,12 +129,9 @@ func (q *queueLoad) allowed(queue *store.QueueStats) int {
 
 	total := 0
 	for tenant, load := range q.tenants {
-		runs := 0
-		for key, n := range load.runs {
-			if key != "" {
-				n = min(n, perKey)
-			}
-			runs += n
+		runs := load.keyless
+		for _, n := range load.byKey {
+			runs += min(n, perKey)
 		}
 		// The tenant's present runs may be in another queue, whose workers are of no use here.
 		total += min(runs, load.withinQuota, q.room(tenant.Rate, 0, tenant.Limit))
