@@ -61,19 +61,21 @@ func (x *scheduleIndex) update(ref schedtable.Ref, from, to scheduleKeys) {
 	x.move(x.byQueue, ref, setName{from.Queue, from.hasIndexedQueue()}, setName{to.Queue, to.hasIndexedQueue()})
 }
 
-// append adds a schedule whose ID is greater than all others.
-func (x *scheduleIndex) append(ref schedtable.Ref, k scheduleKeys) {
-	x.byTask.ensure(k.Task).Append(ref)
-	x.byTenant.ensure(k.Tenant).Append(ref)
+// ensureSets returns the sets for a schedule with the keys k, except for that of its tenant.
+func (x *scheduleIndex) ensureSets(k scheduleKeys) (sets []*schedtable.Set) {
+	if k.exists {
+		sets = append(sets, x.byTask.ensure(k.Task))
+	}
 	if k.hasIndexedQueue() {
-		x.byQueue.ensure(k.Queue).Append(ref)
+		sets = append(sets, x.byQueue.ensure(k.Queue))
 	}
 	if k.paused {
-		x.paused.Append(ref)
+		sets = append(sets, &x.paused)
 	}
 	if k.stalled {
-		x.stalled.Append(ref)
+		sets = append(sets, &x.stalled)
 	}
+	return sets
 }
 
 func (x *scheduleIndex) toggle(set *schedtable.Set, ref schedtable.Ref, was, is bool) {

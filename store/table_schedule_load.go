@@ -28,23 +28,69 @@ func (t *scheduleTable) load(img *Image) (err error) {
 		return err
 	}
 	t.slots.Tidy()
+	t.buildIndexes()
+	return nil
+}
 
-	// Sorting once is much faster than inserting each schedule into each index.
-	for ref := range t.slots.Sorted() {
+// A scheduleClass is what determines a schedule's indexes, apart from its tenant.
+type scheduleClass struct {
+	keys      scheduleKeys
+	operation RunID
+	failing   bool
+}
+
+// A classIndexes holds the sets that all schedules of a class are in.
+type classIndexes struct {
+	scheduleClass
+	sets []*schedtable.Set
+}
+
+// buildIndexes fills the empty ordered indexes. Sorting once is much faster than inserting
+// each schedule into each of them. It finds their sets beforehand, in the order of the slots,
+// because reading slots in the order of their IDs misses the CPU's cache every time.
+func (t *scheduleTable) buildIndexes() {
+	type membership struct {
+		class  *classIndexes
+		tenant *schedtable.Set // nil for a tombstone
+	}
+	members := make([]membership, t.slots.Pages()*schedtable.PageSize)
+	classes := make(map[scheduleClass]*classIndexes)
+	for ref := range t.slots.All() {
 		e := t.entry(ref)
-		if operation := e.operation(); !operation.IsZero() {
-			t.byOperation.ensure(operation).Append(ref)
+		class := scheduleClass{keys: e.keys(), operation: e.operation()}
+		if class.keys.exists {
+			members[ref].tenant = t.index.byTenant.ensure(class.keys.Tenant)
+			class.keys.Tenant, class.failing = "", e.rec.Failing > 0
 		}
-		keys := e.keys()
-		if !keys.exists {
-			continue
+
+		indexes := classes[class]
+		if indexes == nil {
+			indexes = t.indexesOf(class)
+			classes[class] = indexes
 		}
-		t.index.append(ref, keys)
-		if e.rec.Failing > 0 {
-			t.attention.Changed(ref, keys.Task, keys.Task)
+		members[ref].class = indexes
+	}
+
+	for ref := range t.slots.Sorted() {
+		m := members[ref]
+		for _, set := range m.class.sets {
+			set.Append(ref)
+		}
+		if m.tenant != nil {
+			m.tenant.Append(ref)
+		}
+		if m.class.failing {
+			t.attention.Changed(ref, m.class.keys.Task, m.class.keys.Task)
 		}
 	}
-	return nil
+}
+
+func (t *scheduleTable) indexesOf(class scheduleClass) *classIndexes {
+	sets := t.index.ensureSets(class.keys)
+	if !class.operation.IsZero() {
+		sets = append(sets, t.byOperation.ensure(class.operation))
+	}
+	return &classIndexes{class, sets}
 }
 
 // addRow adds an encoded schedule, which it validates by decoding it.

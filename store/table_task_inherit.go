@@ -1,12 +1,15 @@
 package store
 
-import "github.com/escapement-go/scheduler/internal/storebridge"
+import (
+	"github.com/escapement-go/scheduler/internal/schedtable"
+	"github.com/escapement-go/scheduler/internal/storebridge"
+)
 
-var _ = storebridge.Register(func(st any, id string) (uint8, string) {
+var _ = storebridge.Register(func(st any, number uint64) storebridge.Urgency {
 	s := st.(*State)
-	e := s.scheduleTable.entry(s.scheduleTable.find(id))
+	e := s.scheduleTable.entry(s.scheduleTable.slots.At(number))
 	priority, follows := s.currentPriority(e.options())
-	return uint8(priority), follows
+	return storebridge.Urgency{Priority: uint8(priority), Follows: follows, Declared: e.flags&schedtable.Declared != 0}
 })
 
 // A completedSpec caches the result of [TaskDefaults.Complete] for one version of a task.

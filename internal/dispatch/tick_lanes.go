@@ -45,19 +45,19 @@ type laneQueue struct {
 const priorityCheckInterval = int64(time.Second)
 
 // laneOf returns the lane of an existing schedule.
-func (l *tickLanes) laneOf(st *store.State, id string) lane {
-	class, task := storebridge.SchedulePriority(st, id)
-	if _, known := l.followed[task]; !known && task != "" {
+func (l *tickLanes) laneOf(st *store.State, number uint64) lane {
+	u := storebridge.ScheduleUrgency(st, number)
+	if _, known := l.followed[u.Follows]; !known && u.Follows != "" {
 		if l.followed == nil {
 			l.followed = make(map[string]store.Priority)
 		}
-		l.followed[task] = taskUrgency(st, task)
+		l.followed[u.Follows] = taskUrgency(st, u.Follows)
 	}
 
-	switch priority, declared := store.Priority(class), st.ScheduleDeclared(id); {
-	case declared && priority >= store.High:
+	switch priority := store.Priority(u.Priority); {
+	case u.Declared && priority >= store.High:
 		return declaredUrgentLane
-	case declared:
+	case u.Declared:
 		return declaredLane
 	case priority == store.Critical:
 		return criticalLane

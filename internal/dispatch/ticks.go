@@ -37,7 +37,7 @@ func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
 func (a *timerQueue) setTick(st *store.State, t store.Armed) {
 	a.summaries = st.Attention()
 	a.schedules.arm(t.Number, t.Tick)
-	a.ticks.set(a.ticks.laneOf(st, t.ID), t)
+	a.ticks.set(a.ticks.laneOf(st, t.Number), t)
 }
 
 // changeLane sets a second timer for the tick of an edited schedule, which may have become
@@ -46,7 +46,7 @@ func (a *timerQueue) changeLane(st *store.State, sc *store.Schedule) {
 	if sc.Paused || sc.Next == 0 || a.schedules.armed(sc.Number) != sc.Next {
 		return
 	}
-	if in := a.ticks.laneOf(st, sc.ID); in != bulkLane {
+	if in := a.ticks.laneOf(st, sc.Number); in != bulkLane {
 		a.ticks.set(in, store.Armed{ID: sc.ID, Number: sc.Number, Tick: sc.Next, Clock: sc.Trigger.TickClock()})
 		a.stale++
 	}

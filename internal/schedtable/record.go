@@ -260,7 +260,14 @@ func (r *reader[T]) take(n uint64) (b T) {
 	return b
 }
 
-func (r *reader[T]) sized() T { return r.take(r.uvarint()) }
+func (r *reader[T]) sized() T {
+	if rest := r.rest; len(rest) > 0 && int(rest[0]) < min(len(rest), 0x80) { // nearly all lengths take one byte
+		end := 1 + int(rest[0])
+		r.rest = rest[end:]
+		return rest[1:end]
+	}
+	return r.take(r.uvarint())
+}
 
 func (r *reader[T]) uvarint() (v uint64) {
 	for i := range min(len(r.rest), binary.MaxVarintLen64) {

@@ -3,18 +3,21 @@
 // st is a *store.State, since importing that type would be a cycle.
 package storebridge
 
-var schedulePriority func(st any, id string) (uint8, string)
+// An Urgency holds what determines the order of schedules' simultaneous ticks.
+type Urgency struct {
+	Priority uint8  // the store.Priority that the schedule's next run would have
+	Follows  string // its task, if the task's defaults can change Priority
+	Declared bool   // in code or in a file
+}
+
+var scheduleUrgency func(st any, number uint64) Urgency
 
 // Register installs the implementation. Package store calls it once, as
 // "var _ = Register(...)", hence the empty result.
-func Register(priority func(st any, id string) (uint8, string)) struct{} {
-	schedulePriority = priority
+func Register(urgency func(st any, number uint64) Urgency) struct{} {
+	scheduleUrgency = urgency
 	return struct{}{}
 }
 
-// SchedulePriority returns the store.Priority that a schedule's next run would have, without
-// decoding the schedule. follows is its task, if the task's defaults can change the result.
-// The schedule must exist.
-func SchedulePriority(st any, id string) (priority uint8, follows string) {
-	return schedulePriority(st, id)
-}
+// ScheduleUrgency returns the urgency of an existing schedule, without decoding it.
+func ScheduleUrgency(st any, number uint64) Urgency { return scheduleUrgency(st, number) }
