@@ -40,7 +40,8 @@ func (x *Index) summaryLocked(r schedtable.Ref) (number uint64, s Summary, id []
 // A pageDigest lets a scan skip a page. A change resets it, and the next scan recomputes it.
 type pageDigest struct {
 	soonestWall, soonestElapsed nextTick // of the unpaused schedules; zero for none
-	traits                      Trait    // of any schedule
+	health                      healthBounds
+	traits                      Trait // of any schedule
 	valid                       bool
 }
 
@@ -71,10 +72,13 @@ func (x *Index) digestLocked(page int) *pageDigest {
 		return d
 	}
 
-	*d = pageDigest{valid: true}
+	*d = pageDigest{health: newHealthBounds(), valid: true}
 	for r := range x.table.InPage(page) {
 		_, s, id := x.summaryLocked(r)
 		d.traits |= s.traits()
+		if id != nil && !s.Paused {
+			d.health.add(&s)
+		}
 		soonest := &d.soonestWall
 		if s.Elapsed {
 			soonest = &d.soonestElapsed
@@ -91,8 +95,9 @@ type Trait uint8
 
 // The traits.
 const (
-	Declared Trait = 1 << iota
-	Active         // unpaused, with an unfinished run or a failure streak
+	Declared      Trait = 1 << iota
+	Active              // unpaused, with an unfinished run or a failure streak
+	unpredictable       // unpaused, with a custom trigger
 )
 
 func (s *Summary) traits() (t Trait) {
@@ -101,6 +106,9 @@ func (s *Summary) traits() (t Trait) {
 	}
 	if !s.Paused && (s.Live || s.Failing > 0) {
 		t |= Active
+	}
+	if !s.Paused && s.Custom {
+		t |= unpredictable
 	}
 	return t
 }
@@ -123,8 +131,13 @@ func (x *Index) All() iter.Seq2[uint64, *Summary] {
 
 // With is like [Index.All] for the schedules that have a trait. It skips the other pages.
 func (x *Index) With(trait Trait) iter.Seq[*Summary] {
+	return x.summaries(func(d *pageDigest) bool { return d.traits&trait != 0 }, func(s *Summary) bool { return s.traits()&trait != 0 })
+}
+
+// summaries is like [Index.scan], without the numbers.
+func (x *Index) summaries(wantedPage func(*pageDigest) bool, wanted func(*Summary) bool) iter.Seq[*Summary] {
 	return func(yield func(*Summary) bool) {
-		for _, s := range x.scan(func(d *pageDigest) bool { return d.traits&trait != 0 }, func(s *Summary) bool { return s.traits()&trait != 0 }) {
+		for _, s := range x.scan(wantedPage, wanted) {
 			if !yield(s) {
 				return
 			}

@@ -47,7 +47,7 @@ func (n *Node) observeStatus() {
 // scheduleGauges yields the metrics of each unpaused schedule, or nothing on a
 // follower. Only a limited number of schedules get their own time series, so those
 // declared in code or files come before those created at run time.
-func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealthMetrics) bool) {
+func (d *diagnosticsCollector) scheduleGauges(matters, yield func(telemetry.ScheduleHealthMetrics) bool) {
 	if !d.replica.Raft().Leading() {
 		return
 	}
@@ -57,8 +57,9 @@ func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealt
 			return
 		}
 	}
-	for _, s := range d.replica.Attention().All() {
-		if !s.Paused && !s.Declared && !yield(gaugesOf(s, wall, elapsed)) {
+	pageMatters := func(worst attention.Health) bool { return matters(healthGauges("", worst, wall)) }
+	for s := range attention.Unpaused(d.replica.Attention(), wall-elapsed, pageMatters) {
+		if !s.Declared && !yield(gaugesOf(s, wall, elapsed)) {
 			return
 		}
 	}
@@ -77,8 +78,11 @@ func (d *diagnosticsCollector) scheduleGauge(id string) (m telemetry.ScheduleHea
 }
 
 func gaugesOf(s *attention.Summary, wall, elapsed int64) telemetry.ScheduleHealthMetrics {
-	age := wall - max(s.WallTime(s.Done, wall-elapsed), s.Created) // initially, Done precedes the schedule's creation
-	return telemetry.ScheduleHealthMetrics{Schedule: s.ID, SuccessAge: time.Duration(max(age, 0)), Failures: s.Failing, Skips: s.Skips}
+	return healthGauges(s.ID, attention.HealthOf(s, wall-elapsed), wall)
+}
+
+func healthGauges(id string, h attention.Health, wall int64) telemetry.ScheduleHealthMetrics {
+	return telemetry.ScheduleHealthMetrics{Schedule: id, SuccessAge: time.Duration(max(wall-h.LastSuccess, 0)), Failures: h.Failing, Skips: h.Skips}
 }
 
 // queueGauges returns queue metrics on the leader, and nil elsewhere.

@@ -155,7 +155,7 @@ func touchAll(tel *telemetry.Telemetry) {
 		return telemetry.NodeStatusMeasurements{
 			Sites:   map[string]int{"connected": 1},
 			Backups: []telemetry.BackupGauge{{Destination: "local"}},
-			Schedules: func(yield func(telemetry.ScheduleHealthMetrics) bool) {
+			Schedules: func(_, yield func(telemetry.ScheduleHealthMetrics) bool) {
 				yield(telemetry.ScheduleHealthMetrics{Schedule: "nightly"})
 			},
 		}

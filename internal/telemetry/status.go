@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"iter"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -10,12 +9,15 @@ import (
 
 // A NodeStatusMeasurements holds a node's readiness, storage and schedule measurements.
 type NodeStatusMeasurements struct {
-	Ready     bool
-	DiskFree  int64 // bytes; negative without a data directory
-	Backups   []BackupGauge
-	Schedules iter.Seq[ScheduleHealthMetrics]
+	Ready    bool
+	DiskFree int64 // bytes; negative without a data directory
+	Backups  []BackupGauge
+	Sites    map[string]int // by state
+
+	// Schedules yields the metrics of each schedule. It may skip a group of them if
+	// matters returns false for the group's highest values.
+	Schedules func(matters, yield func(ScheduleHealthMetrics) bool)
 	Schedule  func(id string) (ScheduleHealthMetrics, bool) // one of Schedules
-	Sites     map[string]int                                // by state
 }
 
 // A BackupGauge describes the backups at one destination.
@@ -73,17 +75,22 @@ func (m *metricRegistry) scheduleSeries(g *NodeStatusMeasurements) map[*metricSe
 	values := make(map[*metricSeries]ScheduleHealthMetrics)
 	var worst ScheduleHealthMetrics
 	overflowed := false
-	for sc := range g.Schedules {
-		merged := ScheduleHealthMetrics{"", max(worst.SuccessAge, sc.SuccessAge), max(worst.Failures, sc.Failures), max(worst.Skips, sc.Skips)}
-		if overflowed && merged == worst {
-			continue // looking up a million names is slow; those with a series are read below
+	merged := func(sc ScheduleHealthMetrics) ScheduleHealthMetrics {
+		return ScheduleHealthMetrics{"", max(worst.SuccessAge, sc.SuccessAge), max(worst.Failures, sc.Failures), max(worst.Skips, sc.Skips)}
+	}
+	matters := func(sc ScheduleHealthMetrics) bool { return !overflowed || merged(sc) != worst }
+
+	g.Schedules(matters, func(sc ScheduleHealthMetrics) bool {
+		if !matters(sc) {
+			return true // looking up a million names is slow; those with a series are read below
 		}
 		if series := m.schedules.get(sc.Schedule); series != m.schedules.overflow {
 			values[series] = sc
 		} else {
-			worst, overflowed = merged, true
+			worst, overflowed = merged(sc), true
 		}
-	}
+		return true
+	})
 	if !overflowed {
 		return values
 	}

@@ -16,8 +16,15 @@ func TestObserveStatus_BoundsScheduleSeries(t *testing.T) {
 		sc := telemetry.ScheduleHealthMetrics{Schedule: strconv.Itoa(i), Failures: uint32(i % 1000)}
 		all, byID[sc.Schedule] = append(all, sc), sc
 	}
+	schedules := func(matters, yield func(telemetry.ScheduleHealthMetrics) bool) {
+		for _, sc := range all {
+			if matters(sc) && !yield(sc) {
+				return
+			}
+		}
+	}
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
-		return telemetry.NodeStatusMeasurements{Schedules: slices.Values(all), Schedule: func(id string) (telemetry.ScheduleHealthMetrics, bool) {
+		return telemetry.NodeStatusMeasurements{Schedules: schedules, Schedule: func(id string) (telemetry.ScheduleHealthMetrics, bool) {
 			sc, ok := byID[id]
 			return sc, ok
 		}}

@@ -16,11 +16,19 @@ func (r *Replica) Attention() (x *attention.Index) {
 // SchedulesWhere yields, in no order, the schedules whose number and summary match. It
 // decodes no others.
 func (r *Replica) SchedulesWhere(matches func(uint64, *attention.Summary) bool) iter.Seq[*store.Schedule] {
-	return func(yield func(*store.Schedule) bool) {
+	return r.SchedulesOf(func(yield func(*attention.Summary) bool) {
 		for number, s := range r.Attention().All() {
-			if !matches(number, s) {
-				continue
+			if matches(number, s) && !yield(s) {
+				return
 			}
+		}
+	})
+}
+
+// SchedulesOf yields the schedule of each summary, unless it has since been deleted.
+func (r *Replica) SchedulesOf(summaries iter.Seq[*attention.Summary]) iter.Seq[*store.Schedule] {
+	return func(yield func(*store.Schedule) bool) {
+		for s := range summaries {
 			if sc := r.Schedule(s.ID); sc != nil && !yield(sc) {
 				return
 			}

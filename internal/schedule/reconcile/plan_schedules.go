@@ -76,9 +76,7 @@ func (p *Plan) dueBefore(t time.Time) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		r := p.stored.node.Replica
 		wall, elapsed := r.Now()
-		r.SchedulesWhere(func(_ uint64, s *attention.Summary) bool {
-			return !s.Paused && (s.Custom || s.Next != 0 && s.WallTime(s.Next, wall-elapsed) < t.UnixNano())
-		})(yield)
+		r.SchedulesOf(attention.DueBefore(r.Attention(), t.UnixNano(), wall-elapsed))(yield)
 	}
 }
 

@@ -169,5 +169,5 @@ func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSched
 // declaredSchedules yields the stored schedules that were defined in code or schedule
 // files, in any order. There may be millions of others, so it does not decode those.
 func (r *Reconciler) declaredSchedules() iter.Seq[*store.Schedule] {
-	return r.node.Replica.SchedulesWhere(func(_ uint64, s *attention.Summary) bool { return s.Declared })
+	return r.node.Replica.SchedulesOf(r.node.Replica.Attention().With(attention.Declared))
 }
