@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,11 +27,17 @@ func collectStatus(n *node.Node, failures map[uint64]failureCount) sitestatus.St
 		}
 	}
 
-	reported := func(number uint64, sc *attention.Summary) bool {
-		_, failed := failures[number]
-		return failed || sc.Declared
+	index := n.Replica.Attention()
+	reported := make(map[string]*attention.Summary)
+	for sc := range index.With(attention.Declared) {
+		reported[sc.ID] = new(*sc)
 	}
-	for sc := range n.Replica.SchedulesWhere(reported) {
+	for number := range failures {
+		if sc := index.Get(number); sc.ID != "" {
+			reported[sc.ID] = &sc
+		}
+	}
+	for sc := range n.Replica.SchedulesOf(maps.Values(reported)) {
 		s.Schedules = append(s.Schedules, describeSchedule(n, sc, failures[sc.Number]))
 	}
 	slices.SortFunc(s.Schedules, func(a, b sitestatus.Schedule) int {

@@ -13,18 +13,6 @@ func (r *Replica) Attention() (x *attention.Index) {
 	return x
 }
 
-// SchedulesWhere yields, in no order, the schedules whose number and summary match. It
-// decodes no others.
-func (r *Replica) SchedulesWhere(matches func(uint64, *attention.Summary) bool) iter.Seq[*store.Schedule] {
-	return r.SchedulesOf(func(yield func(*attention.Summary) bool) {
-		for number, s := range r.Attention().All() {
-			if matches(number, s) && !yield(s) {
-				return
-			}
-		}
-	})
-}
-
 // SchedulesOf yields the schedule of each summary, unless it has since been deleted.
 func (r *Replica) SchedulesOf(summaries iter.Seq[*attention.Summary]) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
