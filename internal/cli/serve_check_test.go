@@ -2,7 +2,6 @@ package cli_test
 
 import (
 	"context"
-	"io"
 	"os"
 	"strings"
 	"testing"
@@ -45,13 +44,16 @@ func TestLongServe_ChecksFilesAgainstStoredWork(t *testing.T) {
 		working, stopWorker := context.WithCancel(ctx)
 		stopped := make(chan error, 1)
 		go func() { stopped <- w.Run(working) }()
-		for ctx.Err() == nil && apitest.ErrOf(render.Enqueue(ctx, s, exec.Args{}, scheduler.In(time.Hour))) != nil {
+
+		// The node accepts the command before the worker has finished starting, and a
+		// worker that is stopped in between returns the cancellation.
+		for ctx.Err() == nil && (w.Health() != nil || apitest.ErrOf(render.Enqueue(ctx, s, exec.Args{}, scheduler.In(time.Hour))) != nil) {
 			time.Sleep(10 * time.Millisecond)
 		}
 		stopWorker()
 		return <-stopped
 	})}}
-	apitest.WantEqual(t, "exit code of serve", runService(ctx, svc, io.Discard, "--http-addr 127.0.0.1:0 --grpc-addr "+address+files), 0)
+	apitest.WantEqual(t, "exit code of serve", runService(ctx, svc, t.Output(), "--http-addr 127.0.0.1:0 --grpc-addr "+address+files), 0)
 
 	for _, c := range []struct {
 		commands, schedules string

@@ -58,7 +58,8 @@ func (w *Worker) Client() *Client { return processOf(w).client }
 //
 // Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
 // reports a node's rejection of the worker or its declarations, or lists stuck handlers
-// and unreported results.
+// and unreported results. If ctx is done before the worker has registered with a node, Run
+// returns an error, like [scheduler.Scheduler.Run] during startup.
 //
 //go:noinline
 func (w *Worker) Run(ctx context.Context) (err error) { return processOf(w).Run(ctx) }
