@@ -182,9 +182,6 @@ func (a *shopArgs) storeWork(ctx context.Context, s *scheduler.Scheduler) error 
 		s.Schedule(ctx, "payroll", scheduler.Custom("payday", nil), call("payroll", "1")),
 		s.Schedule(ctx, "train", scheduler.Every(24*time.Hour), call("train", "1")),
 	)
-	for i := range 25 {
-		err = errors.Join(err, s.Schedule(ctx, fmt.Sprint("digest-", i), scheduler.Every(24*time.Hour), call("digest", `"SECRET"`)))
-	}
 
 	// The five workflows sleep, and the migration has finished.
 	for count := 0; count != 6 && err == nil; err = errors.Join(err, harness.Sleep(ctx, 10*time.Millisecond)) {
@@ -194,6 +191,11 @@ func (a *shopArgs) storeWork(ctx context.Context, s *scheduler.Scheduler) error 
 				count++
 			}
 		}
+	}
+
+	// These come last, so a backup that has them has everything.
+	for i := range 25 {
+		err = errors.Join(err, s.Schedule(ctx, fmt.Sprint("digest-", i), scheduler.Every(24*time.Hour), call("digest", `"SECRET"`)))
 	}
 	f, createErr := os.Create(filepath.Join(a.Dir, "backup"))
 	if err := errors.Join(err, createErr); err != nil {
@@ -242,8 +244,12 @@ func (s *shop) serve(release string) (lint string) {
 	case <-p.Done():
 		s.t.Fatalf("release %s exited: %s", release, p.Log())
 	}
-	await(s.t, func() error { // the first periodic backup
-		return apitest.ErrOf(recovery.Inspect(s.t.Context(), filepath.Join(s.dir, "backups"), recovery.Options{Keys: []string{s.env["ESCAPEMENT_BACKUP_KEYS"]}}))
+	await(s.t, func() error { // a shutdown waits only briefly for the log archive
+		report, err := recovery.Inspect(s.t.Context(), filepath.Join(s.dir, "backups"), recovery.Options{Keys: []string{s.env["ESCAPEMENT_BACKUP_KEYS"]}})
+		if err == nil && report.Schedules != 27 {
+			return fmt.Errorf("the backups have %d schedules, want 27", report.Schedules)
+		}
+		return err
 	})
 	p.Signal(syscall.SIGTERM)
 	must(s.t, p.Err())
