@@ -43,7 +43,7 @@ func (b *tickBurst) holds(q *laneQueue, elapsed int64) bool {
 		return false
 	}
 	urgent := q.lane == criticalLane || q.lane == highLane
-	return q.lane == bulkLane || urgent && q.streak >= maxUnflushedTicks.Get()/4
+	return q.lane == bulkLane || urgent && q.streak >= maxUnflushedTicks.Get()/2
 }
 
 // pace makes the burst wait if the disk lags. Call it before deciding the ticks of e.
