@@ -102,6 +102,11 @@ func runShop(parent *harness.ParentProcessConn) error {
 	return nil
 }
 
+const (
+	shopDigests   = 25
+	shopSchedules = shopDigests + 2 // with payroll and train
+)
+
 func shopJob[In any](task string) scheduler.Option {
 	return scheduler.WithFunc(scheduler.NewJob[In](task), func(context.Context, In) error {
 		fmt.Fprintln(os.Stderr, "CALLED", task)
@@ -194,7 +199,7 @@ func (a *shopArgs) storeWork(ctx context.Context, s *scheduler.Scheduler) error 
 	}
 
 	// These come last, so a backup that has them has everything.
-	for i := range 25 {
+	for i := range shopDigests {
 		err = errors.Join(err, s.Schedule(ctx, fmt.Sprint("digest-", i), scheduler.Every(24*time.Hour), call("digest", `"SECRET"`)))
 	}
 	f, createErr := os.Create(filepath.Join(a.Dir, "backup"))
@@ -246,8 +251,8 @@ func (s *shop) serve(release string) (lint string) {
 	}
 	await(s.t, func() error { // a shutdown waits only briefly for the log archive
 		report, err := recovery.Inspect(s.t.Context(), filepath.Join(s.dir, "backups"), recovery.Options{Keys: []string{s.env["ESCAPEMENT_BACKUP_KEYS"]}})
-		if err == nil && report.Schedules != 27 {
-			return fmt.Errorf("the backups have %d schedules, want 27", report.Schedules)
+		if err == nil && report.Schedules != shopSchedules {
+			return fmt.Errorf("the backups have %d schedules, want %d", report.Schedules, shopSchedules)
 		}
 		return err
 	})

@@ -98,6 +98,7 @@ func TestUnpaused_SkipsPagesThatAreNoWorse(t *testing.T) {
 		put(table, x, number, attention.Summary{ID: strconv.FormatUint(number, 10), Created: 1 + int64(number)})
 	}
 	put(table, x, 700, attention.Summary{ID: "700", Created: 701, Failing: 2})
+	remove(table, x, 900) // its tombstone has no times
 
 	got, read := worstHealth(x, 0)
 	if want := (attention.Health{LastSuccess: 1, Failing: 2}); got != want || read != 2*schedtable.PageSize {
