@@ -22,7 +22,7 @@ func DueBefore(x *Index, t, shift int64) iter.Seq[*Summary] {
 	)
 }
 
-// Health holds the recent outcomes of a schedule, or bounds on those of several.
+// Health holds the recent outcomes of a schedule, or the worst outcomes in a page.
 type Health struct {
 	LastSuccess    int64 // or the creation, if that is later; ns wall
 	Failing, Skips uint32
@@ -34,8 +34,8 @@ func HealthOf(s *Summary, shift int64) Health {
 }
 
 // Unpaused is like [Index.With] for the unpaused schedules. It calls matters before each page,
-// with a health that is in no respect better than that of any of them in the page, and skips
-// the page if the result is false. matters must not use x.
+// with worst-case bounds on the health of its schedules, and skips the page if the result is
+// false. matters must not use x.
 func Unpaused(x *Index, shift int64, matters func(worst Health) bool) iter.Seq[*Summary] {
 	return x.summaries(
 		func(d *pageDigest) bool { return matters(d.health.worst(shift)) },
