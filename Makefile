@@ -305,9 +305,11 @@ python-releases: ## run the Python tests of each release in BASELINE against thi
 # downloads it on first use.
 find_toolchain = $(GO) list -m -f 'go{{.Version}}' go@$(1)
 
+NEWEST_GO ?= latest
+
 .PHONY: newest-go
-newest-go: ## run the short tests of the public modules with the newest Go release
-	@set -e; GOTOOLCHAIN=$$($(call find_toolchain,latest)); export GOTOOLCHAIN; $(GO) version; \
+newest-go: ## run the short tests of the public modules with the newest Go release, or NEWEST_GO
+	@set -e; GOTOOLCHAIN=$$($(call find_toolchain,$(NEWEST_GO))); export GOTOOLCHAIN; $(GO) version; \
 		status=0; for m in $(PUBLIC_MODULES); do $(GO) -C $$m test ./... || status=1; done; exit $$status
 
 .PHONY: install-check
@@ -316,7 +318,8 @@ install-check: ## install HEAD as a user would and run the README program on rel
 
 .PHONY: neighbors-check
 neighbors-check: ## upgrade an application that uses common libraries, and check the upgrade notes' requirements
-	@scripts/neighbors-check.sh $(RELEASE) $(PUBLIC_MODULES)
+	@set -e; UPGRADE_TOOLCHAIN=$$($(call find_toolchain,$(DIST_GO))); export UPGRADE_TOOLCHAIN; \
+		scripts/neighbors-check.sh $(RELEASE) $(PUBLIC_MODULES)
 
 # The platforms whose tests run before a release.
 DIST_PLATFORMS ?= linux/amd64 $(TEST_PLATFORMS)

@@ -6,7 +6,8 @@
 #  1. The newest upgrade notes list each requirement below version 1 that the modules
 #     have raised or added, since such a version may remove an API.
 #  2. The application in testdata/neighbors builds and runs after those notes' "go get".
-#  3. It still does after the "go get -u" of docs/compatibility.md.
+#  3. It still does after the "go get -u" of docs/compatibility.md. The newest dependencies
+#     may require the newest patch of Go, so UPGRADE_TOOLCHAIN selects this step's toolchain.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -88,8 +89,6 @@ quietly "$GO" get $root@v0.0.0 "${noted[@]}"
 build_and_run
 
 echo "upgrade all of its dependencies: go get ${upgrade_all[*]}"
-# The newest dependencies may require the newest patch of the Go release in go.mod.
-GOTOOLCHAIN=$("$GO" list -m -f 'go{{.Version}}' "go@$(sed -n 's/^go \([0-9]*\.[0-9]*\).*/\1/p' go.mod)")
-export GOTOOLCHAIN
+[ -z "${UPGRADE_TOOLCHAIN:-}" ] || export GOTOOLCHAIN=$UPGRADE_TOOLCHAIN
 quietly "$GO" get "${upgrade_all[@]}"
 build_and_run
