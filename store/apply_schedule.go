@@ -71,7 +71,8 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 	if res := h.setDependencies(n); res.Code != OK {
 		return res
 	}
-	if !h.onlyStartsFollowing(old, n) {
+	converts := h.onlyStartsFollowing(old, n)
+	if !converts {
 		h.chargeRequest(n)
 	}
 	var follows *ScheduleDeletion
@@ -87,6 +88,9 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		h.redefine(n, old, p.Next, plan)
 		h.applyPeriodPlan(n, plan)
 		h.correctStrandedSteps(old, p.Steps)
+		if converts && p.Steps == nil {
+			n.keepPauseCurrent(old)
+		}
 	}
 
 	n.ChangedAt = h.meta.Wall

@@ -36,6 +36,16 @@ func (h *scheduleCommandHandler) pausedBy(sc *Schedule, p *PauseSchedule, by Pau
 	return &by
 }
 
+// keepPauseCurrent keeps sc, a new version of old that is no edit, from outdating old's mark.
+func (sc *Schedule) keepPauseCurrent(old *Schedule) {
+	if old.PausedBy == nil || old.PausedBy.Last != old.Last {
+		return
+	}
+	by := *old.PausedBy
+	by.Last = sc.Last
+	sc.PausedBy = &by
+}
+
 // takeOverPause handles a pause by ID of a schedule that a bulk operation has paused, as when
 // a customer opts out during an incident. Undoing the operation then leaves it paused.
 func (h *scheduleCommandHandler) takeOverPause(sc *Schedule, p *PauseSchedule, by PauseOrigin) {

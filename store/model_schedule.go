@@ -246,7 +246,7 @@ type ScheduleDeletion struct {
 type PauseOrigin struct {
 	Author    string `msg:"u,omitempty"`
 	Operation RunID  `msg:"o,omitzero"` // zero unless it was a bulk pause
-	Last      uint64 `msg:"v"`          // [Schedule].Last at the time
+	Last      uint64 `msg:"v"`          // [Schedule].Last at the time, or after it began to follow its task
 }
 
 // A BulkDeletion holds what an [UndoSchedule] command needs to restore a deleted schedule.

@@ -51,16 +51,40 @@ func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 	cfg, old := r.adHocConfig(d.Schedule.ID), r.stored(d.Schedule.ID)
 	tenant := HandlerTenant(ctx)
 	cfg.tenant = r.defaultTenant(tenant, old)
-	d, err := cfg.completeAdHoc(d)
+	define := func(cfg *Config) (*ScheduleDefinition, error) { return cfg.completeAdHoc(d) }
+	done, err := define(cfg)
 	if err != nil {
 		return err
 	}
+	if affectsRollout(old, done) && onlyConverts(cfg, old, done, define) {
+		done.Schedule.Spec, done.Schedule.Meta, done.Schedule.Input = old.Spec, old.Meta, old.Input
+	}
+
+	d = done
 	r.keepIfUnchanged(d, old)
 	if err := r.Put(ctx, d); err != nil {
 		return err
 	}
 	r.logTenantKept(tenant, old, d)
 	return nil
+}
+
+// onlyConverts reports whether d differs from old only in following the task whose current
+// options old has copied. define is the function that built d from cfg.
+func onlyConverts(cfg *Config, old *store.Schedule, d *ScheduleDefinition, define func(*Config) (*ScheduleDefinition, error)) bool {
+	if old == nil || templateOf(old).Follows() || !templateOf(&d.Schedule).Follows() {
+		return false
+	}
+	copying := *cfg
+	copying.follows = false
+	copied, err := define(&copying)
+	return err == nil && store.SameDefinition(old, &copied.Schedule)
+}
+
+// affectsRollout reports whether replacing old, which may be nil, with d ends or starts a
+// canary. A conversion must do neither, so the schedule then keeps its copy.
+func affectsRollout(old *store.Schedule, d *ScheduleDefinition) bool {
+	return old != nil && old.Canary != nil || d.Canary != nil
 }
 
 // completeAdHoc is like [Config.Complete], but makes d follow its task if it can.
@@ -105,12 +129,16 @@ func (c *Config) ownOptions(p *schedulePatch, kept *runspec.RunTemplate, run run
 		own = templateOf(p.old)
 	default:
 		// It is unknown which of its options were chosen, so an unrelated edit must not make
-		// an outdated one its own.
+		// an outdated one its own. Repeating its value chooses it only if the edit also resets
+		// an option, since the definition may just have been written back.
 		task := c.taskDefaults(run.Task).template()
 		var resets bool
 		changes, resets = p.Options.Changes(*kept, run)
-		outdated := slices.ContainsFunc(run.Drift(task), func(option string) bool { return changes[option] == nil })
-		if outdated && !resets && run.Task == p.old.Spec.Task {
+		outdated := slices.ContainsFunc(run.Drift(task), func(option string) bool {
+			_, named := p.Options[option]
+			return changes[option] == nil && !(resets && named)
+		})
+		if outdated && run.Task == p.old.Spec.Task {
 			return run
 		}
 		own = kept.Differences(task)

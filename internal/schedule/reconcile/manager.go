@@ -119,16 +119,10 @@ func (m Manager) needsWrite(e *pendingEdit, old *store.Schedule, d *ScheduleDefi
 	if store.SameDefinition(old, &d.Schedule) {
 		return false
 	}
-	e.converts = !templateOf(old).Follows() && templateOf(&d.Schedule).Follows() && m.equalsCopy(e.Edit, old)
-	return !e.converts || old.Canary == nil && d.Canary == nil // a conversion must not end or start a rollout
-}
-
-// equalsCopy reports whether e would equal old if it copied the current options of its task.
-func (m Manager) equalsCopy(e *Edit, old *store.Schedule) bool {
-	cfg := m.r.adHocConfig(e.ID)
-	cfg.follows = false
-	d, err := m.define(cfg, e, old)
-	return err == nil && store.SameDefinition(old, &d.Schedule)
+	e.converts = onlyConverts(m.r.adHocConfig(e.ID), old, d, func(cfg *Config) (*ScheduleDefinition, error) {
+		return m.define(cfg, e.Edit, old)
+	})
+	return !e.converts || !affectsRollout(old, d)
 }
 
 // prepare validates and authorizes e. It returns the current schedule, if there is one,

@@ -252,18 +252,22 @@ func TestFindSchedules_UsesInheritedQueueAndTenant(t *testing.T) {
 	})
 }
 
+// taskOptionFindings returns Lint's findings about schedules that keep outdated options.
+func taskOptionFindings(t *testing.T, s *scheduler.Scheduler) (texts []string) {
+	t.Helper()
+	findings, err := s.Lint(t.Context())
+	apitest.NoError(t, err)
+	for _, f := range findings {
+		if f.Rule == "task-options" {
+			texts = append(texts, f.Text)
+		}
+	}
+	return texts
+}
+
 func TestLint_ReportsSchedulesWithOutdatedOptions(t *testing.T) {
 	inDeployment(t, func(t *testing.T, d *deployment) {
-		drift := func() (texts []string) {
-			findings, err := d.Lint(t.Context())
-			apitest.NoError(t, err)
-			for _, f := range findings {
-				if f.Rule == "task-options" {
-					texts = append(texts, f.Text)
-				}
-			}
-			return texts
-		}
+		drift := func() []string { return taskOptionFindings(t, d.Scheduler) }
 		const steps = `{"cron": "@daily", "steps": [{"name": "one", "task": "invoice"}, {"name": "two", "task": "invoice"}]}`
 		d.release(withIdleTask("invoice"), apitest.WithMaxLevel(store.Level6))
 		for _, id := range []string{"a", "b"} {

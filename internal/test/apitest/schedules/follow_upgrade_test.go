@@ -2,6 +2,7 @@ package schedules_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,5 +60,74 @@ func TestSetEach_ConversionKeepsCanary(t *testing.T) {
 		d.release(withIdleTask("invoice"))
 		apitest.WantEqual(t, "outcome", syncInvoice(t, d.Scheduler, "a", "a"), "unchanged")
 		apitest.WantEqual(t, "canary version", getSchedule(t, d.Scheduler, "a").Trial, 2)
+	})
+}
+
+func TestSchedule_ConversionKeepsCanary(t *testing.T) {
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		d.release(withIdleTask("invoice"), apitest.WithMaxLevel(store.Level6))
+		apitest.NoError(t, d.Schedule(t.Context(), "a", atEight, invoiceByName.With("a")))
+		define(t, d.Scheduler, "a", `{"input": "b", "canary": {"share": 0.5}}`)
+
+		d.release(withIdleTask("invoice"))
+		apitest.NoError(t, d.Schedule(t.Context(), "a", atEight, invoiceByName.With("a")))
+		apitest.WantEqual(t, "canary version", getSchedule(t, d.Scheduler, "a").Trial, 2)
+
+		apitest.NoError(t, d.Schedule(t.Context(), "a", atEight, invoiceByName.With("c")))
+		apitest.WantEqual(t, "canary version after an edit", getSchedule(t, d.Scheduler, "a").Trial, 0)
+	})
+}
+
+func TestUndoSchedules_ResumesConvertedSchedules(t *testing.T) {
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		const steps = `{"cron": "@daily", "steps": [{"name": "one", "task": "invoice", "input": %d}]}`
+		setAll := func(input string, stepInput int) {
+			syncInvoice(t, d.Scheduler, "synced", "a")
+			syncInvoice(t, d.Scheduler, "edited", input)
+			syncInvoice(t, d.Scheduler, "edited-first", input)
+			apitest.NoError(t, d.Schedule(t.Context(), "set", atEight, invoiceByName.With("a")))
+			define(t, d.Scheduler, "steps", fmt.Sprintf(steps, 1))
+			define(t, d.Scheduler, "edited-steps", fmt.Sprintf(steps, stepInput))
+		}
+		task := withIdleTask("invoice", maxAttempts(5))
+		d.release(task, apitest.WithMaxLevel(store.Level6))
+		setAll("a", 1)
+
+		// An edit under another default leaves it a copy, which setAll then converts.
+		d.release(withIdleTask("invoice", maxAttempts(6)))
+		id := scheduler.NewRunID()
+		apitest.NoError(t, apitest.ErrOf(d.PauseSchedules(scheduler.AsOperation(t.Context(), id), scheduler.ScheduleFilter{Paused: new(false)})))
+		define(t, d.Scheduler, "edited-first", `{"input": "b"}`)
+
+		d.release(task)
+		setAll("b", 2)
+		apitest.WantEqual(t, "converted version", getSchedule(t, d.Scheduler, "synced").Version, 2)
+		wantUndo(t, d.Scheduler, id, scheduler.ScheduleCounts{Changed: 3, Skipped: 3})
+		apitest.WantLines(t, "paused", foundIDs(t, d.Scheduler, onlyPaused), "edited", "edited-first", "edited-steps")
+	})
+}
+
+func TestDefineSchedule_UnsettingOneOptionPinsNoOther(t *testing.T) {
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		releaseWith := func(n uint32, opts ...scheduler.Option) {
+			d.release(append(opts, withIdleTask("invoice", maxAttempts(n), scheduler.Timeout(time.Duration(n)*time.Minute)))...)
+		}
+		releaseWith(1, apitest.WithMaxLevel(store.Level6))
+		for _, id := range []string{"unset", "chosen"} {
+			apitest.NoError(t, d.Schedule(t.Context(), id, atEight, invoiceByName.With(nil)))
+		}
+
+		releaseWith(2)
+		define(t, d.Scheduler, "unset", `{"attempts": null}`)
+		define(t, d.Scheduler, "chosen", `{"attempts": null, "timeout": "1m"}`)
+		if got := taskOptionFindings(t, d.Scheduler); len(got) != 1 || !strings.Contains(got[0], `differs in timeout from`) || !strings.Contains(got[0], `(1, such as "unset")`) {
+			t.Errorf("got %q, want a finding for the remaining timeout", got)
+		}
+		define(t, d.Scheduler, "unset", `{"timeout": null}`)
+
+		releaseWith(3)
+		apitest.WantLines(t, "findings", taskOptionFindings(t, d.Scheduler))
+		apitest.WantEqual(t, "unset", manualRun(t, d.Scheduler, "unset"), "default  map[] map[attempts:3 timeout:3m0s]")
+		apitest.WantEqual(t, "chosen", manualRun(t, d.Scheduler, "chosen"), "default  map[] map[attempts:3 timeout:1m0s]")
 	})
 }
