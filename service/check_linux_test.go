@@ -81,6 +81,9 @@ func runShop(parent *harness.ParentProcessConn) error {
 	service.Main(context.Background(), service.App{
 		Name: "shop",
 		Build: func(context.Context) (service.Parts, error) {
+			if a.Release == "misconfigured" {
+				return service.Parts{}, errors.New("no database")
+			}
 			return a.parts(), nil
 		},
 		Setup: func(context.Context, *service.Process) error {
@@ -342,11 +345,13 @@ func TestLongCheck_TwoReleases(t *testing.T) {
 		status, _ := s.check("first", args...)
 		wantEqual(t, fmt.Sprint("status of ", args), status, "exit status 2")
 	}
+	status, output := s.check("misconfigured", "--check", filepath.Join(s.dir, "data"))
+	wantText(t, "check with a failing Build", status+output, "exit status 2", "no database")
 	wantEqual(t, "digest of the sources", s.digestOfFiles(), before)
 	must(t, busy.Close())
 
 	wantText(t, "Lint of the deployed release", s.serve("careless"),
 		"at least 10", "last release read: Address.Zip, Cents", "digest-0: fault: handler", "at least 4", "field Month", "payroll: fault: blocked")
-	status, output := s.check("first", "--check", filepath.Join(s.dir, "data"), "--check-workflows", "--json")
+	status, output = s.check("first", "--check", filepath.Join(s.dir, "data"), "--check-workflows", "--json")
 	wantText(t, "check of the rollback", status+output, "<nil>", `{"findings":[],"ok":true}`)
 }

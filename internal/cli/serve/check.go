@@ -40,7 +40,8 @@ func (a *app) check(ctx context.Context, svc *Service, cfg *service.Config, env 
 		log = slog.New(slog.NewJSONHandler(a.Stderr, &slog.HandlerOptions{Level: cfg.LogLevel}))
 	}
 
-	return svc.withResources(ctx, func() error {
+	// The exit code 1 is reserved for stored work that would break.
+	return svc.withResources(ctx, exit.Usage, func() error {
 		// This machine need not be able to execute the commands, so nothing is logged.
 		path := env.Get("COMMANDS")
 		commands, err := reload.Load(ctx, reload.Config{

@@ -135,7 +135,7 @@ func (a *app) serve(ctx context.Context, svc *Service, cfg *service.Config, env 
 	if a.NotifyReload != nil {
 		requests = a.NotifyReload()
 	}
-	return svc.withResources(ctx, func() error { return a.run(ctx, svc, cfg, env, telemetry, requests) })
+	return svc.withResources(ctx, exit.Failure, func() error { return a.run(ctx, svc, cfg, env, telemetry, requests) })
 }
 
 // run loads the commands file, and runs the node or worker until ctx is done.
