@@ -55,5 +55,5 @@ const (
 const (
 	BulkStopped      = "stopped by a user"
 	BulkSampleFailed = "bulk retry stopped because its initial batch did not succeed"
-	BulkNodeLost     = "the node running this operation stopped: repeat the operation for the remaining runs"
+	BulkNodeLost     = "the node running this operation stopped, and may have changed more than it counted: repeat the operation for the rest"
 )

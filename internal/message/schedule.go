@@ -68,7 +68,7 @@ const (
 	LintRejected         = "this schedule definition would be rejected: %s"
 	LintOldGeneration    = "this schedule definition would be ignored: it is from release %d of app %q, but the newer release %d has already defined the schedule (compare their generation numbers)"
 	LintUnchanged        = "this definition would be ignored because the schedule was edited after it was applied: version %d stays active until you change the definition"
-	LintTaskOptions      = "task %q differs in %s from schedules that keep a copy of its earlier options (%d, such as %q). Set each one again to make it follow the task"
+	LintTaskOptions      = "task %q differs in %s from schedules that keep a copy of its earlier options (%d, such as %q). To make one follow the task, set it again from your application, or unset those options"
 	LintNoTicks          = "the schedule will not fire again: check its trigger, calendars and maximum number of runs"
 	SkippedInARow        = "schedule %q has skipped %d ticks in a row: run %v from %s is still unfinished (set a timeout to limit its duration)"
 	LintCatchUpStorm     = "a one-day outage would start at least %d catch-up runs at once: set a catch-up pace to space them out"

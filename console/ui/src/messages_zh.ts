@@ -197,7 +197,7 @@ export const messagesZh: Record<MessageID, string> = {
   LintRejected: '此声明会被拒绝：{a}',
   LintOldGeneration: '此声明会被忽略：它属于 {b} 的第 {a} 代，而生效的是第 {c} 代',
   LintUnchanged: '此声明会被忽略，因为计划在其应用后被修改过：声明变更之前，版本 {a} 保持生效',
-  LintTaskOptions: '任务 {a} 的 {b} 与保留其旧选项副本的计划不同（共 {c} 个，例如 {d}）。请重新设置每个计划，使其跟随任务',
+  LintTaskOptions: '任务 {a} 的 {b} 与保留其旧选项副本的计划不同（共 {c} 个，例如 {d}）。要使计划跟随任务，请从应用程序重新设置它，或取消设置这些选项',
   LintNoTicks: '计划不会再触发：请检查触发器、日历和运行次数上限',
   ScheduleRetrying: '计划 {a} 持续失败（运行 {b}，已失败 {c} 次）：{d}',
   ScheduleFailed: '计划 {a} 已失败（连续 {b} 个运行）：{c}',
@@ -594,7 +594,7 @@ export const messagesZh: Record<MessageID, string> = {
   HistoryLoading: '历史记录仍在加载，请稍后重试',
   BulkStopped: '操作已被手动停止',
   BulkSampleFailed: '首批运行未成功，批量重试已停止',
-  BulkNodeLost: '执行此操作的节点已停止：请对剩余运行重新执行此操作',
+  BulkNodeLost: '执行此操作的节点已停止，实际更改的数量可能多于计数：请对其余部分重新执行此操作',
 
   // audit.go
   AuditEnqueue: '入队',
