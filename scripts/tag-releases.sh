@@ -51,7 +51,8 @@ ai_commit() (
 )
 
 [ $# = 0 ] || fail "usage: tag-releases.sh"
-releases=$(git show main:docs/compatibility.md | tr -d '` ' | awk -F '|' '$2 ~ /^[0-9]+\.[0-9]+\.[0-9]+$/ {print $2, $3}')
+releases=$(git show main:docs/compatibility.md | sed -n '/^## Releases$/,/^## /p' |
+  tr -d '` ' | awk -F '|' '$2 ~ /^[0-9]+\.[0-9]+\.[0-9]+$/ {print $2, $3}')
 current=$(git show main:internal/version/version.go | sed -n 's/^const Release = "\(.*\)"$/\1/p')
 
 # With only older tags, @latest would select an older release.
