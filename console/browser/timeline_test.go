@@ -32,7 +32,7 @@ func openRelease(t *testing.T) *page {
 
 	p := open(t, address)
 	p.visit("workflows/release/" + run.ID().String() + "?step=package")
-	p.waitForText("Waiting for approval")
+	p.waitForText("Waiting for signal: go")
 	return p
 }
 
