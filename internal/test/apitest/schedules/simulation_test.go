@@ -303,7 +303,8 @@ func (sim *simulation) wantOutcomes(id string) {
 	}
 }
 
-// wantPeriods checks that the periods of successful runs are contiguous or empty.
+// wantPeriods checks that the periods of successful runs are contiguous or empty. Only the
+// first one after a long absence of the schedule may start elsewhere.
 func (sim *simulation) wantPeriods(id string) {
 	runs := apitest.Collect(sim.t, sim.s.Runs(sim.t.Context(), scheduler.RunFilter{Schedule: id, States: []scheduler.RunState{scheduler.Succeeded}}))
 	if slices.ContainsFunc(sim.spans[id], func(e planSpan) bool { return e.overlaps }) {
@@ -313,14 +314,30 @@ func (sim *simulation) wantPeriods(id string) {
 		return cmp.Or(a.Finished.Compare(b.Finished), sim.periods[a.ID].since.Compare(sim.periods[b.ID].since), sim.periods[a.ID].to.Compare(sim.periods[b.ID].to))
 	})
 
-	var done time.Time
+	var done, doneAt time.Time // the end of the last period, and when its run finished
 	for _, r := range runs {
 		p := sim.periods[r.ID]
-		if !done.IsZero() && !p.since.Equal(done) && !p.since.Equal(p.to) {
-			sim.t.Errorf("%s: period %v to %v, want it to start at %v", id, p.since, p.to, done)
+		if !p.since.Equal(done) && !p.since.Equal(p.to) {
+			if !done.IsZero() && !sim.returnedAsNew(id, doneAt, r.Finished) {
+				sim.t.Errorf("%s: period %v to %v, want it to start at %v", id, p.since, p.to, done)
+			}
+			done = p.since
 		}
 		if p.to.After(done) {
-			done = p.to
+			done, doneAt = p.to, r.Finished
 		}
 	}
+}
+
+// returnedAsNew reports whether the schedule was declared again in the given interval, over
+// an hour after its deletion.
+func (sim *simulation) returnedAsNew(id string, from, to time.Time) bool {
+	spans := sim.spans[id]
+	for i := 1; i < len(spans); i++ {
+		returned := spans[i].from
+		if returned.Sub(spans[i-1].to) > time.Hour && returned.After(from) && !returned.After(to) {
+			return true
+		}
+	}
+	return false
 }
