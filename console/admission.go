@@ -98,7 +98,7 @@ func (a *authAndLimitsMiddleware) waitForClientIndex(r *http.Request) error {
 	}
 
 	for range 200 {
-		if a.sched.Health(r.Context()).Applied >= clientIndex {
+		if internals.Node(a.sched).Applied() >= clientIndex {
 			break
 		}
 		if !clock.Sleep(r.Context(), 10*time.Millisecond) {

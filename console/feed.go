@@ -94,7 +94,7 @@ func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.subscribers) == 0 { // the feed was idle; skip to the present
-		f.index, f.health, f.flood = f.sched.Health(ctx).Applied, f.healthSummary(ctx), false
+		f.index, f.health, f.flood = internals.Node(f.sched).Applied(), f.healthSummary(ctx), false
 	}
 	sub := &feedSubscriber{topics: topics, release: release}
 	f.subscribers[sub] = true
@@ -148,7 +148,7 @@ func (f *changeFeed) pollLocked(ctx context.Context) error {
 		}
 		if n++; n > maxEventsPerPoll || truncated {
 			flood = true
-			f.index = f.sched.Health(ctx).Applied
+			f.index = internals.Node(f.sched).Applied()
 			f.notifyLocked(func(t *topicSubscription) bool { return t.name != "health" })
 			break
 		}

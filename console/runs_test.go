@@ -9,13 +9,16 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
@@ -252,6 +255,25 @@ func TestDeleteSchedule_HonorsIfMatch(t *testing.T) {
 		}
 		w.mustDo(nil, "DELETE schedules/daily", "", `If-Match: "2"`)
 	}, daily)
+}
+
+// A health report visits every tenant and describes every problem.
+func TestRequests_BuildNoHealthReport(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		synctest.Wait()
+		var reports atomic.Int32
+		apitest.Root.Node(w.s).AddHealthCheck(func() []health.Problem {
+			reports.Add(1)
+			return nil
+		})
+
+		var run console.Run
+		w.mustDo(&run, "POST runs", `{"task": "greet", "in": "1h"}`, "Escapement-Index: 1")
+		synctest.Wait()
+		index := w.mustDo(nil, "GET runs/"+run.ID.String(), "").Header.Get("Escapement-Index")
+		apitest.WantEqual(w.T, "health reports", reports.Load(), 0)
+		apitest.WantEqual(w.T, "index", index, fmt.Sprint(w.s.Health(w.Context()).Applied))
+	})
 }
 
 func TestRequests_WaitForClientIndex(t *testing.T) {

@@ -100,7 +100,7 @@ type authorizationTargetResolver interface {
 // admit decodes the request into in, validates it, and checks the user's permission
 // and any conditional headers.
 func (v *apiHandlers) admit(q *apiRequest, in any) error {
-	q.w.Header().Set("Escapement-Index", strconv.FormatUint(v.sched.Health(q.ctx()).Applied, 10))
+	q.w.Header().Set("Escapement-Index", strconv.FormatUint(internals.Node(v.sched).Applied(), 10))
 	if err := bind(q.http, in); err != nil {
 		return err
 	}

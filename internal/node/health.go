@@ -39,7 +39,16 @@ type observedLeader struct {
 	since  time.Time
 }
 
-// Health returns the node's status. It may be called in any phase.
+// Applied returns Health().Applied without the cost of looking for problems.
+func (n *Node) Applied() uint64 {
+	if h, available := n.lifecycleHealth(); !available {
+		return h.Applied
+	}
+	return n.Replica.Raft().Status().Applied
+}
+
+// Health returns the node's status. It may be called in any phase. Its cost grows with
+// the number of queues, tenants and problems, so ordinary requests must not call it.
 func (n *Node) Health() Health {
 	h, available := n.lifecycleHealth()
 	if !available {
