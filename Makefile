@@ -337,10 +337,12 @@ dist: ## pass vuln-check with the Go version DIST_GO, and build static archives 
 dist-check: ## build and try the archive for this machine only
 	@scripts/dist.sh .cache/dist $$($(GO) env GOHOSTOS)/$$($(GO) env GOHOSTARCH)
 
-# HOLD lists MODULE@VERSION pairs to use instead of the newest versions.
+# HOLD lists MODULE@VERSION pairs to use instead of the newest versions. Those may require
+# a newer Go than go.mod does.
 .PHONY: latest-check
-latest-check: ## build and test a copy of the public modules with the newest dependencies
-	@scripts/latest-check.sh $(HOLD)
+latest-check: ## build and test a copy of the public modules with the newest dependencies and NEWEST_GO
+	@set -e; GOTOOLCHAIN=$$($(call find_toolchain,$(NEWEST_GO))); export GOTOOLCHAIN; $(GO) version; \
+		scripts/latest-check.sh $(HOLD)
 
 GOVULNCHECK ?= $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.10.0
 # Offline, use file:// and the directory data/osv of the module golang.org/x/vulndb.
