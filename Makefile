@@ -248,9 +248,10 @@ combinations: ## explore new combinations of options for MINUTES, starting at SE
 		ESCAPEMENT_COMBINATIONS_REPORTS=$(CURDIR)/.cache/combinations \
 		$(GO) test -count 1 -timeout 0 -v -run '^TestCombinations_Explore$$' ./internal/test/apitest/combinations
 
+# Each mutant keeps a core busy, and has a time limit.
 .PHONY: sim-mutants
 sim-mutants: ## verify that the simulator detects injected bugs
-	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/test/sim
+	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -parallel $$(getconf _NPROCESSORS_ONLN) -v -run '^TestMutants' ./internal/test/sim
 
 # The scenarios mostly wait, so all six run at once.
 .PHONY: sites-check
