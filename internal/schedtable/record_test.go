@@ -60,8 +60,8 @@ func encode(t *testing.T, sc *store.Schedule) []byte {
 // checkRoundTrip passes sc through a stored page and a table.
 func checkRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
 	t.Helper()
-	want := encode(t, sc)
-	rec, _, err := s.Split(nil, want)
+	row := encode(t, sc)
+	rec, _, err := s.Split(nil, row)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,9 +81,13 @@ func checkRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
 	table.Update(ref, rec.Created, &rec.Slot, 0)
 	rec, _, _ = table.Get(ref)
 
-	got := new(store.Schedule)
-	if _, err := got.UnmarshalMsg(rec.AppendRow(nil)); err != nil || !bytes.Equal(encode(t, got), want) {
-		t.Fatalf("got %+v, %v\nwant %+v", got, err, sc)
+	// Decoding alone turns an empty byte slice into nil, so both sides are decoded.
+	got, want := new(store.Schedule), new(store.Schedule)
+	if _, err := want.UnmarshalMsg(row); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := got.UnmarshalMsg(rec.AppendRow(nil)); err != nil || !bytes.Equal(encode(t, got), encode(t, want)) {
+		t.Fatalf("got %+v, %v\nwant %+v", got, err, want)
 	}
 }
 
@@ -99,7 +103,7 @@ func TestRecord_PreservesEveryField(t *testing.T) {
 
 func FuzzRecord_PreservesInput(f *testing.F) {
 	for _, input := range []string{
-		`{"a":1,"b":"x","c":{"d":[1,{"e":"]"}],"f":"\",}"},"g":null}`, `{`, `{"a":`, `{"a":"`, `{"a":""}`, `{"a":"\`, `{:}}]:"`, `7`,
+		`{"a":1,"b":"x","c":{"d":[1,{"e":"]"}],"f":"\",}"},"g":null}`, `{`, `{"a":`, `{"a":"`, `{"a":""}`, `{"a":"\`, `{:}}]:"`, `7`, ``,
 		`{"a":"` + string(make([]byte, 2000)) + `"}`,
 	} {
 		f.Add([]byte(input))
