@@ -408,13 +408,13 @@ var mutants = []struct {
 		{"internal/dispatch/ready_queue.go", `w.entries, w.share = nil, nil`, `w.entries = nil`},
 		{"internal/dispatch/ready_queue.go", `k.loose, k.heaps = 0, nil`, `k.loose = 0`},
 	}},
-	{"blocked handler reserves a permit to resume", combinations, []patch{
+	{"blocked handler reserves a permit to resume", "./internal/test/apitest/runs TestResume_HandlerBlockedByKeyLeavesPermitToCleanup", []patch{
 		{"internal/dispatch/usage.go", `return int(u.permits[store.PlaceHeld])`, `return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])`},
 	}},
 	{"unchanged checkpoint resets the crash count", "./internal/test/apitest/runs TestCheckpoint_ResetsCrashesOnlyOnProgress", []patch{
 		{"store/apply_checkpoint.go", `format.CheckpointProgress.Open(h)`, `false`},
 	}},
-	{"debounced follow-up loses its place in an ordered key", combinations, []patch{
+	{"debounced follow-up loses its place in an ordered key", "./internal/test/apitest/runs TestOrdered_FollowUpHasPositionOfItsCall", []patch{
 		{"store/apply_debounce.go", `format.DebounceKeepsOrder.Open(h)`, `false`},
 	}},
 	{"undecodable run gives up its ordered key", "./internal/test/apitest/runs TestLongOrdered_UndecodableInput", []patch{
