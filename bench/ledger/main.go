@@ -30,10 +30,8 @@ var (
 // in file, the rows snippet is replaced by none. Tick deduplication is unaffected.
 const (
 	file = "store/apply_tick_outcome.go"
-	rows = `	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), segmentRetention{}, int64(64+len(t.Reason))).Key()
-	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
-`
-	none = "\t_ = t\n"
+	rows = "func (r *tickOutcomeRecorder) writeRow(t Tick) {\n"
+	none = rows + "\treturn\n"
 )
 
 // A benchmarkResult holds ticks/s and CPU microseconds per tick.
