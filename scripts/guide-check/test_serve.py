@@ -127,7 +127,8 @@ def test_imported_crontab(d):
 
     d.upgrade_node()
     (schedule,) = d.observe("schedules", "list")["schedules"]
-    d.observe("runs", "wait", d.observe("schedules", "run", schedule["id"])["id"])
+    run_id = d.query("schedules", "run", schedule["id"])["id"]  # it may have started already
+    d.observe("runs", "wait", run_id)
 
 
 @taught(since="ce73d4f1")
