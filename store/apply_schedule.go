@@ -65,13 +65,15 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
 	}
 
-	if res := h.checkQuota(old, n); res.Code != OK {
-		return res
+	converts := old != nil && old.Version == p.Converts
+	if !converts { // an upgrade may convert thousands
+		if res := h.checkQuota(old, n); res.Code != OK {
+			return res
+		}
 	}
 	if res := h.setDependencies(n); res.Code != OK {
 		return res
 	}
-	converts := h.onlyStartsFollowing(old, n)
 	if !converts {
 		h.chargeRequest(n)
 	}
@@ -88,7 +90,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		h.redefine(n, old, p.Next, plan)
 		h.applyPeriodPlan(n, plan)
 		h.correctStrandedSteps(old, p.Steps)
-		if converts && p.Steps == nil {
+		if converts {
 			n.keepPauseCurrent(old)
 		}
 	}
@@ -109,27 +111,13 @@ func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	if limit := h.queues.limits(q).MaxSchedules; adds && limit > 0 && h.schedules.index.byTenant[tenant].Len() >= int(limit) {
 		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.displayName(), limit)}
 	}
-	if n.Declared != 0 || h.onlyStartsFollowing(old, n) { // a deploy or an upgrade may change thousands
+	if n.Declared != 0 { // a deploy may change thousands
 		return Result{}
 	}
 	if reason := h.queues.oversizedReason(h.schedules.defaults.RunOptions(n.Spec, 0)); reason != "" {
 		return Result{Code: CodeInvalid, Text: reason}
 	}
 	return h.queues.checkRequestRate(q, h.meta.Elapsed)
-}
-
-// onlyStartsFollowing reports whether n differs from old, which may be nil, only in following
-// the task whose options old has copied. Steps are opaque here, and count as equal.
-func (h *scheduleCommandHandler) onlyStartsFollowing(old, n *Schedule) bool {
-	if old == nil || old.Spec.follows() || !n.Spec.follows() {
-		return false
-	}
-	resolved := n.definition()
-	resolved.Spec, resolved.Meta = h.schedules.defaults.TaskDefaults(n.Spec.Task, 0).Complete(n.Spec, n.Meta)
-	if n.Spec.Task == format.StepsTask {
-		resolved.Input = old.Input
-	}
-	return SameDefinition(old, resolved)
 }
 
 func (h *scheduleCommandHandler) chargeRequest(n *Schedule) {

@@ -441,6 +441,11 @@ type PutSchedule struct {
 
 	// Period is set by the leader if [Schedule.NeedsPeriodPlan]. Level 7.
 	Period *PeriodPlan `msg:"pd,omitempty" json:",omitempty"`
+
+	// Converts is a version of the schedule from which the definition differs only in following
+	// the tasks whose options that version has copied. Replacing it is no edit: it uses none of
+	// the tenant's calls, and does not prevent the undo of a pause. Level 7.
+	Converts uint64 `msg:"cv,omitempty" json:",omitempty"`
 }
 
 // StepChanges lists the steps of a schedule whose task or input an edit changes. The state

@@ -6006,8 +6006,8 @@ func (z *PutCalendar) Msgsize() (s int) {
 func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(13)
-	var zb0001Mask uint16 /* 13 bits */
+	zb0001Len := uint32(14)
+	var zb0001Mask uint16 /* 14 bits */
 	_ = zb0001Mask
 	if z.Next == 0 {
 		zb0001Len--
@@ -6056,6 +6056,10 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Period == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000
+	}
+	if z.Converts == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -6161,6 +6165,11 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "cv"
+			o = append(o, 0xa2, 0x63, 0x76)
+			o = msgp.AppendUint64(o, z.Converts)
 		}
 	}
 	return
@@ -6337,6 +6346,12 @@ func (z *PutSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cv":
+			z.Converts, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Converts")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -6372,6 +6387,7 @@ func (z *PutSchedule) Msgsize() (s int) {
 	} else {
 		s += z.Period.Msgsize()
 	}
+	s += 3 + msgp.Uint64Size
 	return
 }
 

@@ -144,6 +144,7 @@ var features = append([]versionGatedFeature{
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},
 	{"correcting the steps of a schedule", format.StrandedRuns.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.Steps != nil }},
+	{"converting a schedule to follow its task", format.FollowingSchedules.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.Converts != 0 }},
 	{"limiting a schedule to one tick per period", format.OncePerPeriod.Level(), func(c *Command) bool {
 		return c.Schedule != nil && (c.Schedule.Schedule.Trigger.OncePer != 0 || c.Schedule.Period != nil)
 	}},

@@ -37,6 +37,7 @@ func format7Records() map[string]record {
 	records["step-changes"] = &store.PutSchedule{Steps: &store.StepChanges{
 		Version: 1, Steps: []store.StepChange{{Name: "bill", Spec: &store.Spec{Task: "t"}, NewTask: true, Input: []byte("1")}},
 	}}
+	records["schedule-conversion"] = &store.PutSchedule{Converts: 1}
 
 	period := store.PeriodState{Tick: 1, Day: 2, Closed: store.Span{From: 3, To: 4}, Through: 5, Moved: 6}
 	records["once-per-period"] = &store.PutSchedule{

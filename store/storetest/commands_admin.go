@@ -91,6 +91,9 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 	if old := s.Schedule(sc.ID); old != nil && format.StrandedRuns.Open(s) && s.Meta().Index%3 == 0 {
 		p.Steps = &store.StepChanges{Version: old.Version, Steps: []store.StepChange{{Name: "step", Spec: sc.Spec, NewTask: true, Input: []byte("1")}}}
 	}
+	if old := s.Schedule(sc.ID); old != nil && format.FollowingSchedules.Open(s) && s.Meta().Index%5 == 0 {
+		p.Converts = old.Version
+	}
 	return store.Command{Kind: store.KindPutSchedule, Schedule: p}
 }
 

@@ -31,6 +31,7 @@ type ScheduleDefinition struct {
 
 	guard       *store.ScheduleGuard // set by a [Manager]
 	namesTenant bool                 // the caller that set it at run time chose its tenant
+	converts    uint64               // for [store.PutSchedule].Converts, which a client must not set
 
 	// ByName is nonzero until the task's defaults are applied; see [Config.Complete].
 	ByName store.ByName

@@ -56,7 +56,7 @@ func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 	if err != nil {
 		return err
 	}
-	if affectsRollout(old, done) && onlyConverts(cfg, old, done, define) {
+	if markConversion(cfg, old, done, define) && affectsRollout(old, done) {
 		done.Schedule.Spec, done.Schedule.Meta, done.Schedule.Input = old.Spec, old.Meta, old.Input
 	}
 
@@ -69,16 +69,20 @@ func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 	return nil
 }
 
-// onlyConverts reports whether d differs from old only in following the task whose current
-// options old has copied. define is the function that built d from cfg.
-func onlyConverts(cfg *Config, old *store.Schedule, d *ScheduleDefinition, define func(*Config) (*ScheduleDefinition, error)) bool {
+// markConversion reports whether d differs from old only in following the task whose current
+// options old has copied, and records that in d. define is the function that built d from cfg.
+func markConversion(cfg *Config, old *store.Schedule, d *ScheduleDefinition, define func(*Config) (*ScheduleDefinition, error)) bool {
 	if old == nil || templateOf(old).Follows() || !templateOf(&d.Schedule).Follows() {
 		return false
 	}
 	copying := *cfg
 	copying.follows = false
 	copied, err := define(&copying)
-	return err == nil && store.SameDefinition(old, &copied.Schedule)
+	if err != nil || !store.SameDefinition(old, &copied.Schedule) {
+		return false
+	}
+	d.converts = old.Version
+	return true
 }
 
 // affectsRollout reports whether replacing old, which may be nil, with d ends or starts a

@@ -67,10 +67,6 @@ type pendingEdit struct {
 	*Edit
 	result *EditResult
 	done   bool
-
-	// converts means that the edit only makes the stored schedule follow its task. That is
-	// written, but is no change to the caller.
-	converts bool
 }
 
 func (e *pendingEdit) finish(outcome Outcome, err error) {
@@ -114,15 +110,15 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 	}
 }
 
-// needsWrite reports whether d, the definition of e, must replace old. It sets e.converts.
+// needsWrite reports whether d, the definition of e, must replace old. It may modify d.
 func (m Manager) needsWrite(e *pendingEdit, old *store.Schedule, d *ScheduleDefinition) bool {
 	if store.SameDefinition(old, &d.Schedule) {
 		return false
 	}
-	e.converts = onlyConverts(m.r.adHocConfig(e.ID), old, d, func(cfg *Config) (*ScheduleDefinition, error) {
+	converts := markConversion(m.r.adHocConfig(e.ID), old, d, func(cfg *Config) (*ScheduleDefinition, error) {
 		return m.define(cfg, e.Edit, old)
 	})
-	return !e.converts || !affectsRollout(old, d)
+	return !converts || !affectsRollout(old, d)
 }
 
 // prepare validates and authorizes e. It returns the current schedule, if there is one,
@@ -234,7 +230,7 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 	guard, outcome := &store.ScheduleGuard{ID: e.ID}, Created
 	if old != nil {
 		guard.Version, outcome = old.Version, Updated
-		if e.converts {
+		if d != nil && d.converts != 0 { // written, but no change to the caller
 			outcome = Unchanged
 		}
 	}

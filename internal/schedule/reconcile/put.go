@@ -42,7 +42,7 @@ func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning,
 	}
 	stored := r.stored(d.Schedule.ID)
 	put.Schedule = d.scheduleToStore(stored)
-	put.Steps = r.stepChanges(stored, &put)
+	put.Steps, put.Converts = r.stepChanges(stored, &put), d.converts
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
 		return nil, r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
@@ -205,10 +205,12 @@ func (r *Reconciler) draft(id string, version uint64, fields []byte, tenant stri
 	if old == nil { // otherwise an omitted tenant is unchanged
 		cfg.tenant = tenant
 	}
-	if d, err = cfg.Change(id, r.settled(old), fields); err != nil {
+	define := func(cfg *Config) (*ScheduleDefinition, error) { return cfg.Change(id, r.settled(old), fields) }
+	if d, err = define(cfg); err != nil {
 		return nil, old, err
 	}
 	r.keepIfUnchanged(d, old)
+	markConversion(cfg, old, d, define)
 	if old != nil {
 		d.Only = cmp.Or(version, old.Version)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -104,6 +105,69 @@ func TestUndoSchedules_ResumesConvertedSchedules(t *testing.T) {
 		apitest.WantEqual(t, "converted version", getSchedule(t, d.Scheduler, "synced").Version, 2)
 		wantUndo(t, d.Scheduler, id, scheduler.ScheduleCounts{Changed: 3, Skipped: 3})
 		apitest.WantLines(t, "paused", foundIDs(t, d.Scheduler, onlyPaused), "edited", "edited-first", "edited-steps")
+	})
+}
+
+func TestUndoSchedules_SkipsStepsEditedWhileConverted(t *testing.T) {
+	const one, two = `{"name": "one", "task": "invoice"}`, `{"name": "two", "task": "invoice"}`
+	edits := map[string]string{
+		"equal":     one + "," + two,
+		"added":     one + "," + two + `, {"name": "three", "task": "invoice"}`,
+		"removed":   one,
+		"option":    one + `, {"name": "two", "task": "invoice", "timeout": "1m"}`,
+		"depending": one + `, {"name": "two", "task": "invoice", "needs": ["one"]}`,
+	}
+	fields := func(steps string) string { return `{"cron": "@daily", "steps": [` + steps + `]}` }
+
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		task := withIdleTask("invoice", maxAttempts(5))
+		d.release(task, apitest.WithMaxLevel(store.Level6))
+		for id := range edits {
+			define(t, d.Scheduler, id, fields(edits["equal"]))
+		}
+
+		d.release(task)
+		operation := scheduler.NewRunID()
+		apitest.NoError(t, apitest.ErrOf(d.PauseSchedules(scheduler.AsOperation(t.Context(), operation), scheduler.ScheduleFilter{Paused: new(false)})))
+		for id, steps := range edits {
+			define(t, d.Scheduler, id, fields(steps))
+			apitest.WantEqual(t, "version of "+id, getSchedule(t, d.Scheduler, id).Version, 2)
+		}
+
+		d.release(task)
+		wantUndo(t, d.Scheduler, operation, scheduler.ScheduleCounts{Changed: 1, Skipped: 4})
+		apitest.WantLines(t, "paused", foundIDs(t, d.Scheduler, onlyPaused), "added", "depending", "option", "removed")
+	})
+}
+
+func TestLongSetEach_ConvertsThroughFollower(t *testing.T) {
+	level := uint16(store.Level6)
+	opts := func(string) []scheduler.Option {
+		return []scheduler.Option{withIdleTask("invoice", maxAttempts(5)), apitest.WithMaxLevel(level)}
+	}
+	apitest.RunSimCluster(t, opts, func(w *apitest.SimCluster) {
+		t := w.T
+		for _, id := range []string{"equal", "edited"} {
+			syncInvoice(t, w.Nodes[w.Leader()], id, "a")
+		}
+		level = store.Level7
+		for _, id := range w.IDs {
+			w.Stop(id)
+			apitest.NoError(t, w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)))
+		}
+		time.Sleep(time.Minute) // the leader raises the level
+
+		leader, follower := w.Leader(), w.Nodes[w.Followers()[0]]
+		operation := scheduler.NewRunID()
+		apitest.NoError(t, apitest.ErrOf(follower.PauseSchedules(scheduler.AsOperation(t.Context(), operation), scheduler.ScheduleFilter{Paused: new(false)})))
+		apitest.WantEqual(t, "an equal definition", syncInvoice(t, follower, "equal", "a"), "unchanged")
+		apitest.WantEqual(t, "another input", syncInvoice(t, follower, "edited", "b"), "updated")
+
+		w.Kill(leader)
+		w.Leader()
+		wantUndo(t, follower, operation, scheduler.ScheduleCounts{Changed: 1, Skipped: 1})
+		apitest.WantLines(t, "paused", foundIDs(t, follower, onlyPaused), "edited")
+		apitest.WantEqual(t, "converted version", getSchedule(t, follower, "equal").Version, 2)
 	})
 }
 
