@@ -27,7 +27,7 @@ func (h *backupHTTPHandler) download(q *apiRequest, _ noContent) (*streamRespons
 			return nil, err
 		}
 	}
-	if h.sched.Health(q.ctx()).Volatile {
+	if internals.Node(h.sched).BasicHealth().Volatile {
 		return nil, fmt.Errorf("%w: a backup requires WithDataDir", scheduler.ErrConflict)
 	}
 	if !h.active.TryLock() {

@@ -67,7 +67,7 @@ func (h *clusterHTTPHandler) status(q *apiRequest, _ noContent) (out Status, err
 	addMemberStatus(out.Nodes, in.health)
 
 	// The state of a node that is not ready may be stale, and reading it may block.
-	if q.partial = !h.sched.Health(q.ctx()).OK; !q.partial {
+	if q.partial = !internals.Node(h.sched).BasicHealth().OK; !q.partial {
 		if err := h.overview.loadAlertInput(q, in); err != nil {
 			return out, err
 		}

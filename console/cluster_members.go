@@ -13,7 +13,7 @@ import (
 func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, reports []node.MemberHealth) ([]Node, error) {
 	rows := []Node{}
 	nodes, err := sched.Nodes(q.ctx())
-	self := sched.Health(q.ctx())
+	self := internals.Node(sched).BasicHealth()
 	leader := reportOf(reports, self.Leader)
 	for _, n := range nodes {
 		row := Node{ID: n.ID, Address: n.Address, Voter: n.Voter, Leader: n.Leader, Observer: n.Observer, Self: n.ID == self.Node}

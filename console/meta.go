@@ -23,7 +23,7 @@ type metadataHTTPHandler struct {
 var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "purge", "settings", "status"}
 
 func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
-	health := h.sched.Health(q.ctx())
+	health := internals.Node(h.sched).BasicHealth()
 	m := Meta{
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
 		Zone: internals.Node(h.sched).Zone(), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,

@@ -271,6 +271,8 @@ func TestRequests_BuildNoHealthReport(t *testing.T) {
 		w.mustDo(&run, "POST runs", `{"task": "greet", "in": "1h"}`, "Escapement-Index: 1")
 		synctest.Wait()
 		index := w.mustDo(nil, "GET runs/"+run.ID.String(), "").Header.Get("Escapement-Index")
+		w.mustDo(nil, "GET meta", "")
+		apitest.NoError(w.T, apitest.Root.Node(w.s).Readiness())
 		apitest.WantEqual(w.T, "health reports", reports.Load(), 0)
 		apitest.WantEqual(w.T, "index", index, fmt.Sprint(w.s.Health(w.Context()).Applied))
 	})

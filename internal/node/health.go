@@ -50,33 +50,53 @@ func (n *Node) Applied() uint64 {
 // Health returns the node's status. It may be called in any phase. Its cost grows with
 // the number of queues, tenants and problems, so ordinary requests must not call it.
 func (n *Node) Health() Health {
+	h, st, live := n.basicHealth()
+	if live {
+		n.addWarnings(&h, st)
+	}
+	return h
+}
+
+// BasicHealth is like [Node.Health], but its cost is constant. It omits the backups, the
+// pressure and the problems that leave the node OK.
+func (n *Node) BasicHealth() Health {
+	h, _, _ := n.basicHealth()
+	return h
+}
+
+// basicHealth implements [Node.BasicHealth]. live is false unless the node has started, has
+// not stopped, and is not a historical view.
+func (n *Node) basicHealth() (h Health, st cluster.Status, live bool) {
 	h, available := n.lifecycleHealth()
 	if !available {
-		return h
+		return h, st, false
 	}
-	st := n.Replica.Raft().Status()
+	st = n.Replica.Raft().Status()
 
 	if n.Replica.Historical() {
 		h.Role, h.Applied = "past", st.Applied
 		h.Problems = []health.Problem{health.HistoricalView.New("", n.Replica.Clock().Now().UTC().Format(time.RFC3339))}
-		return h
+		return h, st, false
 	}
 
 	h.Role, h.Leader, h.Applied, h.Volatile = roles[st.Role], st.LeaderID, st.Applied, n.cfg.Dir == ""
 	if r := n.observedLeader.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
 		h.LeaderSince = r.since
 	}
-	meta := n.Replica.Meta()
-	h.Level = int(meta.Level)
+	h.Level = int(n.Replica.Meta().Level)
 
 	h.Problems = append(h.Problems, blockingProblems(st)...)
 	h.Problems = append(h.Problems, n.Storage.MissingHistory()...)
 	h.OK = len(h.Problems) == 0
+	return h, st, true
+}
 
+// addWarnings adds to h what [Node.BasicHealth] omits.
+func (n *Node) addWarnings(h *Health, st cluster.Status) {
 	if st.LogDamage != nil {
 		h.Problems = append(h.Problems, health.LogCorrupt.New("", st.LogDamage.Error()))
 	}
-	if meta.Leap != nil {
+	if n.Replica.Meta().Leap != nil {
 		h.Problems = append(h.Problems, health.ClockUnverified.New(""))
 	}
 	if r := n.backpressure.sample(); r != nil {
@@ -100,7 +120,6 @@ func (n *Node) Health() Health {
 	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.Storage.CorruptHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
 	h.Problems = slices.Concat(withLosses(h.Problems, n.lossProblems()), n.diagnostics.describeLateResults(), n.heldRunProblems(), n.droppedTaskProblems())
 	h.Problems = slices.Concat(h.Problems, n.trouble.problems(), n.Sites.problems(), n.Storage.PurgeProblems(), n.describeFeed(), n.diagnostics.describeExits(), n.runHealthChecks())
-	return h
 }
 
 // runHealthChecks returns the distinct problems of the checks from [Node.AddHealthCheck].

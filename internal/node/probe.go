@@ -11,8 +11,8 @@ import (
 
 // Readiness returns the main reason why the node is unhealthy, or nil.
 func (n *Node) Readiness() error {
-	if h := n.Health(); !h.OK {
-		return errors.New(h.Problems[0].Reason) // blocking problems precede warnings
+	if h := n.BasicHealth(); !h.OK {
+		return errors.New(h.Problems[0].Reason)
 	}
 	return nil
 }
