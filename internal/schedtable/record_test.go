@@ -60,8 +60,8 @@ func encode(t *testing.T, sc *store.Schedule) []byte {
 // checkRoundTrip passes sc through a stored page and a table.
 func checkRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
 	t.Helper()
-	row := encode(t, sc)
-	rec, _, err := s.Split(nil, row)
+	want := encode(t, sc)
+	rec, _, err := s.Split(nil, want)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,13 +81,9 @@ func checkRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
 	table.Update(ref, rec.Created, &rec.Slot, 0)
 	rec, _, _ = table.Get(ref)
 
-	// Decoding alone turns an empty byte slice into nil, so both sides are decoded.
-	got, want := new(store.Schedule), new(store.Schedule)
-	if _, err := want.UnmarshalMsg(row); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := got.UnmarshalMsg(rec.AppendRow(nil)); err != nil || !bytes.Equal(encode(t, got), encode(t, want)) {
-		t.Fatalf("got %+v, %v\nwant %+v", got, err, want)
+	got := new(store.Schedule)
+	if _, err := got.UnmarshalMsg(rec.AppendRow(nil)); err != nil || !bytes.Equal(encode(t, got), want) {
+		t.Fatalf("got %+v, %v\nwant %+v", got, err, sc)
 	}
 }
 
@@ -109,6 +105,9 @@ func FuzzRecord_PreservesInput(f *testing.F) {
 		f.Add([]byte(input))
 	}
 	f.Fuzz(func(t *testing.T, input []byte) {
+		if len(input) == 0 {
+			input = nil // as it is decoded, whether packed or not
+		}
 		sc := &store.Schedule{ID: "s", Input: input, Spec: &store.Spec{Tenant: string(input)}, Trigger: store.Trigger{Params: input}}
 		checkRoundTrip(t, new(schedtable.Splitter), sc)
 	})
