@@ -127,8 +127,10 @@ def test_imported_crontab(d):
 
     d.upgrade_node()
     (schedule,) = d.observe("schedules", "list")["schedules"]
-    run_id = d.query("schedules", "run", schedule["id"])["id"]  # it may have started already
-    d.observe("runs", "wait", run_id)
+    run = d.observe("schedules", "run", schedule["id"])
+    for field in ("state", "started", "worker", "attempt", "fence"):  # it may have started already
+        run.pop(field, None)
+    d.observe("runs", "wait", run["id"])
 
 
 @taught(since="ce73d4f1")
