@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -51,44 +50,15 @@ func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 	cfg, old := r.adHocConfig(d.Schedule.ID), r.stored(d.Schedule.ID)
 	tenant := HandlerTenant(ctx)
 	cfg.tenant = r.defaultTenant(tenant, old)
-	define := func(cfg *Config) (*ScheduleDefinition, error) { return cfg.completeAdHoc(d) }
-	done, err := define(cfg)
+	d, err := r.redefine(cfg, old, func(cfg *Config) (*ScheduleDefinition, error) { return cfg.completeAdHoc(d) })
 	if err != nil {
 		return err
 	}
-	if markConversion(cfg, old, done, define) && affectsRollout(old, done) {
-		done.Schedule.Spec, done.Schedule.Meta, done.Schedule.Input = old.Spec, old.Meta, old.Input
-	}
-
-	d = done
-	r.keepIfUnchanged(d, old)
 	if err := r.Put(ctx, d); err != nil {
 		return err
 	}
 	r.logTenantKept(tenant, old, d)
 	return nil
-}
-
-// markConversion reports whether d differs from old only in following the task whose current
-// options old has copied, and records that in d. define is the function that built d from cfg.
-func markConversion(cfg *Config, old *store.Schedule, d *ScheduleDefinition, define func(*Config) (*ScheduleDefinition, error)) bool {
-	if old == nil || templateOf(old).Follows() || !templateOf(&d.Schedule).Follows() {
-		return false
-	}
-	copying := *cfg
-	copying.follows = false
-	copied, err := define(&copying)
-	if err != nil || !store.SameDefinition(old, &copied.Schedule) {
-		return false
-	}
-	d.converts = old.Version
-	return true
-}
-
-// affectsRollout reports whether replacing old, which may be nil, with d ends or starts a
-// canary. A conversion must do neither, so the schedule then keeps its copy.
-func affectsRollout(old *store.Schedule, d *ScheduleDefinition) bool {
-	return old != nil && old.Canary != nil || d.Canary != nil
 }
 
 // completeAdHoc is like [Config.Complete], but makes d follow its task if it can.
@@ -158,30 +128,6 @@ func (c *Config) ownOptions(p *schedulePatch, kept *runspec.RunTemplate, run run
 	}
 	own.Input = run.Input
 	return own.Indexed(c.inCluster(run.Task))
-}
-
-// keepIfUnchanged gives d the stored form of old, which may be nil, if both have the same own
-// options. That form also records facts about the task, which a deploy may have changed.
-func (r *Reconciler) keepIfUnchanged(d *ScheduleDefinition, old *store.Schedule) {
-	sc := &d.Schedule
-	if old == nil || !templateOf(old).Follows() || !templateOf(sc).Follows() || old.Spec.Task != sc.Spec.Task {
-		return
-	}
-
-	render := func(sc *store.Schedule) []byte {
-		text, _ := runspec.RunTemplate{Spec: sc.Spec, Meta: sc.Meta}.MarshalOwn() // options are always encodable
-		return text
-	}
-	same := *sc
-	if old.Spec.Zone == sc.Spec.Zone && bytes.Equal(render(r.settled(old)), render(sc)) {
-		same.Spec, same.Meta = old.Spec, old.Meta
-	}
-	if d.steps != nil && sameOwnSteps(old.Input, sc.Input) {
-		same.Input = old.Input
-	}
-	if store.SameDefinition(old, &same) {
-		*sc = same
-	}
 }
 
 // settled returns sc, which may be nil, as [store.State.OwnOptions] does.

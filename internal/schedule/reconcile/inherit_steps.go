@@ -62,7 +62,7 @@ func (c *Config) encodeSteps(def *WorkflowDefinition, old *store.Schedule) ([]by
 	if err != nil || slices.ContainsFunc(def.All, pinned) {
 		return complete, err
 	}
-	if old != nil && bytes.Equal(old.Input, complete) { // writing them back must not make all their options their own
+	if old != nil && bytes.Equal(old.Input, complete) && def.repeatsOptions(complete) { // writing them back must not make all their options their own
 		return complete, nil
 	}
 
@@ -83,6 +83,20 @@ func (c *Config) encodeSteps(def *WorkflowDefinition, old *store.Schedule) ([]by
 		return nil, err
 	}
 	return json.Marshal(in)
+}
+
+// repeatsOptions reports whether the steps of def spell out every option in complete, their
+// encoding. A definition that was read and written back does.
+func (def *WorkflowDefinition) repeatsOptions(complete []byte) bool {
+	stored, err := ReadSteps(complete)
+	return err == nil && slices.EqualFunc(def.All, stored.All, func(given, stored WorkflowStep) bool {
+		for name := range stored.options {
+			if _, ok := given.options[name]; !ok {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // readFollowing is like [ReadSteps]. It returns nil unless the steps follow their tasks.

@@ -95,7 +95,7 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 		tried[e.ID] = true
 
 		old, d, err := m.prepare(action, e.Edit)
-		if err != nil || d != nil && old != nil && !m.needsWrite(e, old, d) {
+		if err != nil || d != nil && old != nil && store.SameDefinition(old, &d.Schedule) {
 			e.finish(Unchanged, err)
 			if err == nil {
 				e.result.Warnings = m.warnings(e.Edit, old, d, m.r.tickWarnings(old, &d.Schedule, nil))
@@ -108,17 +108,6 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 			m.write(ctx, action, e, old, d)
 		})
 	}
-}
-
-// needsWrite reports whether d, the definition of e, must replace old. It may modify d.
-func (m Manager) needsWrite(e *pendingEdit, old *store.Schedule, d *ScheduleDefinition) bool {
-	if store.SameDefinition(old, &d.Schedule) {
-		return false
-	}
-	converts := markConversion(m.r.adHocConfig(e.ID), old, d, func(cfg *Config) (*ScheduleDefinition, error) {
-		return m.define(cfg, e.Edit, old)
-	})
-	return !converts || !affectsRollout(old, d)
 }
 
 // prepare validates and authorizes e. It returns the current schedule, if there is one,
@@ -146,10 +135,10 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 	if err := m.checkLimits(e, old); err != nil {
 		return nil, nil, err
 	}
-	if d, err = m.define(m.r.adHocConfig(e.ID), e, old); err != nil {
+	d, err = m.r.redefine(m.r.adHocConfig(e.ID), old, func(cfg *Config) (*ScheduleDefinition, error) { return m.define(cfg, e, old) })
+	if err != nil {
 		return nil, nil, err
 	}
-	m.r.keepIfUnchanged(d, old)
 	if d.steps == nil && d.Schedule.Spec.Task == StepsTask {
 		return nil, nil, fmt.Errorf("task %s is reserved; list the steps instead: %w", StepsTask, store.ErrInvalid)
 	}

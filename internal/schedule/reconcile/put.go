@@ -205,12 +205,10 @@ func (r *Reconciler) draft(id string, version uint64, fields []byte, tenant stri
 	if old == nil { // otherwise an omitted tenant is unchanged
 		cfg.tenant = tenant
 	}
-	define := func(cfg *Config) (*ScheduleDefinition, error) { return cfg.Change(id, r.settled(old), fields) }
-	if d, err = define(cfg); err != nil {
+	d, err = r.redefine(cfg, old, func(cfg *Config) (*ScheduleDefinition, error) { return cfg.Change(id, r.settled(old), fields) })
+	if err != nil {
 		return nil, old, err
 	}
-	r.keepIfUnchanged(d, old)
-	markConversion(cfg, old, d, define)
 	if old != nil {
 		d.Only = cmp.Or(version, old.Version)
 	}

@@ -79,6 +79,46 @@ func TestSchedule_ConversionKeepsCanary(t *testing.T) {
 	})
 }
 
+func TestDefineSchedule_ConversionNeitherEndsNorStartsCanary(t *testing.T) {
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		const fields = `{"cron": "@daily", "task": "invoice", "input": "a"}`
+		d.release(withIdleTask("invoice"), apitest.WithMaxLevel(store.Level6))
+		define(t, d.Scheduler, "trying", fields)
+		define(t, d.Scheduler, "trying", `{"input": "b", "canary": {"share": 0.5}}`)
+		define(t, d.Scheduler, "stable", fields)
+
+		d.release(withIdleTask("invoice"))
+		define(t, d.Scheduler, "trying", fields)
+		define(t, d.Scheduler, "stable", `{"input": "a", "canary": {"share": 0.5}}`)
+		apitest.WantEqual(t, "canary version", getSchedule(t, d.Scheduler, "trying").Trial, 2)
+		apitest.WantEqual(t, "canary version of an equal definition", getSchedule(t, d.Scheduler, "stable").Trial, 0)
+	})
+}
+
+func TestDefineSchedule_ConvertsEqualSteps(t *testing.T) {
+	const fields = `{"cron": "@daily", "steps": [{"name": "one", "task": "invoice", "timeout": "1m"}]}`
+	inDeployment(t, func(t *testing.T, d *deployment) {
+		task, ids := withIdleTask("invoice", maxAttempts(5)), []string{"at-once", "steps-later", "written-back"}
+		d.release(task, apitest.WithMaxLevel(store.Level6))
+		for _, id := range ids {
+			define(t, d.Scheduler, id, fields)
+		}
+
+		d.release(task)
+		operation := scheduler.NewRunID()
+		apitest.NoError(t, apitest.ErrOf(d.PauseSchedules(scheduler.AsOperation(t.Context(), operation), scheduler.ScheduleFilter{Paused: new(false)})))
+		define(t, d.Scheduler, "steps-later", `{"cron": "@daily"}`)
+		define(t, d.Scheduler, "written-back", string(getSchedule(t, d.Scheduler, "written-back").Definition()))
+		for _, id := range ids {
+			define(t, d.Scheduler, id, fields)
+			if got := string(getSchedule(t, d.Scheduler, id).Definition()); strings.Contains(got, "attempts") || !strings.Contains(got, "timeout") {
+				t.Errorf("%s: got %s, want a step with only its own timeout", id, got)
+			}
+		}
+		wantUndo(t, d.Scheduler, operation, scheduler.ScheduleCounts{Changed: len(ids)})
+	})
+}
+
 func TestUndoSchedules_ResumesConvertedSchedules(t *testing.T) {
 	inDeployment(t, func(t *testing.T, d *deployment) {
 		const steps = `{"cron": "@daily", "steps": [{"name": "one", "task": "invoice", "input": %d}]}`
