@@ -49,7 +49,7 @@ func (m *connManager) authorize(req *handshakeRequest) handshakeResponse {
 	case !m.claimID(meta, req):
 		reject(rejectedDuplicate, "node ID %q is in use by another process", req.From)
 	case (needsLeader || kind == streamQueries) && resp.NonMember:
-		reject(rejectedNonMember, "node %q was removed or has lost its data directory", req.From)
+		reject(rejectedNonMember, "node %q was removed or has lost its data directory; %s", req.From, rejoinHint)
 	}
 	return resp
 }

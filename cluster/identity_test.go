@@ -154,6 +154,25 @@ func TestRemove_ReturningNodeLearnsOfRemoval(t *testing.T) {
 	})
 }
 
+// A removed node may hear of it from a refused connection, before it looks for the leader.
+func TestRemove_RefusalSaysHowToRejoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := bootstrapCluster(t, "a", "b", "c")
+		const removed = "b"
+		c.stop(removed)
+		leader := c.leader()
+		noError(t, leader.Remove(deadline(t), removed))
+
+		self := slices.IndexFunc(c.peers, func(p cluster.Peer) bool { return p.ID == removed })
+		c.start(removed, cluster.Config{Bind: c.peers[self].Address, Peers: c.peers})
+		_, err := c.nodes[removed].AskNode(deadline(t), leader.Status().ID, []byte("x"))
+		if !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "empty data directory and with Join") {
+			t.Errorf("AskNode() = %v, want %v and how to rejoin", err, cluster.ErrNotMember)
+		}
+		c.stop(removed)
+	})
+}
+
 func TestRemove_Leader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := bootstrapCluster(t, "a", "b", "c")
