@@ -113,7 +113,7 @@ func (a *authAndLimitsMiddleware) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}
-	release, err := a.limiter.acquireSearch(q.ctx(), q.callerKey())
+	release, err := a.limiter.acquireSearch(q.ctx(), q.callerKey(), q.searchKind)
 	if err == nil {
 		q.cleanups = append(q.cleanups, release)
 	}

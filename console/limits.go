@@ -12,17 +12,26 @@ const (
 	maxTrackedUsers    = 1000 // usage is reset beyond this
 )
 
-// A userRateLimiter limits each user's write rate and allows one text search per user
-// at a time.
+// A userRateLimiter limits each user's write rate and allows one search of each
+// [searchKind] per user at a time.
 type userRateLimiter struct {
 	mu    sync.Mutex // guards users and its values
 	users map[string]*userRateLimitState
 }
 
+// A searchKind tells how long a search may take. A short one must not wait for a long one.
+type searchKind int
+
+const (
+	fullSearch  searchKind = iota // reads all runs, as a count or an export does
+	pagedSearch                   // stops after maxSearchTime
+	searchKinds
+)
+
 type userRateLimitState struct {
-	windowStart time.Time     // start of the current one-second window
-	writes      int           // writes in that window
-	searching   chan struct{} // full while a search is in progress
+	windowStart time.Time                  // start of the current one-second window
+	writes      int                        // writes in that window
+	searching   [searchKinds]chan struct{} // full while a search is in progress
 }
 
 func (l *userRateLimiter) usageLocked(user string) *userRateLimitState {
@@ -32,7 +41,10 @@ func (l *userRateLimiter) usageLocked(user string) *userRateLimitState {
 	}
 	u := l.users[user]
 	if u == nil {
-		u = &userRateLimitState{searching: make(chan struct{}, 1)}
+		u = new(userRateLimitState)
+		for kind := range u.searching {
+			u.searching[kind] = make(chan struct{}, 1)
+		}
 		l.users[user] = u
 	}
 	return u
@@ -51,11 +63,11 @@ func (l *userRateLimiter) allowWrite(user string) error {
 	return nil
 }
 
-// acquireSearch blocks until the user has no other search in progress. The caller
-// must call done.
-func (l *userRateLimiter) acquireSearch(ctx context.Context, user string) (done func(), err error) {
+// acquireSearch blocks until the user has no other search of the kind in progress. The
+// caller must call done.
+func (l *userRateLimiter) acquireSearch(ctx context.Context, user string, kind searchKind) (done func(), err error) {
 	l.mu.Lock()
-	permit := l.usageLocked(user).searching
+	permit := l.usageLocked(user).searching[kind]
 	l.mu.Unlock()
 	select {
 	case permit <- struct{}{}:

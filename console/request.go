@@ -42,6 +42,7 @@ type apiRequest struct {
 	authorize     func(Action, Target) error
 	authorizeLive func(Action, Target) error // in a historical view, authorizes against the present
 	acquireSearch func() error               // blocks until the user may start a text search
+	searchKind    searchKind                 // of the search that acquireSearch admits
 	cleanups      []func()
 
 	redact   *redactor

@@ -25,6 +25,7 @@ func (h *runHTTPHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 		page.Runs = page.Runs[:min(len(page.Runs), clampOrDefault(in.Limit, maxPageSize, maxPageSize))]
 		return page, err
 	}
+	q.searchKind = pagedSearch
 	f, err := in.runsFilter.matcher(q)
 	if err != nil {
 		return RunPage{}, err
@@ -161,6 +162,7 @@ func (h *runHTTPHandler) findBySuffix(q *apiRequest, suffix string) (found []Run
 	if len(suffix) < minIDSuffix || strings.Trim(suffix, "0123456789abcdef-") != "" {
 		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", suffix, minIDSuffix)
 	}
+	q.searchKind = pagedSearch
 	if err := q.acquireSearch(); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -258,6 +259,33 @@ func TestDeleteSchedule_HonorsIfMatch(t *testing.T) {
 }
 
 // A health report visits every tenant and describes every problem.
+func TestSearch_PageDoesNotWaitForCount(t *testing.T) {
+	var stalled atomic.Bool
+	mask := func(string, string) bool {
+		if stalled.CompareAndSwap(true, false) {
+			time.Sleep(time.Minute)
+		}
+		return false
+	}
+	withConsole(t, console.Config{Mask: mask}, func(w *fixture) {
+		var run console.Run
+		w.mustDo(&run, "POST runs", `{"task": "greet", "in": "1h", "input": {"name": "lighthouse"}}`)
+
+		stalled.Store(true)
+		var counting sync.WaitGroup
+		defer counting.Wait()
+		counting.Go(func() { w.do("GET runs/tally?text=lighthouse&by=state", "") })
+		synctest.Wait()
+		apitest.WantEqual(w.T, "the count has yet to read the run", stalled.Load(), false)
+
+		for _, query := range []string{"text=lighthouse", "id=" + run.ID.String()[28:]} {
+			var page console.RunPage
+			w.mustDo(&page, "GET runs?"+query, "")
+			apitest.WantEqual(w.T, query, len(page.Runs), 1)
+		}
+	})
+}
+
 func TestRequests_BuildNoHealthReport(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		synctest.Wait()
