@@ -258,12 +258,14 @@ func TestDeleteSchedule_HonorsIfMatch(t *testing.T) {
 	}, daily)
 }
 
-// A health report visits every tenant and describes every problem.
-func TestSearch_PageDoesNotWaitForCount(t *testing.T) {
+// withStalledSearch sends request, a search for the run's input, and calls test once the
+// search has reached the run. It stays there for stall.
+func withStalledSearch(t *testing.T, request string, stall time.Duration, test func(*fixture, console.Run)) {
+	t.Helper()
 	var stalled atomic.Bool
 	mask := func(string, string) bool {
 		if stalled.CompareAndSwap(true, false) {
-			time.Sleep(time.Minute)
+			time.Sleep(stall)
 		}
 		return false
 	}
@@ -272,12 +274,18 @@ func TestSearch_PageDoesNotWaitForCount(t *testing.T) {
 		w.mustDo(&run, "POST runs", `{"task": "greet", "in": "1h", "input": {"name": "lighthouse"}}`)
 
 		stalled.Store(true)
-		var counting sync.WaitGroup
-		defer counting.Wait()
-		counting.Go(func() { w.do("GET runs/tally?text=lighthouse&by=state", "") })
+		var searching sync.WaitGroup
+		defer searching.Wait()
+		searching.Go(func() { w.do(request, "") })
 		synctest.Wait()
-		apitest.WantEqual(w.T, "the count has yet to read the run", stalled.Load(), false)
+		apitest.WantEqual(w.T, "the search has yet to read the run", stalled.Load(), false)
 
+		test(w, run)
+	})
+}
+
+func TestSearch_PageDoesNotWaitForCount(t *testing.T) {
+	withStalledSearch(t, "GET runs/tally?text=lighthouse&by=state", time.Minute, func(w *fixture, run console.Run) {
 		for _, query := range []string{"text=lighthouse", "id=" + run.ID.String()[28:]} {
 			var page console.RunPage
 			w.mustDo(&page, "GET runs?"+query, "")
@@ -286,8 +294,19 @@ func TestSearch_PageDoesNotWaitForCount(t *testing.T) {
 	})
 }
 
+func TestSearch_PagesTakeTurns(t *testing.T) {
+	withStalledSearch(t, "GET runs?text=lighthouse", time.Second, func(w *fixture, _ console.Run) {
+		started := time.Now()
+		var page console.RunPage
+		w.mustDo(&page, "GET runs?text=lighthouse", "")
+		apitest.WantEqual(w.T, "wait", time.Since(started), time.Second)
+		apitest.WantEqual(w.T, "runs", len(page.Runs), 1)
+	})
+}
+
+// A health report visits every tenant and describes every problem.
 func TestRequests_BuildNoHealthReport(t *testing.T) {
-	withConsole(t, console.Config{}, func(w *fixture) {
+	withConsole(t, console.Config{AllowBackup: true}, func(w *fixture) {
 		synctest.Wait()
 		var reports atomic.Int32
 		apitest.Root.Node(w.s).AddHealthCheck(func() []health.Problem {
@@ -300,10 +319,11 @@ func TestRequests_BuildNoHealthReport(t *testing.T) {
 		synctest.Wait()
 		index := w.mustDo(nil, "GET runs/"+run.ID.String(), "").Header.Get("Escapement-Index")
 		w.mustDo(nil, "GET meta", "")
+		w.mustDo(nil, "GET backup", "")
 		apitest.NoError(w.T, apitest.Root.Node(w.s).Readiness())
 		apitest.WantEqual(w.T, "health reports", reports.Load(), 0)
 		apitest.WantEqual(w.T, "index", index, fmt.Sprint(w.s.Health(w.Context()).Applied))
-	})
+	}, scheduler.WithDataDir(t.TempDir()))
 }
 
 func TestRequests_WaitForClientIndex(t *testing.T) {
