@@ -48,7 +48,7 @@ test_platform() {
   # test would wait for them. This shell keeps them running until the script exits.
   if [ "$GOOS" = windows ]; then
     exec 3> >("$1" cmd >/dev/null 2>&1)
-    "$1" wineboot >/dev/null 2>&1
+    "$1" wineboot >/dev/null 2>&1 3>&-
   fi
 
   if [ -n "${PACKAGES:-}" ]; then
