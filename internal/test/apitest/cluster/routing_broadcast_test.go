@@ -84,16 +84,42 @@ func TestLongBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
 	})
 }
 
+// waitForRunning blocks until n runs that match f are running. Shards start after no
+// fixed delay, because a broadcast first waits for workers that are still connecting.
+func waitForRunning(t *testing.T, s *scheduler.Scheduler, f scheduler.RunFilter, n int) {
+	t.Helper()
+	for ctx := apitest.Context(t); ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		running := 0
+		for r, err := range s.Runs(t.Context(), f) {
+			apitest.NoError(t, err)
+			if r.State == scheduler.Running {
+				running++
+			}
+		}
+		if running == n {
+			return
+		}
+	}
+	t.Fatalf("timed out waiting for %d running runs", n)
+}
+
 func TestLongBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
-	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
+	slotPerBroadcast := func(id string) []scheduler.Option {
+		return append(workerOptions(id), scheduler.WithConcurrency(4))
+	}
+	apitest.RunSimCluster(t, slotPerBroadcast, func(c *apitest.SimCluster) {
 		t, victim, s := c.T, c.Leader(), c.Nodes[c.Followers()[0]]
 		start := func(policy scheduler.BroadcastPolicy, opts ...scheduler.RunOption) scheduler.Future[shardResults] {
 			return apitest.Enqueue(t, s, scheduler.Broadcast(shardWork, policy), 3*time.Second, opts...)
 		}
-		once := start(scheduler.ReassignIfLost, apitest.ExactBackoff(time.Second, 1))
-		time.Sleep(time.Second)
-		failing, skipping, reassigning := start(scheduler.FailIfLost), start(scheduler.SkipIfLost), start(scheduler.ReassignIfLost)
-		time.Sleep(time.Second)
+		running := func(f scheduler.Future[shardResults]) scheduler.Future[shardResults] {
+			waitForRunning(t, s, scheduler.RunFilter{Parent: f.ID()}, 3)
+			return f
+		}
+		once := running(start(scheduler.ReassignIfLost, apitest.ExactBackoff(time.Second, 1)))
+		failing := running(start(scheduler.FailIfLost))
+		skipping := running(start(scheduler.SkipIfLost))
+		reassigning := running(start(scheduler.ReassignIfLost))
 		c.Kill(victim)
 
 		// A broadcast that starts during the failover includes exactly the survivors.
@@ -106,9 +132,9 @@ func TestLongBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
 		skipped := slices.Clone(want)
 		skipped[slices.Index(c.IDs, victim)] = "lost"
 		apitest.WantLines(t, "workers", wantValues(t, skipping, skipped...), c.IDs...)
-		for _, f := range []scheduler.Future[shardResults]{failing, once} {
+		for name, f := range map[string]scheduler.Future[shardResults]{"FailIfLost": failing, "single attempt": once} {
 			if _, err := f.Wait(apitest.Context(t)); !strings.Contains(fmt.Sprint(err), "on "+victim+`": worker lost`) {
-				t.Errorf("Wait = %v, want the lost worker's name", err)
+				t.Errorf("%s: Wait = %v, want the lost worker's name", name, err)
 			}
 		}
 
@@ -121,6 +147,48 @@ func TestLongBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
 			t.Errorf("steps = %d, want 5: the selection, three shards and one repetition", got)
 		}
 	})
+}
+
+// A shard that has not started is safe to reassign, even if it has a single attempt.
+func TestLongBroadcast_AppliesPolicyToPendingShards(t *testing.T) {
+	for _, policy := range []scheduler.BroadcastPolicy{scheduler.FailIfLost, scheduler.SkipIfLost, scheduler.ReassignIfLost} {
+		t.Run(string(policy), func(t *testing.T) {
+			var calls atomic.Int32
+			hold := scheduler.NewTask[time.Duration, string]("hold")
+			apitest.RunSimCluster(t, func(id string) []scheduler.Option {
+				return []scheduler.Option{
+					scheduler.WithConcurrency(1), scheduler.WithLabel("name", id), scheduler.WithHandler(hold, doWork),
+					scheduler.WithHandler(shardWork, func(ctx context.Context, d time.Duration) (string, error) {
+						calls.Add(1)
+						return doWork(ctx, d)
+					}),
+				}
+			}, func(c *apitest.SimCluster) {
+				t, victim, s := c.T, c.Leader(), c.Nodes[c.Followers()[0]]
+				apitest.Enqueue(t, s, hold, time.Hour, scheduler.Requires("name", victim))
+				waitForRunning(t, s, scheduler.RunFilter{}, 1)
+				f := apitest.Enqueue(t, s, scheduler.Broadcast(shardWork, policy), 3*time.Second, apitest.ExactBackoff(time.Second, 1))
+				waitForRunning(t, s, scheduler.RunFilter{Parent: f.ID()}, 2)
+				c.Kill(victim)
+
+				want, wantCalls := []string{"0/3", "1/3", "2/3"}, int32(2)
+				switch policy {
+				case scheduler.FailIfLost:
+					_, err := f.Wait(apitest.Context(t))
+					if !strings.Contains(fmt.Sprint(err), "on "+victim+`": worker lost`) {
+						t.Errorf("Wait = %v, want the lost worker's name", err)
+					}
+				case scheduler.SkipIfLost:
+					want[slices.Index(c.IDs, victim)] = "lost"
+					wantValues(t, f, want...)
+				case scheduler.ReassignIfLost:
+					wantValues(t, f, want...)
+					wantCalls = 3
+				}
+				apitest.WantEqual(t, "handler calls", calls.Load(), wantCalls)
+			})
+		})
+	}
 }
 
 func TestBroadcast_WorksAsStepWithOnlyRemoteWorkers(t *testing.T) {
