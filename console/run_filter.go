@@ -138,7 +138,9 @@ func (m *runMatcher) canAggregate() bool {
 
 func (f *runsFilter) isEmpty() bool { return reflect.ValueOf(*f).IsZero() }
 
-func (f runsFilter) hash() string {
+func (f runsFilter) hash() string { return hashFilter(f) }
+
+func hashFilter(f any) string {
 	text, err := json.Marshal(f)
 	if err != nil {
 		panic(fmt.Sprintf("console: encode filter: %v", err)) // unreachable: every field is encodable

@@ -2,7 +2,6 @@ package console
 
 import (
 	"encoding/binary"
-	"errors"
 	"iter"
 	"strings"
 	"time"
@@ -21,9 +20,7 @@ const (
 
 func (h *runHTTPHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 	if len(in.ID) > 0 {
-		page, err := h.listByID(q, in.ID)
-		page.Runs = page.Runs[:min(len(page.Runs), clampOrDefault(in.Limit, maxPageSize, maxPageSize))]
-		return page, err
+		return h.listByID(q, in)
 	}
 	q.searchKind = pagedSearch
 	f, err := in.runsFilter.matcher(q)
@@ -121,73 +118,15 @@ func lowestID(t time.Time) (id scheduler.RunID) {
 	return id
 }
 
-// listByID returns the runs with the given IDs or ID suffixes, skipping unknown ones.
-func (h *runHTTPHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
-	if len(ids) > defaultPageSize {
-		return RunPage{}, invalid("got %d run IDs; the maximum is %d", len(ids), defaultPageSize)
-	}
-	page := RunPage{Runs: []Run{}}
-	for _, text := range ids {
-		id, err := scheduler.ParseRunID(text)
-		if err != nil {
-			found, err := h.findBySuffix(q, text)
-			if err != nil {
-				return RunPage{}, err
-			}
-			page.Runs = append(page.Runs, found...)
-			continue
-		}
-
-		r, err := h.sched.Get(q.ctx(), id)
-		switch {
-		case errors.Is(err, scheduler.ErrNotFound):
-		case err != nil:
-			return RunPage{}, err
-		case q.scope.contains(r.Tenant, r.Queue):
-			page.Runs = append(page.Runs, q.runSummary(r))
-		}
-	}
-	return page, nil
-}
-
-// minIDSuffix is the fewest trailing hex digits that can be used to search for a run ID.
-// With a million runs, about one six-digit suffix in 16 is ambiguous.
-const minIDSuffix = 6
-
-// findBySuffix returns the ten newest runs whose IDs end with the given text,
-// searching for at most maxSearchTime. Short IDs are suffixes because an ID starts
-// with a timestamp, which many runs share.
-func (h *runHTTPHandler) findBySuffix(q *apiRequest, suffix string) (found []Run, err error) {
-	suffix = strings.ToLower(suffix)
-	if len(suffix) < minIDSuffix || strings.Trim(suffix, "0123456789abcdef-") != "" {
-		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", suffix, minIDSuffix)
-	}
-	q.searchKind = pagedSearch
-	if err := q.acquireSearch(); err != nil {
-		return nil, err
-	}
-
-	started, scanned := time.Now(), 0
-	for r, err := range h.sched.Runs(q.ctx(), q.scopeMatcher().RunFilter) {
-		if err != nil {
-			return nil, err
-		}
-		if strings.HasSuffix(r.ID.String(), suffix) {
-			found = append(found, q.runSummary(r))
-		}
-		if scanned++; len(found) == 10 || scanned%256 == 0 && time.Since(started) > maxSearchTime {
-			break
-		}
-	}
-	return found, nil
-}
+// A cursorFilter is the search that a page cursor belongs to.
+type cursorFilter interface{ hash() string }
 
 // encodeCursor returns a page cursor. It includes a hash of the filter to detect
 // use with a different one.
-func encodeCursor(last scheduler.RunID, f runsFilter) string { return last.String() + "." + f.hash() }
+func encodeCursor(last scheduler.RunID, f cursorFilter) string { return last.String() + "." + f.hash() }
 
 // decodeCursor returns the run ID in a cursor, or the zero ID for the first page.
-func decodeCursor(text string, f runsFilter) (id scheduler.RunID, err error) {
+func decodeCursor(text string, f cursorFilter) (id scheduler.RunID, err error) {
 	if text == "" {
 		return id, nil
 	}

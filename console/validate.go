@@ -77,8 +77,8 @@ func (in *bulkActionInput) validate() error {
 }
 
 func (in *runsQuery) validate() error {
-	if len(in.ID) > 0 && (!in.isEmpty() || in.After != "") {
-		return invalid("parameter \"id\" cannot be combined with other filters or with \"after\"")
+	if len(in.ID) > 0 && !in.isEmpty() {
+		return invalid("parameter \"id\" cannot be combined with other filters")
 	}
 	return nil
 }

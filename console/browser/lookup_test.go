@@ -1,7 +1,9 @@
 package browser
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -37,4 +39,31 @@ func TestPalette_FindsRunByUniqueKey(t *testing.T) {
 	p.typeKeys("\r")
 	p.waitFor(fmt.Sprintf("location.pathname.endsWith(%q)", runs[0].String()), "the retried run")
 	p.waitForText("to the lighthouse")
+}
+
+func TestRun_TellsPartialSuffixSearchFromMissingRun(t *testing.T) {
+	t.Parallel()
+	s := start(t, scheduler.WithTasks("parcel.ship"))
+	id := enqueue(t, s, scheduler.NewJob[string]("parcel.ship"), "to the harbor").ID().String()
+	handler := console.New(s, console.Config{})
+	server := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("id") != "0a0a0a0a" {
+			handler.ServeHTTP(w, r)
+			return
+		}
+		// The response of a node whose history is too long for one request.
+		w.Header().Set("Content-Type", "application/json")
+		page := console.RunPage{Runs: []console.Run{}, Next: "cursor", Searched: time.Now().Add(-time.Hour)}
+		if err := json.NewEncoder(w).Encode(page); err != nil {
+			t.Error(err)
+		}
+	}))
+
+	p := open(t, server.URL+"/")
+	p.visit("runs/0a0a0a0a")
+	p.waitForText("Use the full ID to open an older run.")
+	p.visit("runs/0b0b0b0b")
+	p.waitForText("Page not found")
+	p.visit("runs/" + id[len(id)-8:])
+	p.waitForText("to the harbor")
 }

@@ -1,0 +1,122 @@
+package console
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// minIDSuffix is the fewest trailing hex digits that can be used to search for a run ID.
+// With a million runs, about one six-digit suffix in 16 is ambiguous. Short IDs are
+// suffixes because an ID starts with a timestamp, which many runs share.
+const minIDSuffix = 6
+
+// idSuffixes holds the suffixes in the parameter "id", by position.
+type idSuffixes map[int]string
+
+func (s idSuffixes) hash() string { return hashFilter(s) }
+
+// listByID returns the runs with the given IDs or ID suffixes in the order of the
+// request, skipping unknown ones. Whole IDs are on the first page, and its cursor
+// continues the search for suffixes.
+func (h *runHTTPHandler) listByID(q *apiRequest, in runsQuery) (RunPage, error) {
+	ids, suffixes, err := parseIDTerms(in.ID)
+	if err != nil {
+		return RunPage{}, err
+	}
+	before, err := decodeCursor(in.After, suffixes)
+	if err != nil {
+		return RunPage{}, err
+	}
+	if in.After != "" {
+		ids = nil
+	}
+
+	limit := clampOrDefault(in.Limit, maxPageSize, maxPageSize)
+	matches, room := make([][]Run, len(in.ID)), limit
+	for i, id := range ids {
+		r, err := h.sched.Get(q.ctx(), id)
+		switch {
+		case errors.Is(err, scheduler.ErrNotFound):
+		case err != nil:
+			return RunPage{}, err
+		case q.scope.contains(r.Tenant, r.Queue):
+			matches[i] = []Run{q.runSummary(r)}
+			room--
+		}
+	}
+
+	var page RunPage
+	if len(suffixes) > 0 {
+		if page, err = h.findBySuffix(q, suffixes, before, max(room, 1), matches); err != nil {
+			return RunPage{}, err
+		}
+	}
+	page.Runs = append([]Run{}, slices.Concat(matches...)...)
+	if len(page.Runs) > limit { // the request names more runs than its limit, and a cursor would skip some
+		return RunPage{Runs: page.Runs[:limit]}, nil
+	}
+	return page, nil
+}
+
+// parseIDTerms separates whole IDs from suffixes. Both are keyed by their position in terms.
+func parseIDTerms(terms []string) (ids map[int]scheduler.RunID, suffixes idSuffixes, err error) {
+	if len(terms) > defaultPageSize {
+		return nil, nil, invalid("got %d run IDs; the maximum is %d", len(terms), defaultPageSize)
+	}
+
+	ids, suffixes = make(map[int]scheduler.RunID), make(idSuffixes)
+	for i, text := range terms {
+		if id, err := scheduler.ParseRunID(text); err == nil {
+			ids[i] = id
+			continue
+		}
+		suffix := strings.ToLower(text)
+		if len(suffix) < minIDSuffix || strings.Trim(suffix, "0123456789abcdef-") != "" {
+			return nil, nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", suffix, minIDSuffix)
+		}
+		suffixes[i] = suffix
+	}
+	return ids, suffixes, nil
+}
+
+// findBySuffix appends the runs whose IDs end with suffixes[i] to matches[i], newest
+// first. It stops at limit matches or after maxSearchTime. The result has no runs, and
+// only says where to continue.
+func (h *runHTTPHandler) findBySuffix(q *apiRequest, suffixes idSuffixes, before scheduler.RunID, limit int, matches [][]Run) (RunPage, error) {
+	f := q.scopeMatcher().RunFilter
+	f.Before = before
+	q.searchKind = pagedSearch
+	if err := q.acquireSearch(); err != nil {
+		return RunPage{}, err
+	}
+
+	var last scheduler.RunID
+	started, scanned, found := time.Now(), 0, 0
+	for r, err := range h.sched.Runs(q.ctx(), f) {
+		if err != nil {
+			return RunPage{}, err
+		}
+		id, full := r.ID.String(), found >= limit
+		for i, suffix := range suffixes {
+			if !strings.HasSuffix(id, suffix) {
+				continue
+			}
+			if full {
+				return RunPage{Next: encodeCursor(last, suffixes)}, nil
+			}
+			matches[i] = append(matches[i], q.runSummary(r))
+			found++
+		}
+
+		last = r.ID
+		scanned++
+		if scanned%256 == 0 && time.Since(started) > maxSearchTime {
+			return RunPage{Next: encodeCursor(last, suffixes), Searched: last.Time()}, nil
+		}
+	}
+	return RunPage{}, nil
+}
