@@ -14,14 +14,20 @@ import (
 // suffixes because an ID starts with a timestamp, which many runs share.
 const minIDSuffix = 6
 
-// idSuffixes holds the suffixes in the parameter "id", by position.
-type idSuffixes map[int]string
+// idSuffixes holds the suffixes in the parameter "id", by position. The position of a
+// whole ID is empty.
+type idSuffixes []string
+
+// match returns the position of the first suffix that id ends with, or -1.
+func (s idSuffixes) match(id string) int {
+	return slices.IndexFunc(s, func(suffix string) bool { return suffix != "" && strings.HasSuffix(id, suffix) })
+}
 
 func (s idSuffixes) hash() string { return hashFilter(s) }
 
-// listByID returns the runs with the given IDs or ID suffixes in the order of the
-// request, skipping unknown ones. Whole IDs are on the first page, and its cursor
-// continues the search for suffixes.
+// listByID returns the runs with the given IDs or ID suffixes, skipping unknown ones.
+// Each page is in the order of the request. A cursor continues only the search for
+// suffixes, so a limit that the whole IDs use up truncates the result.
 func (h *runHTTPHandler) listByID(q *apiRequest, in runsQuery) (RunPage, error) {
 	ids, suffixes, err := parseIDTerms(in.ID)
 	if err != nil {
@@ -31,6 +37,7 @@ func (h *runHTTPHandler) listByID(q *apiRequest, in runsQuery) (RunPage, error) 
 	if err != nil {
 		return RunPage{}, err
 	}
+	hasSuffix := len(ids) < len(in.ID)
 	if in.After != "" {
 		ids = nil
 	}
@@ -50,13 +57,13 @@ func (h *runHTTPHandler) listByID(q *apiRequest, in runsQuery) (RunPage, error) 
 	}
 
 	var page RunPage
-	if len(suffixes) > 0 {
+	if hasSuffix {
 		if page, err = h.findBySuffix(q, suffixes, before, max(room, 1), matches); err != nil {
 			return RunPage{}, err
 		}
 	}
 	page.Runs = append([]Run{}, slices.Concat(matches...)...)
-	if len(page.Runs) > limit { // the request names more runs than its limit, and a cursor would skip some
+	if len(page.Runs) > limit { // a cursor would skip the runs that are cut
 		return RunPage{Runs: page.Runs[:limit]}, nil
 	}
 	return page, nil
@@ -68,7 +75,7 @@ func parseIDTerms(terms []string) (ids map[int]scheduler.RunID, suffixes idSuffi
 		return nil, nil, invalid("got %d run IDs; the maximum is %d", len(terms), defaultPageSize)
 	}
 
-	ids, suffixes = make(map[int]scheduler.RunID), make(idSuffixes)
+	ids, suffixes = make(map[int]scheduler.RunID), make(idSuffixes, len(terms))
 	for i, text := range terms {
 		if id, err := scheduler.ParseRunID(text); err == nil {
 			ids[i] = id
@@ -100,12 +107,8 @@ func (h *runHTTPHandler) findBySuffix(q *apiRequest, suffixes idSuffixes, before
 		if err != nil {
 			return RunPage{}, err
 		}
-		id, full := r.ID.String(), found >= limit
-		for i, suffix := range suffixes {
-			if !strings.HasSuffix(id, suffix) {
-				continue
-			}
-			if full {
+		if i := suffixes.match(r.ID.String()); i >= 0 {
+			if found == limit {
 				return RunPage{Next: encodeCursor(last, suffixes)}, nil
 			}
 			matches[i] = append(matches[i], q.runSummary(r))

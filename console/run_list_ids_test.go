@@ -72,6 +72,7 @@ func TestRuns_SuffixSearchReturnsEveryMatch(t *testing.T) {
 		}
 		w.wantRunPage("id=0a0a0a", false, matches...)
 		w.wantRunPage("id=0a0a0a&limit=12", false, matches...)
+		w.wantRunPage("id=0a0a0a,0A0A0A&limit=3", true, matches[:3]...)
 
 		query := "id=0a0a0a," + whole
 		first := w.wantRunPage(query+"&limit=3", true, matches[0], matches[1], whole)

@@ -47,7 +47,9 @@ func TestRun_TellsPartialSuffixSearchFromMissingRun(t *testing.T) {
 	id := enqueue(t, s, scheduler.NewJob[string]("parcel.ship"), "to the harbor").ID().String()
 	handler := console.New(s, console.Config{})
 	server := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Get("id") != "0a0a0a0a" {
+		if query := r.URL.Query(); query.Get("id") != id[len(id)-10:] || query.Get("after") == "cursor" {
+			query.Del("after")
+			r.URL.RawQuery = query.Encode()
 			handler.ServeHTTP(w, r)
 			return
 		}
@@ -60,8 +62,12 @@ func TestRun_TellsPartialSuffixSearchFromMissingRun(t *testing.T) {
 	}))
 
 	p := open(t, server.URL+"/")
-	p.visit("runs/0a0a0a0a")
-	p.waitForText("Use the full ID to open an older run.")
+	p.visit("runs/" + id[len(id)-10:])
+	p.waitForText("Searched back to")
+	p.press("Continue search")
+	p.waitForText("to the harbor")
+	p.visit("runs/abc")
+	p.waitForText("is not a run ID")
 	p.visit("runs/0b0b0b0b")
 	p.waitForText("Page not found")
 	p.visit("runs/" + id[len(id)-8:])

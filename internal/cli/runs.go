@@ -93,6 +93,8 @@ func (a *app) runsCommand() *cobra.Command {
 
 // resolveRunID returns the full run ID for text. The console shows only the last
 // characters of an ID, so text may be such a suffix, which is looked up on the server.
+// It names a recent run, so only the first page counts: reading a long history would be
+// slow, and would make many short suffixes ambiguous.
 // Set forWrite if the ID goes into a write, which must not depend on a node's lag.
 func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (string, error) {
 	if id, err := scheduler.ParseRunID(text); err == nil {
@@ -111,7 +113,11 @@ func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (str
 	}
 	switch len(page.Runs) {
 	case 0:
-		return "", exit.Errorf(exit.NotFound, "no recent run has an ID that ends in %q", text)
+		hint := ""
+		if page.Next != "" {
+			hint = "; search older runs with: " + a.client.invocation() + " runs list --id " + text
+		}
+		return "", exit.Errorf(exit.NotFound, "no recent run has an ID that ends in %q%s", text, hint)
 	case 1:
 		return formatCell(jsonField(page.Runs[0], "id")), nil
 	}

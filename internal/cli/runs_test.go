@@ -64,6 +64,28 @@ func TestRuns_FlagsAcceptShortIDs(t *testing.T) {
 	}, handler)
 }
 
+func TestRuns_ListFindsOlderRunBySuffix(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue echo "x" --in 1h`, 0)
+		short, server := id[len(id)-8:], sh.handler
+
+		// The first page ends before the run, as it does in a long history.
+		sh.handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			query := r.URL.Query()
+			if query.Has("id") && query.Get("after") != "cursor" {
+				w.Header().Set("Content-Type", "application/json")
+				_, _ = w.Write([]byte(`{"runs": [], "next": "cursor"}`))
+				return
+			}
+			query.Del("after")
+			r.URL.RawQuery = query.Encode()
+			server.ServeHTTP(w, r)
+		})
+		sh.run("runs show "+short, 3, `runs list --id `+short)
+		sh.run("runs list --id "+short, 0, id)
+	})
+}
+
 func TestRuns_ListShowsStepNames(t *testing.T) {
 	parent := scheduler.NewTask[string, string]("parent")
 	handler := scheduler.WithHandler(parent, func(ctx context.Context, text string) (string, error) {

@@ -544,7 +544,6 @@ export const zh = {
   Save: '保存',
   'Save as version {n}': '保存为版本 {n}',
   'Continue search': '继续搜索',
-  'Use the full ID to open an older run.': '要打开更早的运行，请使用完整 ID。',
   'Searched back to {at}.': '已搜索至 {at}。',
   'View failed runs': '查看失败的运行',
   'Selected runs': '选中的运行',

@@ -4,13 +4,13 @@ import { type Kids, h } from '../h';
 import { icon } from '../icons';
 import { type Data, useData } from '../live';
 import { mark, state } from '../marks';
-import { button, copy, facts, json, link, missing, note, runCall, runID, snippet, waiting, when } from '../parts';
+import { button, copy, facts, json, link, note, runCall, runID, snippet, waiting, when } from '../parts';
 import { gateWord, reason, sentence, telling } from '../reasons';
 import { mount, namesQuery, to } from '../router';
 import { can, has } from '../session';
 import { displayError } from '../stored';
 import { clock, goDuration, ms, now, span } from '../time';
-import type { Attempt, Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
+import type { Attempt, Explanation, Gate, Run as Answer, Schedule, Tally } from '../types';
 import { type Key, num, t, tn, tx, word } from '../words';
 import { SignalWaitLink, signalButtons } from './signal';
 import { Advice } from './ask';
@@ -24,6 +24,7 @@ import { rescheduleButton } from './reschedule';
 import { lateResultNotes, resolutionNote, resolveButton } from './resolve';
 import { retryPlanButton, retryWithPlan } from './retryplan';
 import { retryStepsButton } from './retrysteps';
+import { useRunID } from './runid';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 import { Streams } from './streams';
@@ -31,27 +32,14 @@ import { Timeline } from './timeline';
 import { awaitedUpdate, updateButton } from './update';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
 
-// noMatch explains an ID suffix that matched no run. A search that stopped early does not show that the run is gone.
-function noMatch(page: RunPage): Kids {
-  if (!page.searched) return missing();
-  return h(
-    'div.empty',
-    h('h1', t('No matches')),
-    h('p', t('Searched back to {at}.', { at: clock(ms(page.searched)) }), ' ', t('Use the full ID to open an older run.')),
-  );
-}
-
 // One run: where it is and why, in a sentence; its attempts on one axis; what it got and gave; what it came from and what it holds up.
 export function Run({ id }: { id: string }) {
-  const whole = id.length === 36;
-  // The end of an ID is what people copy from logs, so it is an address too.
-  const found = useData<RunPage>(whole ? null : `runs?id=${encodeURIComponent(id)}`).value;
-  const full = whole ? id : found?.runs[0]?.id;
+  const { full, placeholder } = useRunID(id);
   const data = useData<Answer>(full && `runs/${full}`, `run:${full}`, 2000);
   const why = useData<Explanation>(full && `runs/${full}/explain`, `run:${full}`, 2000).value;
   const r = data.value;
   const usual = useData<Tally>(r?.state === 'running' ? `runs/tally?${namesQuery({ task: r.task })}&state=succeeded&by=task` : null, '', 60000).value?.counts?.[0];
-  if (!r) return !whole && found && !full ? noMatch(found) : waiting(data);
+  if (!r) return full ? waiting(data) : placeholder;
 
   const kind = kindOf(r);
   const attempts = attemptsOf(r);
