@@ -91,8 +91,8 @@ func parseIDTerms(terms []string) (ids map[int]scheduler.RunID, suffixes idSuffi
 }
 
 // findBySuffix appends the runs whose IDs end with suffixes[i] to matches[i], newest
-// first. It stops at limit matches or after maxSearchTime. The result has no runs, and
-// only says where to continue.
+// first. It stops at limit matches or after maxSearchTime. The returned page sets only
+// Next and Searched.
 func (h *runHTTPHandler) findBySuffix(q *apiRequest, suffixes idSuffixes, before scheduler.RunID, limit int, matches [][]Run) (RunPage, error) {
 	f := q.scopeMatcher().RunFilter
 	f.Before = before
