@@ -21,7 +21,7 @@ const (
 	Level4 = 4 // frozen in release 0.5.0
 	Level5 = 5 // frozen in release 0.6.0
 	Level6 = 6 // frozen in release 0.7.0
-	Level7 = 7
+	Level7 = 7 // frozen in release 0.8.0
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].
