@@ -23,6 +23,7 @@ func TestFormat4_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Leve
 func TestFormat5_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level5) }
 func TestFormat6_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level6) }
 func TestFormat7_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level7) }
+func TestFormat8_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level8) }
 
 // checkGolden opens a state.db with rows of every kind and verifies its content. With
 // -update it first writes the database, unless the level is frozen.

@@ -1,0 +1,32 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format8Records extends the level-7 records with every field and command that
+// level 8 adds. Commands are appended in the order of their kinds.
+func format8Records() map[string]record {
+	records := format7Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level8, store.Level8
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level8
+
+	return records
+}
+
+func TestFormat8_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level8, format8Records()) }
+
+// A cluster that is held at level 7 must accept everything that release accepted.
+func TestFormat8_KeepsLevel7CommandsAtLevel7(t *testing.T) {
+	for _, c := range format7Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level7 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
