@@ -136,6 +136,7 @@ var recordings = map[string]string{
 	"9bc8fd90": "testdata/night-9bc8fd90.log",
 	"3dd86e94": "testdata/night-3dd86e94.log",
 	"73b42ea4": "testdata/night-73b42ea4.log",
+	"4001e350": "testdata/night-4001e350.log",
 }
 
 func TestLongReplay_CurrentBuild(t *testing.T) {

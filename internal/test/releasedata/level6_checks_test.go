@@ -21,8 +21,8 @@ func TestCustomers_KeepTheirSchedulesAndLateResults(t *testing.T) {
 	}
 }
 
-// The upgraded application has changed the task's defaults, which the stored schedules
-// must not adopt until they are set again.
+// The upgraded application has changed the task's defaults. Schedules of level 6 must not
+// adopt them until they are set again, whereas later ones follow their task.
 func upgradeCustomers(t *testing.T, dir string, a *app) {
 	changed := scheduler.NewTask[string, string](statement.Name(), scheduler.Timeout(time.Hour))
 	handle := func(ctx context.Context, in string) (string, error) {
@@ -32,13 +32,23 @@ func upgradeCustomers(t *testing.T, dir string, a *app) {
 	}
 
 	// Start shortly before the next tick of the schedules.
-	denver, err := time.LoadLocation("America/Denver")
+	tick, err := time.Parse(time.RFC3339, a.written.Fields["schedule/statement-acme/Next"])
 	noError(t, err)
-	year, month, _ := a.written.Taken.In(denver).Date()
-	tick := time.Date(year, month+1, 1, 9, 0, 0, 0, denver)
-	s := apitest.Start(t, apitest.Quiet, apitest.WithClock(apitest.ClockAt(tick.Add(-time.Minute))),
-		scheduler.WithDataDir(filepath.Join(dir, "data")), scheduler.WithHandler(changed, handle))
-	a.checkSnapshot(t, s)
+	start := func(task scheduler.Task[string, string], before time.Duration) *scheduler.Scheduler {
+		return apitest.Start(t, apitest.Quiet, apitest.WithClock(apitest.ClockAt(tick.Add(-before))),
+			scheduler.WithDataDir(filepath.Join(dir, "data")), scheduler.WithHandler(task, handle))
+	}
+	var s *scheduler.Scheduler
+	timeout := time.Minute
+	if a.level == store.Level6 {
+		s = start(changed, time.Minute)
+		a.checkSnapshot(t, s)
+	} else {
+		s = start(statement, 2*time.Minute) // the snapshot has the inherited options
+		a.checkSnapshot(t, s)
+		apitest.Shutdown(t, s)
+		s, timeout = start(changed, time.Minute), time.Hour
+	}
 
 	var late []string
 	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{remit.Name()}})) {
@@ -50,5 +60,5 @@ func upgradeCustomers(t *testing.T, dir string, a *app) {
 	apitest.WantEqual(t, "versions of the purged schedule", len(apitest.Collect(t, s.ScheduleVersions(t.Context(), "statement-gone"))), 0)
 
 	time.Sleep(2 * time.Minute)
-	apitest.WantLines(t, "executed work", slices.Sorted(slices.Values(a.effects.Take())), "acme of acme within 1m0s", "large of large within 10m0s")
+	apitest.WantLines(t, "executed work", slices.Sorted(slices.Values(a.effects.Take())), "acme of acme within "+timeout.String(), "large of large within 10m0s")
 }

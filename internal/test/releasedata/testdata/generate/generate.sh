@@ -22,7 +22,8 @@ a098e0ee) shared=(snapshot workflow level2) ;;
 ce73d4f1) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
 9bc8fd90) shared=(snapshot workflow level2 level3 level4) kinds+=(encrypted) ;;
 3dd86e94) shared=(snapshot workflow level2 level3 level4 level5) kinds+=(encrypted hub) ;;
-*) shared=(snapshot workflow level2 level3 level4 level5 level6) kinds+=(encrypted hub customers) ;;
+73b42ea4) shared=(snapshot workflow level2 level3 level4 level5 level6) kinds+=(encrypted hub customers) ;;
+*) shared=(snapshot workflow level2 level3 level4 level5 level6 level7) kinds+=(encrypted hub customers billing) ;;
 esac
 for name in "${shared[@]}"; do
 	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/shared_$name.go"
