@@ -5,10 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
+	"time"
 
 	"go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploggrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlplog/otlploghttp"
@@ -24,6 +27,12 @@ import (
 // maxBatch is the default number of spans or log records per export. That of a failure has
 // up to two strings of 4 KiB, and a Collector accepts 4 MiB over gRPC.
 const maxBatch = 256
+
+// defaultTimeout is the specification's default for OTEL_EXPORTER_OTLP_TIMEOUT.
+const defaultTimeout = 10 * time.Second
+
+// untilTimeout makes an exporter retry a temporary status until its context ends; see [retrier].
+var untilTimeout = otlptracehttp.RetryConfig{Enabled: true, InitialInterval: minRetryDelay, MaxInterval: maxRetryDelay}
 
 // headerName matches an HTTP token. The exporters drop a header with any other name.
 var headerName = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
@@ -96,23 +105,42 @@ func loadExporterConfig(signal string) (c exporterConfig, _ error) {
 
 func (c exporterConfig) spanExporter(ctx context.Context) (sdktrace.SpanExporter, error) {
 	if c.grpc {
-		return otlptracegrpc.New(ctx, optionIf(c.insecure, otlptracegrpc.WithInsecure())...)
+		retry := otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig(untilTimeout))
+		return otlptracegrpc.New(ctx, append(optionIf(c.insecure, otlptracegrpc.WithInsecure()), retry)...)
 	}
-	return otlptracehttp.New(ctx, optionIf(c.insecure, otlptracehttp.WithInsecure())...)
+	retry := otlptracehttp.WithRetry(untilTimeout)
+	return otlptracehttp.New(ctx, append(optionIf(c.insecure, otlptracehttp.WithInsecure()), retry)...)
 }
 
 func (c exporterConfig) metricExporter(ctx context.Context) (sdkmetric.Exporter, error) {
 	if c.grpc {
-		return otlpmetricgrpc.New(ctx, optionIf(c.insecure, otlpmetricgrpc.WithInsecure())...)
+		retry := otlpmetricgrpc.WithRetry(otlpmetricgrpc.RetryConfig(untilTimeout))
+		return otlpmetricgrpc.New(ctx, append(optionIf(c.insecure, otlpmetricgrpc.WithInsecure()), retry)...)
 	}
-	return otlpmetrichttp.New(ctx, optionIf(c.insecure, otlpmetrichttp.WithInsecure())...)
+	retry := otlpmetrichttp.WithRetry(otlpmetrichttp.RetryConfig(untilTimeout))
+	return otlpmetrichttp.New(ctx, append(optionIf(c.insecure, otlpmetrichttp.WithInsecure()), retry)...)
 }
 
 func (c exporterConfig) logExporter(ctx context.Context) (sdklog.Exporter, error) {
 	if c.grpc {
-		return otlploggrpc.New(ctx, optionIf(c.insecure, otlploggrpc.WithInsecure())...)
+		retry := otlploggrpc.WithRetry(otlploggrpc.RetryConfig(untilTimeout))
+		return otlploggrpc.New(ctx, append(optionIf(c.insecure, otlploggrpc.WithInsecure()), retry)...)
 	}
-	return otlploghttp.New(ctx, optionIf(c.insecure, otlploghttp.WithInsecure())...)
+	retry := otlploghttp.WithRetry(otlploghttp.RetryConfig(untilTimeout))
+	return otlploghttp.New(ctx, append(optionIf(c.insecure, otlploghttp.WithInsecure()), retry)...)
+}
+
+// exporterTimeout returns the timeout that the exporter of a signal reads from its variables.
+func exporterTimeout(signal string) time.Duration {
+	_, text := exporterSetting(signal, "TIMEOUT")
+	milliseconds, err := strconv.Atoi(text)
+	switch {
+	case err != nil:
+		return defaultTimeout
+	case milliseconds <= 0: // no limit
+		return math.MaxInt64
+	}
+	return time.Duration(milliseconds) * time.Millisecond
 }
 
 // exporterSetting returns a signal's own variable if it is set, or else the common one.
@@ -125,6 +153,9 @@ func exporterSetting(signal, setting string) (name, value string) {
 }
 
 func getenv(name string) string { return strings.TrimSpace(os.Getenv(name)) }
+
+// unlessSet returns the option unless the variable that it would override is set.
+func unlessSet[T any](variable string, option T) []T { return optionIf(getenv(variable) == "", option) }
 
 func optionIf[T any](condition bool, option T) []T {
 	if condition {

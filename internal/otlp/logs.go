@@ -54,7 +54,12 @@ func (p *Pipeline) newLogHandler(ctx context.Context, c exporterConfig, res *res
 	if err != nil {
 		return nil, fmt.Errorf("export logs: %w", err)
 	}
-	batch := optionIf(getenv("OTEL_BLRP_MAX_EXPORT_BATCH_SIZE") == "", sdklog.WithExportMaxBatchSize(maxBatch))
+	exporter = retryingLogExporter{exporter, p.newRetrier("LOGS")}
+	batch := slices.Concat(
+		unlessSet("OTEL_BLRP_MAX_EXPORT_BATCH_SIZE", sdklog.WithExportMaxBatchSize(maxBatch)),
+		unlessSet("OTEL_BLRP_MAX_QUEUE_SIZE", sdklog.WithMaxQueueSize(logQueueSize)),
+		unlessSet("OTEL_BLRP_EXPORT_TIMEOUT", sdklog.WithExportTimeout(batchTimeout)),
+	)
 	provider := sdklog.NewLoggerProvider(sdklog.WithResource(res), sdklog.WithProcessor(sdklog.NewBatchProcessor(redactingLogExporter{exporter}, batch...)))
 	p.shutdowns = append(p.shutdowns, provider.Shutdown)
 	return otelslog.NewHandler(scope, otelslog.WithLoggerProvider(provider)), nil

@@ -48,6 +48,8 @@ type Pipeline struct {
 	local      *slog.Logger
 	propagator propagation.TextMapPropagator // nil if export is off
 	shutdowns  []func(context.Context) error
+	stopped    chan struct{} // closed when Shutdown returns
+	stopOnce   sync.Once
 
 	mu        sync.Mutex
 	lastError time.Time
@@ -57,7 +59,7 @@ type Pipeline struct {
 // propagator and error handler. If export is off, it changes nothing, and the result only
 // logs to local. Start does not wait for a Collector, so an error means an invalid variable.
 func Start(ctx context.Context, cfg Config, service string, local *slog.Logger) (*Pipeline, error) {
-	p := &Pipeline{Logger: local, local: local}
+	p := &Pipeline{Logger: local, local: local, stopped: make(chan struct{})}
 	if strings.EqualFold(getenv("OTEL_SDK_DISABLED"), "true") {
 		return p, nil
 	}
@@ -99,7 +101,12 @@ func (p *Pipeline) start(ctx context.Context, cfg Config, service string) error 
 		if err != nil {
 			return fmt.Errorf("export traces: %w", err)
 		}
-		batch := optionIf(getenv("OTEL_BSP_MAX_EXPORT_BATCH_SIZE") == "", sdktrace.WithMaxExportBatchSize(maxBatch))
+		exporter = retryingSpanExporter{exporter, p.newRetrier("TRACES")}
+		batch := slices.Concat(
+			unlessSet("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", sdktrace.WithMaxExportBatchSize(maxBatch)),
+			unlessSet("OTEL_BSP_MAX_QUEUE_SIZE", sdktrace.WithMaxQueueSize(spanQueueSize)),
+			unlessSet("OTEL_BSP_EXPORT_TIMEOUT", sdktrace.WithExportTimeout(batchTimeout)),
+		)
 		provider := sdktrace.NewTracerProvider(sdktrace.WithResource(res), sdktrace.WithBatcher(redactingSpanExporter{exporter}, batch...))
 		otel.SetTracerProvider(provider)
 		p.Options = append(p.Options, scheduler.WithTracerProvider(telemetry.ContinuingProvider{TracerProvider: provider}))
@@ -111,8 +118,10 @@ func (p *Pipeline) start(ctx context.Context, cfg Config, service string) error 
 		if err != nil {
 			return fmt.Errorf("export metrics: %w", err)
 		}
+		exporter = retryingMetricExporter{exporter, p.newRetrier("METRICS")}
+		timeout := unlessSet("OTEL_METRIC_EXPORT_TIMEOUT", sdkmetric.WithTimeout(batchTimeout))
 		provider := sdkmetric.NewMeterProvider(sdkmetric.WithResource(res),
-			sdkmetric.WithReader(sdkmetric.NewPeriodicReader(exporter)), sdkmetric.WithCardinalityLimit(0))
+			sdkmetric.WithReader(sdkmetric.NewPeriodicReader(exporter, timeout...)), sdkmetric.WithCardinalityLimit(0))
 		otel.SetMeterProvider(provider)
 		p.Options = append(p.Options, scheduler.WithMeterProvider(provider))
 		p.shutdowns = append(p.shutdowns, provider.Shutdown)
@@ -148,6 +157,7 @@ func (p *Pipeline) Shutdown(ctx context.Context) {
 		})
 	}
 	flushing.Wait()
+	p.stopOnce.Do(func() { close(p.stopped) })
 }
 
 // logError logs locally, since exporting the record would cause the next error.
