@@ -5,7 +5,8 @@
 #
 #  1. The newest upgrade notes list each requirement below version 1 that the modules
 #     have raised or added, since such a version may remove an API.
-#  2. The application in testdata/neighbors builds and runs after those notes' "go get".
+#  2. The application in testdata/neighbors builds and runs after those notes' "go get". It
+#     names the OpenTelemetry schema of RELEASE, so it fails if the SDK's has changed.
 #  3. It still does after the "go get -u" of docs/compatibility.md. The newest dependencies
 #     may require the newest patch of Go, so UPGRADE_TOOLCHAIN selects this step's toolchain.
 set -euo pipefail
@@ -51,7 +52,7 @@ raised_requirements() {
 
 build_and_run() {
   quietly "$GO" mod tidy
-  quietly "$GO" run .
+  quietly "$GO" run . "$@"
   echo "  $(tail -n 1 "$work/output")"
 }
 
@@ -86,7 +87,7 @@ quietly "$GO" mod tidy
 echo "upgrade the application from $release: go get ${noted[*]}"
 quietly "$GO" mod edit -replace "$root=$repo"
 quietly "$GO" get $root@v0.0.0 "${noted[@]}"
-build_and_run
+build_and_run -schema
 
 echo "upgrade all of its dependencies: go get ${upgrade_all[*]}"
 [ -z "${UPGRADE_TOOLCHAIN:-}" ] || export GOTOOLCHAIN=$UPGRADE_TOOLCHAIN

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"log"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"go.opentelemetry.io/contrib/bridges/otelzap"
 	"go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc"
 	"go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"
+	_ "go.opentelemetry.io/otel/bridge/opentracing"
 	_ "go.opentelemetry.io/otel/exporters/stdout/stdoutlog"
 	_ "go.opentelemetry.io/proto/otlp/collector/logs/v1"
 	"go.uber.org/zap"
@@ -26,6 +28,7 @@ import (
 )
 
 func main() {
+	flag.Parse()
 	if err := run(context.Background()); err != nil {
 		log.Fatal(err)
 	}
@@ -44,6 +47,9 @@ func run(ctx context.Context) error {
 	}
 	http.Handle("/metrics", otelhttp.NewHandler(promhttp.Handler(), "metrics"))
 	otelgrpc.NewServerHandler()
+	if err := describeService(); err != nil {
+		return err
+	}
 
 	greet := scheduler.NewJob[string]("greet")
 	s, err := scheduler.New(scheduler.WithLogger(otelslog.NewLogger("shop")), scheduler.WithFunc(greet, func(_ context.Context, name string) error {
