@@ -40,6 +40,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "3dd86e94", path: "store/testdata/format5"},
 	{commit: "73b42ea4", path: "store/boltstore/testdata/format6"},
 	{commit: "73b42ea4", path: "store/testdata/format6"},
+	{commit: "4001e350", path: "store/boltstore/testdata/format7"},
+	{commit: "4001e350", path: "store/testdata/format7"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
@@ -54,6 +56,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "bf4af55a", path: "schedulertest/testdata/night-3dd86e94.log"},
 	{commit: "dccf07b7", path: "internal/test/releasedata/testdata/73b42ea4"},
 	{commit: "dccf07b7", path: "schedulertest/testdata/night-73b42ea4.log"},
+	{commit: "bd93d3fe", path: "internal/test/releasedata/testdata/4001e350"},
+	{commit: "bd93d3fe", path: "schedulertest/testdata/night-4001e350.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
