@@ -57,7 +57,7 @@ func (a *app) lintCommand() *cobra.Command {
 	flags.StringVar(&l.zone, "zone", "UTC", "default time zone of the node")
 	flags.StringVar(&l.dialect, "dialect", "standard|seconds?", "syntax of expression arguments, such as quartz")
 	flags.StringSliceVar(&l.tasks, "tasks", nil, "valid task names besides those of commands files (default any, without such a file)")
-	flags.Uint8VarP(&l.ticks, "ticks", "n", 3, "`number` of ticks to list")
+	flags.Uint8VarP(&l.ticks, "ticks", "n", 3, "`number` of ticks to list, up to 255")
 	flags.BoolVar(&l.strict, "strict", false, "fail on warnings too")
 	flags.BoolVar(&l.all, "all", false, "list a finding that many schedules share for each of them")
 	timeFlag(cmd, &l.from, "from", "list the ticks after this `time` (default now)")

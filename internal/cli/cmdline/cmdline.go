@@ -39,6 +39,7 @@ type Env struct {
 func (e *Env) Execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.Version = BuildVersion()
 	root.SilenceErrors, root.SilenceUsage = true, true
+	root.SetFlagErrorFunc(explainFlagError)
 	root.SetOut(e.Stdout)
 	root.SetErr(e.Stderr)
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
