@@ -93,9 +93,10 @@ func (a *app) runsCommand() *cobra.Command {
 
 // resolveRunID returns the full run ID for text. The console shows only the last
 // characters of an ID, so text may be such a suffix, which is looked up on the server.
-// It names a recent run, so only the first page counts: reading a long history would be
-// slow, and would make many short suffixes ambiguous.
-// Set forWrite if the ID goes into a write, which must not depend on a node's lag.
+//
+// Set forWrite if the ID goes into a write. The suffix must then be unique in the whole
+// history, whatever a node's lag. For a query only the first page counts, since reading a
+// long history is slow.
 func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (string, error) {
 	if id, err := scheduler.ParseRunID(text); err == nil {
 		return id.String(), nil
@@ -104,20 +105,23 @@ func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (str
 		return "", exit.Errorf(exit.Usage, "%q is not a run ID", text)
 	}
 	req := newGetRequest("runs", url.Values{"id": {text}})
+	var page runPage
+	var err error
 	if forWrite {
 		req.header = http.Header{"Escapement-Consistency": {"linearizable"}}
+		page, err = a.listRuns(ctx, req, 2) // a second match ends the search
+	} else {
+		err = a.client.call(ctx, req, &page)
 	}
-	var page runPage
-	if err := a.client.call(ctx, req, &page); err != nil {
+	if err != nil {
 		return "", err
 	}
 	switch len(page.Runs) {
 	case 0:
-		hint := ""
-		if page.Next != "" {
-			hint = "; search older runs with: " + a.client.invocation() + " runs list --id " + text
+		if page.Next == "" {
+			return "", exit.Errorf(exit.NotFound, "no run has an ID that ends in %q", text)
 		}
-		return "", exit.Errorf(exit.NotFound, "no recent run has an ID that ends in %q%s", text, hint)
+		return "", exit.Errorf(exit.NotFound, "no recent run has an ID that ends in %q; search older runs with: %s runs list --id %[1]s", text, a.client.invocation())
 	case 1:
 		return formatCell(jsonField(page.Runs[0], "id")), nil
 	}

@@ -56,7 +56,7 @@ func TestRuns_FlagsAcceptShortIDs(t *testing.T) {
 		sh.run("runs list --parent "+short(id), 0, step.String())
 		sh.run("runs retry --dry-run --parent "+short(id), 0, `AFFECTED\n1 `)
 		sh.run("runs retry-steps "+id+" --steps ''", 2, `must not be empty`)
-		sh.run("runs retry-steps "+id+" --steps 00000000", 3, `no recent run`)
+		sh.run("runs retry-steps "+id+" --steps 00000000", 3, `no run has`)
 
 		sh.run("runs retry-steps "+id+" --steps "+short(step.String()), 0, id)
 		sh.run("runs wait "+id, 1)
@@ -83,6 +83,40 @@ func TestRuns_ListFindsOlderRunBySuffix(t *testing.T) {
 		})
 		sh.run("runs show "+short, 3, `runs list --id `+short)
 		sh.run("runs list --id "+short, 0, id)
+		sh.run("runs cancel -y "+short, 0, id+` +echo +canceled`)
+	})
+}
+
+func TestRuns_WriteRefusesSuffixOfAnOlderRunToo(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		const suffix = "00c0ffee"
+		for range 2 {
+			time.Sleep(time.Second)
+			id := scheduler.NewRunID().String()
+			sh.run(`runs enqueue echo "x" --in 1h --id `+id[:len(id)-len(suffix)]+suffix, 0)
+		}
+
+		// Each match is on its own page, as in a long history.
+		server := sh.handler
+		sh.handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if query := r.URL.Query(); query.Has("id") {
+				query.Set("limit", "1")
+				r.URL.RawQuery = query.Encode()
+			}
+			server.ServeHTTP(w, r)
+		})
+		for _, command := range []string{"pause", "again", "reschedule --in 2h", "retry", "cancel -y", "cancel -y --parent", "delete -y"} {
+			sh.run("runs "+command+" "+suffix, 2, `is ambiguous`)
+		}
+		sh.run("runs show "+suffix, 0, `scheduled`)
+	})
+}
+
+func TestFlags_InvalidNumberNamesItsRange(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		sh.run("lint -n 800 @daily", 2, `--ticks must be a whole number from 0 to 255, got "800"`)
+		sh.run("runs list --limit -1", 2, `--limit must be a whole number from 0 to 4294967295, got "-1"`)
+		sh.run("lint --strict=maybe @daily", 2, `--strict must be true or false`)
 	})
 }
 
