@@ -21,7 +21,7 @@ import (
 // latency, memory and disk space, and never affects runs already enqueued.
 //
 //	green    accepts everything
-//	yellow   rejects Low priority, and tenants with over twice their share of pending runs
+//	yellow   rejects Low priority, and tenants with a large backlog of over twice their share
 //	red      rejects everything but Critical priority
 //
 // Locks are always accepted.
@@ -89,6 +89,10 @@ const (
 	recoveryRatio  = 0.9 // fraction of a threshold
 
 	yellowMemory, redMemory = 0.7, 0.85 // fractions of the limit
+
+	// minTenantBacklog is the fewest pending runs for which a tenant is singled out. Among
+	// many small tenants, some have twice the average by chance, and cause no load.
+	minTenantBacklog = 1000
 )
 
 // metrics returns the measurements that determine overload: Raft log latency,
@@ -164,7 +168,7 @@ func (c *backpressureController) sample() *overloadSample {
 }
 
 // overShare returns the tenants that have more than twice their fair share of all
-// pending runs, keyed by the tenant's internal queue name.
+// pending runs, and at least minTenantBacklog, keyed by the tenant's internal queue name.
 //
 // Each tenant's count is read only once. If it were read again after computing the
 // total, a sole tenant with a growing backlog could exceed its own share.
@@ -183,7 +187,7 @@ func (c *backpressureController) overShare() map[string]bool {
 
 	overShare := make(map[string]bool)
 	for name, t := range loads {
-		if t.waiting*total.weight > 2*total.waiting*t.weight {
+		if t.waiting >= minTenantBacklog && t.waiting*total.weight > 2*total.waiting*t.weight {
 			overShare[name] = true
 		}
 	}

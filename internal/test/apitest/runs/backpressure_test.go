@@ -78,6 +78,11 @@ func TestBackpressure(t *testing.T) {
 			}
 		}
 		s.Health(t.Context())
+		if err := enqueueDelayed(1000, "loud"); err != nil {
+			t.Errorf("tenant with a small backlog: %v", err)
+		}
+		setMemoryUsage(0.77)
+		s.Health(t.Context())
 		wantOverloaded(t, "tenant above twice its share", enqueueDelayed(1, "loud"))
 		if err := enqueueDelayed(1, "a"); err != nil {
 			t.Errorf("tenant within its share: %v", err)
