@@ -136,7 +136,7 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"schema name", "Run", "Job", "schema Run: removed"},
 		{"parameter", "limit", "max", "query parameter limit: removed"},
 		{"parameter type", "integer", "boolean", "type changed"},
-		{"first size limit", `"task": {}`, `"task": {"x-max-items": 5}`, ""},
+		{"first size limit", `"task": {}`, `"task": {"x-max-items": 5}`, "x-max-items changed"},
 		{"lower size limit", "64", "32", "x-max-bytes changed"},
 		{"lower limit", "10", "5", "maximum changed"},
 		{"new required parameter", `[{"name"`, `[{"name": "q", "in": "query", "required": true}, {"name"`, "q: now required"},
@@ -146,6 +146,11 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"element type", "string", "number", "Run.tags[]: type changed"},
 		{"optional response field", `["id"]`, `[]`, "Run.id: no longer always present"},
 		{"media type", "event-stream", "plain", "text/event-stream: removed"},
+	})
+
+	files[openAPIFile] = strings.Replace(files[openAPIFile], `, "x-max-bytes": 64`, "", 1)
+	testMutations(t, files, compareOpenAPI, []mutation{
+		{"size limit after a release without any", `"task": {}`, `"task": {"x-max-items": 5}`, ""},
 	})
 }
 

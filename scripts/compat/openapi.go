@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -33,6 +34,10 @@ type openAPIDiff struct {
 	oldSchemas, newSchemas jsonObject
 	visited                map[visitedSchemaKey]bool
 	breaks                 []string
+
+	// predatesLimits means that the released document states no size limit, as before 0.8.0.
+	// Adding them was an exception, which docs/compatibility.md lists.
+	predatesLimits bool
 }
 
 type visitedSchemaKey struct {
@@ -53,11 +58,24 @@ func compareOpenAPI(released, current fs.FS) ([]string, error) {
 		oldSchemas: child(was, "components", "schemas"),
 		newSchemas: child(now, "components", "schemas"),
 		visited:    make(map[visitedSchemaKey]bool),
+
+		predatesLimits: !statesLimit(was),
 	}
 	d.members("", child(was, "paths"), child(now, "paths"), func(path string, was, now jsonObject) {
 		d.members(path+" ", was, now, d.operation)
 	})
 	return d.breaks, nil
+}
+
+// statesLimit reports whether a part of a document has a size limit at any depth.
+func statesLimit(part any) bool {
+	switch part := part.(type) {
+	case []any:
+		return slices.ContainsFunc(part, statesLimit)
+	case jsonObject:
+		return part["x-max-bytes"] != nil || part["x-max-items"] != nil || statesLimit(slices.Collect(maps.Values(part)))
+	}
+	return false
 }
 
 func readOpenAPI(tree fs.FS) (doc jsonObject, err error) {
@@ -166,9 +184,7 @@ func (d *openAPIDiff) acceptsNoLess(at string, was, now jsonObject) {
 		case "maximum", "maxItems", "maxLength":
 			tighter = !bounded || newBound < oldBound
 		case "x-max-bytes", "x-max-items":
-			// Releases before 0.8.0 stated no size limits, so the first one is an exception
-			// that docs/compatibility.md lists. A stated limit never falls.
-			tighter = bounded && newBound < oldBound
+			tighter = !d.predatesLimits && (!bounded || newBound < oldBound)
 		case "additionalProperties":
 			tighter = limit == false
 		case "$ref", "format", "pattern":
