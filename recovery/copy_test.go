@@ -2,6 +2,7 @@ package recovery_test
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -10,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/recovery"
+	"github.com/escapement-go/scheduler/store"
 )
 
 func TestLongRestore_DetectsIdleSource(t *testing.T) {
@@ -86,4 +88,49 @@ func TestLongRestore_CopyIsPausedAndDetached(t *testing.T) {
 		_, err = recovery.Verify(ctx, own, recovery.Options{})
 		noError(t, err)
 	})
+}
+
+func TestLongRestore_CopyKeepsRunsInPausedQueuesThroughDeploys(t *testing.T) {
+	old, renamed := scheduler.NewJob[string]("digest"), scheduler.NewJob[string]("newsletter")
+	for name, c := range map[string]struct {
+		level uint16 // of the source
+		task  scheduler.Task[string, struct{}]
+		steps bool
+	}{
+		"new queue":        {store.FormatLevel, old, false},
+		"earlier release":  {store.Level7, old, false},
+		"new task":         {store.FormatLevel, renamed, false},
+		"new task of step": {store.FormatLevel, renamed, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, backups, dir := t.Context(), t.TempDir(), t.TempDir()
+				var executed atomic.Int64
+				deploy := func(dir string, task scheduler.Task[string, struct{}], queue string, opts ...scheduler.Option) *scheduler.Scheduler {
+					opts = append(opts, scheduler.WithFunc(task, func(context.Context, string) error { executed.Add(1); return nil }))
+					if !c.steps {
+						return start(t, dir, append(opts, scheduler.WithSchedule("s", scheduler.Cron("1 0 * * *"), task.With("", scheduler.InQueue(queue))))...)
+					}
+					s := start(t, dir, opts...)
+					time.Sleep(30 * time.Second) // until the source's session has ended
+					noError(t, s.DefineSchedule(ctx, "s", 0, fmt.Appendf(nil, `{"cron": "1 0 * * *", "steps": [{"name": "a", "task": %q, "queue": %q}]}`, task.Name(), queue)))
+					return s
+				}
+
+				source := deploy(t.TempDir(), old, "mail",
+					apitest.WithMaxLevel(c.level), scheduler.WithBackups(backups, time.Hour, 2), scheduler.WithQueue("mail", scheduler.Queue{Limit: 1}))
+				noError(t, source.PauseQueue(ctx, "mail"))
+				time.Sleep(2 * time.Minute)
+				apitest.Shutdown(t, source)
+				noError(t, apitest.ErrOf(recovery.Restore(ctx, dir, backups, recovery.Options{Copy: true})))
+
+				staging := deploy(dir, c.task, "bulk")
+				time.Sleep(time.Minute)
+				apitest.WantEqual(t, "runs executed by the copy", executed.Load(), 0)
+				noError(t, staging.ResumeQueue(ctx, "mail"))
+				time.Sleep(time.Minute)
+				apitest.WantEqual(t, "runs executed after resuming", executed.Load(), 1)
+			})
+		})
+	}
 }

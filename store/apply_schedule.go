@@ -323,6 +323,7 @@ func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
 	next.Key = next.Spec.Key
 	next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
 	next.adoptDeadlines(r)
+	h.keepPausedQueue(next, r)
 }
 
 // adoptDeadlines sets the deadlines of r, a mutable copy of the pending run old with a new spec.

@@ -94,6 +94,7 @@ func (h *scheduleCommandHandler) correctStep(r *Run, c *StepChange) {
 			return
 		}
 		next.Spec, next.Key = h.specs.internSpec(spec), c.Spec.Key
+		h.keepPausedQueue(&next, r)
 		if r.unblocked() { // otherwise it gets its deadlines when it becomes due
 			next.adoptDeadlines(r)
 		}

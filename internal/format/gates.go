@@ -348,6 +348,10 @@ const FollowingSchedules Gate = 7
 // cannot be decoded. Before, they kept the old ones and blocked the schedule.
 const StrandedRuns Gate = 7
 
+// CopyKeepsQueues keeps a pending run of a restored copy in its paused queue when its schedule
+// changes. Before, it could move to a queue that the restore had not paused, and execute.
+const CopyKeepsQueues Gate = 8
+
 // OncePerPeriod lets a schedule tick once per day, week or month through changes of its
 // trigger. Before, a new time or zone could repeat or skip a period.
 const OncePerPeriod Gate = 7
