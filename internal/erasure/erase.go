@@ -43,6 +43,7 @@ type Eraser struct {
 	done           Result
 	versionsErased bool     // since the last deletion of a schedule
 	canaries       []string // IDs of other tenants' schedules whose canary version is the tenant's
+	shared         []string // IDs of other tenants' schedules with a step of the tenant
 }
 
 // Erase deletes the tenant's data, and waits for items that are [Leftover].Pending until ctx is
@@ -175,19 +176,24 @@ func (e *Eraser) eraseVersions(ctx context.Context) error {
 		return err
 	}
 	e.done.Versions += count
-	e.versionsErased = len(e.canaries) == 0
+	e.versionsErased = len(e.canaries) == 0 && len(e.shared) == 0
 	return nil
 }
 
-// findVersions returns the tenant's versions and how many can be erased, and sets e.canaries.
+// findVersions returns the tenant's versions and how many can be erased, and sets e.canaries
+// and e.shared.
 func (e *Eraser) findVersions(ctx context.Context) (list []store.ErasedVersions, count int, err error) {
+	e.shared, err = e.findShared(ctx) // first, since an edit turns one into a past version
+	if err != nil {
+		return nil, 0, err
+	}
 	list, err = e.Schedules.TenantVersions(ctx, e.Tenant)
 	e.canaries = nil
 	for _, v := range list {
 		count += len(v.Versions)
 		var sc *store.Schedule
 		e.Node.Replica.View(func(st *store.State) { sc = st.Schedule(v.Schedule) })
-		if sc != nil && sc.Canary != nil && e.Schedules.TenantOf(sc.Spec) != e.Tenant && e.Schedules.TenantOf(sc.Canary.Spec) == e.Tenant {
+		if sc != nil && sc.Canary != nil && e.Schedules.TenantOf(sc.Spec) != e.Tenant && slices.Contains(v.Versions, sc.Canary.Version) {
 			e.canaries = append(e.canaries, sc.ID)
 			count--
 		}
@@ -268,7 +274,7 @@ func (e *Eraser) needsSweep(site string) bool {
 // once nothing can.
 func (e *Eraser) deleteSettings(ctx context.Context) error {
 	q := e.settings()
-	if q == store.NewQueue(q.Name) {
+	if q == store.NewQueue(q.Name) || len(e.shared) > 0 {
 		return nil
 	}
 	for _, err := range e.schedules(ctx) {

@@ -27,6 +27,7 @@ type Leftover = struct {
 const (
 	kindDeclaredSchedule  = "declared_schedule"
 	kindNewSchedule       = "new_schedule"
+	kindScheduleStep      = "schedule_step"
 	kindCanary            = "canary"
 	kindUnfinished        = "unfinished"
 	kindUndeleted         = "undeleted"

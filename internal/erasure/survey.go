@@ -18,7 +18,8 @@ type survey struct {
 	erasable Result     // counts the items that an erasure would delete or cancel
 	left     []Leftover // everything, including items that the next pass will delete
 	unpurged []string
-	offline  map[string]bool // by site
+	offline  map[string]bool      // by site
+	foreign  map[store.RunID]bool // other tenants' workflows that are listed
 }
 
 // add counts one item, whose ID may be "", in the group l.
@@ -34,6 +35,18 @@ func (s *survey) add(l Leftover, id string) {
 	}
 }
 
+func (s *survey) addForeignStep(workflow store.RunID) {
+	s.foreign[workflow] = true
+	s.add(Leftover{Kind: kindForeignStep, Reason: "runs are steps of another tenant's workflows; delete those workflows"}, workflow.String())
+}
+
+// addCorruption lists only the first unreadable part of the history.
+func (s *survey) addCorruption(err error) {
+	if !s.has(kindCorrupt) {
+		s.add(Leftover{Kind: kindCorrupt, Reason: fmt.Sprintf("unreadable history may hold runs; repeat the erasure after the repair: %v", err)}, "")
+	}
+}
+
 func (s *survey) has(kind string) bool {
 	return slices.ContainsFunc(s.left, func(l Leftover) bool { return l.Kind == kind })
 }
@@ -44,8 +57,8 @@ func (e *Eraser) survey(ctx context.Context) (*survey, error) {
 	if err := e.Node.Replica.AwaitAllWrites(ctx); err != nil {
 		return nil, err
 	}
-	s := &survey{offline: make(map[string]bool)}
-	for _, part := range []func(context.Context, *survey) error{e.surveySchedules, e.surveyRuns, e.surveySites, e.surveySettings} {
+	s := &survey{offline: make(map[string]bool), foreign: make(map[store.RunID]bool)}
+	for _, part := range []func(context.Context, *survey) error{e.surveySchedules, e.surveyRuns, e.surveySharedRuns, e.surveySites, e.surveySettings} {
 		if err := part(ctx, s); err != nil {
 			return nil, err
 		}
@@ -65,6 +78,9 @@ func (e *Eraser) surveySchedules(ctx context.Context, s *survey) error {
 			s.add(Leftover{Kind: kindNewSchedule, Reason: "schedules were set during the erasure", Pending: true}, sc.Schedule)
 		}
 	}
+	for _, id := range e.shared {
+		s.add(Leftover{Kind: kindScheduleStep, Reason: "shared schedules have a step for the tenant; remove that step"}, id)
+	}
 	for _, id := range e.canaries {
 		s.add(Leftover{Kind: kindCanary, Reason: "other tenants' schedules have a canary version for the tenant; revert it"}, id)
 	}
@@ -72,16 +88,15 @@ func (e *Eraser) surveySchedules(ctx context.Context, s *survey) error {
 }
 
 func (e *Eraser) surveyRuns(ctx context.Context, s *survey) error {
-	var corruption error
 	var unfinished []store.RunID        // outermost runs
 	stuck := make(map[store.RunID]bool) // those that wait for an offline site
-	for r, err := range e.runs(replica.SkipCorrupt(ctx, func(err error) { corruption = err }), 0) {
+	for r, err := range e.runs(replica.SkipCorrupt(ctx, s.addCorruption), 0) {
 		if err != nil {
 			return err
 		}
 		outer := e.outermost(r)
 		if outer.Spec.Tenant != e.Tenant {
-			s.add(Leftover{Kind: kindForeignStep, Reason: "runs are steps of another tenant's workflows; delete those workflows"}, outer.ID.String())
+			s.addForeignStep(outer.ID)
 			continue
 		}
 
@@ -110,16 +125,13 @@ func (e *Eraser) surveyRuns(ctx context.Context, s *survey) error {
 	}
 
 	left := Leftover{Kind: kindUnfinished, Reason: "runs or their cleanup steps have not finished", Pending: true}
-	if e.settings().Paused && s.has(kindDeclaredSchedule) {
+	if e.settings().Paused && (s.has(kindDeclaredSchedule) || s.has(kindScheduleStep)) {
 		left = Leftover{Kind: kindUnfinished, Reason: "cleanup steps cannot run while the tenant is paused"}
 	}
 	for _, id := range unfinished {
 		if !stuck[id] {
 			s.add(left, id.String())
 		}
-	}
-	if corruption != nil {
-		s.add(Leftover{Kind: kindCorrupt, Reason: fmt.Sprintf("unreadable history may hold runs; repeat the erasure after the repair: %v", corruption)}, "")
 	}
 	return nil
 }

@@ -13,11 +13,14 @@ import (
 // eraseCommandSchedules limits the schedules whose versions one command erases.
 var eraseCommandSchedules = threshold.New(1024, 1)
 
-// TenantVersions finds the versions that a tenant has under any schedule ID, except those
-// of its declared schedules. It reads the versions of every deleted or edited schedule.
+// TenantVersions finds the versions that a tenant has under any schedule ID, even as a step, except
+// those of its declared schedules. It reads the versions of every deleted or edited schedule.
 func (r *Reconciler) TenantVersions(ctx context.Context, tenant string) ([]store.ErasedVersions, error) {
-	// The two differ if the schedule follows a task whose tenant has changed since.
-	matches := func(spec *store.Spec) bool { return spec.Tenant == tenant || r.TenantOf(spec) == tenant }
+	hasStep := r.StepMatcher(tenant)
+	matches := func(spec *store.Spec, input []byte) bool {
+		// The two tenants differ if the schedule follows a task whose tenant has changed since.
+		return spec.Tenant == tenant || r.TenantOf(spec) == tenant || hasStep(spec, input)
+	}
 	return r.findVersions(ctx, func(sc *store.Schedule, rows []*store.ScheduleVersion) (found []uint64) {
 		own := sc.Deleted == 0 && r.TenantOf(sc.Spec) == tenant
 		if own && sc.Declared != 0 {
@@ -25,7 +28,7 @@ func (r *Reconciler) TenantVersions(ctx context.Context, tenant string) ([]store
 		}
 		for _, row := range rows {
 			usedByOther := sc.Deleted == 0 && !own && row.Version == sc.Version
-			if !usedByOther && matches(row.Schedule.Spec) {
+			if !usedByOther && matches(row.Schedule.Spec, row.Schedule.Input) {
 				found = append(found, row.Version)
 			}
 		}
@@ -34,7 +37,7 @@ func (r *Reconciler) TenantVersions(ctx context.Context, tenant string) ([]store
 		if sc.DeletedBy != nil {
 			saved = &sc.DeletedBy.Saved
 		}
-		if saved != nil && matches(saved.Spec) && !slices.Contains(found, sc.Version) { // a purge has erased that row
+		if saved != nil && matches(saved.Spec, saved.Input) && !slices.Contains(found, sc.Version) { // a purge has erased that row
 			found = append(found, sc.Version)
 		}
 		return found

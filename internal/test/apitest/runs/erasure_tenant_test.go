@@ -3,6 +3,7 @@ package runs_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -158,6 +159,50 @@ func TestEraseTenant_ListsWhatRemains(t *testing.T) {
 				apitest.WantEqual(t, "remaining", remainingKinds(erased), []string{kind})
 				apitest.WantEqual(t, "waited", ctx.Err() != nil, kind == "unfinished")
 				time.Sleep(time.Minute)
+			})
+		})
+	}
+}
+
+func TestEraseTenant_FindsStepsOfSharedSchedules(t *testing.T) {
+	ofLeaver := scheduler.NewTask[string, string]("of-leaver", forLeaver)
+	for name, step := range map[string]string{
+		"own option":     fmt.Sprintf(`"task": "echo", "tenant": %q`, leaverName),
+		"task's default": `"task": "of-leaver"`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx := t.Context()
+				s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithHandler(ofLeaver, apitest.Echoes))
+				define := func(id, step string) {
+					apitest.NoError(t, s.DefineSchedule(ctx, id, 0, []byte(`{"cron": "@yearly", "steps": [{"name": "a", "input": "x", `+step+`}]}`)))
+				}
+				erase := func(want ...string) scheduler.Erasure {
+					t.Helper()
+					result, err := s.EraseTenant(ctx, leaverName)
+					apitest.WantEqual(t, "remaining", remainingKinds(result), want)
+					apitest.WantEqual(t, "success", err == nil, len(want) == 0)
+					return result
+				}
+				define("shared", step)
+				define("unrelated", `"task": "echo", "tenant": "other"`)
+				define("unrelated", `"task": "echo"`)
+				apitest.NoError(t, s.SetTenant(ctx, leaverName, scheduler.Tenant{Limit: 1}))
+				apitest.WantEqual(t, "settings deleted", erase("schedule_step").Settings, false)
+
+				// A run that has not started has a copy of the steps.
+				apitest.NoError(t, s.PauseQueue(ctx, scheduler.DefaultQueue))
+				run, err := s.RunNow(ctx, "shared")
+				apitest.NoError(t, err)
+				define("shared", `"task": "echo"`)
+				erase("foreign_step")
+
+				apitest.NoError(t, s.Cancel(ctx, run))
+				erase("foreign_step")
+				apitest.NoError(t, s.DeleteRun(ctx, run))
+				erase()
+				apitest.WantEqual(t, "versions of the shared schedule", countVersions(t, s, "shared"), 1)
+				apitest.WantEqual(t, "versions of another", countVersions(t, s, "unrelated"), 2)
 			})
 		})
 	}
