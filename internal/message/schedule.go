@@ -56,6 +56,7 @@ const (
 const (
 	LintTicksUnavailable = "cannot compute upcoming ticks: %s"
 	LintCalendarWorkdays = "an excluded holiday calendar seems to also list weekend days that are workdays, so they are excluded too: to fire on those days, filter them out with ICSFilter.Skip and add them with WorkingDays"
+	LintCalendarEnded    = "a calendar has no events after %s, so later holidays are ignored: import a newer iCalendar file, or remove it"
 	LintCalendarOutdated = "a calendar imported by an older scheduler version still excludes the original times of moved or canceled events: import its iCalendar file again"
 	LintUndeclared       = "schedule is no longer declared by the application: delete it, or set prune: true in a schedule file (in Go, WithPrune)"
 	LintMissingUpstream  = "depends on schedule %q, which does not exist"

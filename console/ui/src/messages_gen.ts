@@ -76,6 +76,7 @@ export const patterns = [
   { id: 'ArchiveUnverified', stored: false, pattern: /^daily verification of the log archive failed, so restoring to a time between (?<a>\S+) and (?<b>\S+) may give incorrect data: (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'LintBreakerTripsFirst', stored: false, pattern: /^one failing key can trip the Breaker of queue (?<a>"(?:[^"\\]|\\.)*"|'.+?'), which stops all keys: raise its Min above that of KeyBreaker$/ },
   { id: 'TaskProbing', stored: false, pattern: /^runs of task (?<a>"(?:[^"\\]|\\.)*"|'.+?') were lost repeatedly, so the task is quarantined to test whether it is the cause: next run in (?<b>\S+)$/ },
+  { id: 'LintCalendarEnded', stored: false, pattern: /^a calendar has no events after (?<a>(?:[^;]|;\S)+?), so later holidays are ignored: import a newer iCalendar file, or remove it$/ },
   { id: 'SkippedInARow', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') has skipped (?<b>-?\d+) ticks in a row: run (?<c>\S+) from (?<d>(?:[^;]|;\S)+?) is still unfinished \(set a timeout to limit its duration\)$/ },
   { id: 'TaskHeld', stored: false, pattern: /^task (?<a>"(?:[^"\\]|\\.)*"|'.+?') is held because its runs keep crashing their process: next probe run in (?<b>\S+); resume queue (?<c>"(?:[^"\\]|\\.)*"|'.+?') to release it$/ },
   { id: 'SkippedForCleanup', stored: false, pattern: /^schedule (?<a>"(?:[^"\\]|\\.)*"|'.+?') has skipped (?<b>-?\d+) ticks in a row: run (?<c>\S+) is waiting for cleanup step (?<d>"(?:[^"\\]|\\.)*"|'.+?') \(set a total timeout on the step\)$/ },

@@ -179,6 +179,7 @@ export const messagesZh: Record<MessageID, string> = {
   ClockMovesBack: '{a} 的时钟在 {c} 拨慢 {b}',
   LintTicksUnavailable: '无法计算触发时间：{a}',
   LintCalendarWorkdays: '排除的日历中似乎包含补班日：要在这些日期触发，请用 ICSFilter.Skip 略过它们，并用 WorkingDays 添加',
+  LintCalendarEnded: '日历在 {a} 之后没有任何事件，此后的节假日不会生效：请导入更新的 iCalendar 文件，或移除该日历',
   LintCalendarOutdated: '旧版本保存的日历中，已改期或已取消的事件仍被排除：请重新导入其 iCalendar 文件',
   LintQueueUndeclared: '队列 {a} 仍保留应用已不再声明的设置：可清除这些设置，或启用自动清理',
   LintTenantUndeclared: '租户 {a} 仍保留应用已不再声明的设置：可清除这些设置，或启用自动清理',

@@ -98,7 +98,7 @@ func (c triggerFindings) of(sc *Schedule, now time.Time) []cron.Finding {
 			c[key] = found
 		}
 	}
-	return withCalendarFindings(found, sc.Rule)
+	return withCalendarFindings(found, sc.Rule, now)
 }
 
 // Sort orders findings by descending severity.
@@ -144,7 +144,7 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, triggers trigg
 // LintTrigger checks a trigger's iCalendar files, and the next year's firings of its
 // cron expression. It returns the most severe findings first.
 func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) []cron.Finding {
-	return withCalendarFindings(lintExpr(rule, now), rule)
+	return withCalendarFindings(lintExpr(rule, now), rule, now)
 }
 
 func lintExpr(rule *trigger.CompiledTrigger, now time.Time) []cron.Finding {
@@ -156,8 +156,8 @@ func lintExpr(rule *trigger.CompiledTrigger, now time.Time) []cron.Finding {
 
 // withCalendarFindings returns a sorted copy of found, with the findings about rule's
 // iCalendar files.
-func withCalendarFindings(found []cron.Finding, rule *trigger.CompiledTrigger) []cron.Finding {
-	findings := slices.Clone(found)
+func withCalendarFindings(found []cron.Finding, rule *trigger.CompiledTrigger, now time.Time) []cron.Finding {
+	findings := slices.Concat(found, lintEndedCalendars(rule, now))
 	for _, c := range rule.ExcludedICS() {
 		if c.HasWorkdays {
 			findings = append(findings, cron.Finding{Severity: cron.Warning, Rule: RuleCalendar, Text: message.LintCalendarWorkdays})

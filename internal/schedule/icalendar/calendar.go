@@ -48,7 +48,7 @@ func (c *ExpandedCalendarCache) Load(ics []byte, zone *time.Location) (*Calendar
 	}
 
 	cal := &Calendar{
-		events: events, years: make(map[int][]timeRange),
+		events: events, years: make(map[int][]timeRange), End: lastEnd(events),
 		HasWorkdays: workdayLine.Match(ics), NeedsImport: unappliedLine.Match(ics),
 	}
 	if c != nil {
@@ -69,11 +69,33 @@ type Calendar struct {
 	// NeedsImport means that the file was stored verbatim by an earlier release, and
 	// has moved or canceled events, which only [Import] applies.
 	NeedsImport bool
+	// End is a time after which there are no events. A rule counts until its limit.
+	End time.Time
 
 	events []storedEvent
 
 	mu    sync.Mutex          // guards years
 	years map[int][]timeRange // sorted, merged ranges that overlap each UTC year
+}
+
+// lastEnd returns [Calendar].End without expanding the events.
+func lastEnd(events []storedEvent) (end time.Time) {
+	for i := range events {
+		ev := &events[i]
+		start := ev.from
+		if ev.rule != nil {
+			start = start.AddDate(0, 0, int(ev.rule.last-ev.rule.first))
+		}
+		if !ev.until.IsZero() && ev.until.Before(start) {
+			start = ev.until
+		}
+
+		start = slices.MaxFunc(append(slices.Clip(ev.added), start), time.Time.Compare)
+		if to := start.Add(ev.to.Sub(ev.from)); to.After(end) {
+			end = to
+		}
+	}
+	return end
 }
 
 // Until returns when the events in progress at t end, or the zero Time if there are none.

@@ -24,8 +24,13 @@ type timeSet interface {
 type CalendarCache = icalendar.ExpandedCalendarCache
 
 // ExcludedICS returns the iCalendar files whose events the trigger excludes.
-func (ct *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
-	for _, set := range ct.except {
+func (ct *CompiledTrigger) ExcludedICS() []*icalendar.Calendar { return icsFiles(ct.except) }
+
+// WorkingDaysICS returns the iCalendar files whose events are extra working days.
+func (ct *CompiledTrigger) WorkingDaysICS() []*icalendar.Calendar { return icsFiles(ct.workingDays) }
+
+func icsFiles(sets []timeSet) (files []*icalendar.Calendar) {
+	for _, set := range sets {
 		if c, ok := set.(*icalendar.Calendar); ok {
 			files = append(files, c)
 		}

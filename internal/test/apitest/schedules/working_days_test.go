@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -115,5 +116,39 @@ func BenchmarkSharedCalendar(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestLint_ReportsCalendarsWithoutFutureEvents(t *testing.T) {
+	file := func(event string) scheduler.Calendar {
+		return scheduler.ICS([]byte("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:" + event + "\nEND:VEVENT\nEND:VCALENDAR\n"))
+	}
+	june, december := time.Date(2030, 6, 1, 0, 0, 0, 0, time.UTC), time.Date(2030, 12, 10, 0, 0, 0, 0, time.UTC)
+	warning, note := []cron.Severity{cron.Warning}, []cron.Severity{cron.Note}
+	for name, c := range map[string]struct {
+		option scheduler.TriggerOption
+		now    time.Time
+		want   []cron.Severity
+	}{
+		"ended long ago":       {scheduler.Except(file("20201225")), june, warning},
+		"ended on December 31": {scheduler.Except(file("20291231")), june, warning},
+		"rule with an end":     {scheduler.Except(file("20200101\nRRULE:FREQ=YEARLY;UNTIL=20250101")), june, warning},
+		"rule with a count":    {scheduler.Except(file("20200101\nRRULE:FREQ=YEARLY;COUNT=3")), june, warning},
+		"working days":         {scheduler.WorkingDays(file("20201010")), june, warning},
+		"year is ending":       {scheduler.Except(file("20300501")), december, warning},
+		"one file per year":    {scheduler.Except(file("20291225"), file("20301225")), june, note},
+		"covers this year":     {scheduler.Except(file("20300501")), june, nil},
+		"event is ahead":       {scheduler.Except(file("20301225")), december, nil},
+		"endless rule":         {scheduler.Except(file("20200101\nRRULE:FREQ=YEARLY")), june, nil},
+		"added date":           {scheduler.Except(file("20200101\nRDATE:20350101")), june, nil},
+	} {
+		findings := scheduler.Cron("0 6 * * MON-FRI", c.option).Lint(c.now)
+		var got []cron.Severity
+		for _, f := range findings {
+			if f.Rule == scheduler.RuleCalendar {
+				got = append(got, f.Severity)
+			}
+		}
+		apitest.WantEqual(t, name, got, c.want)
 	}
 }
