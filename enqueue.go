@@ -111,10 +111,15 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 
 	e.SkipDuplicates = skipDuplicates
 	if res, err = componentsOf(s).node.Runs.Submit(ctx, calls[0].Task(), e); err != nil {
-		if err = opError(err, "enqueue %q", calls[0].Task()); !errors.Is(err, ErrOutcomeUnknown) {
+		err = opError(err, "enqueue %q", calls[0].Task())
+		if duplicate, ok := errors.AsType[*UniqueError](err); ok {
+			node.WarnOfOwnKey(ctx, store.RunID(duplicate.Holder))
+		}
+		if !errors.Is(err, ErrOutcomeUnknown) {
 			return nil, res, err
 		}
 	}
+	node.WarnOfOwnKey(ctx, res.Runs...)
 	return e.Runs, res, err
 }
 

@@ -84,6 +84,7 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 		}
 	}
 	existing, err := c.commit(ctx, e, !slices.Contains(generated, false))
+	node.WarnOfOwnKey(ctx, holdersOf(existing, err)...)
 	if err != nil {
 		if err = fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err); !errors.Is(err, scheduler.ErrOutcomeUnknown) {
 			return nil, err
@@ -105,6 +106,17 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 		}
 	}
 	return results, err
+}
+
+// holdersOf returns the runs that an enqueue duplicated, given the results of [Client.commit].
+func holdersOf(existing []*pb.ExistingRun, err error) (ids []store.RunID) {
+	if duplicate, ok := errors.AsType[*scheduler.UniqueError](err); ok {
+		ids = append(ids, store.RunID(duplicate.Holder))
+	}
+	for _, x := range existing {
+		ids = append(ids, runID(x.Run))
+	}
+	return ids
 }
 
 // commit sends an enqueue command with retries. If a retry finds that a run ID already
