@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // quiet keeps expected failures out of the output of the tests.
@@ -265,7 +268,9 @@ func retryTonight(ctx context.Context, s *scheduler.Scheduler) error {
 const rows = 2500
 
 // Import reads a file, resuming from checkpoints.
-var Import = scheduler.NewJob[string]("import")
+var Import = scheduler.NewJob[string]("import",
+	scheduler.Retry(scheduler.Backoff{Attempts: scheduler.Unlimited, Max: time.Minute}),
+	scheduler.TotalTimeout(24*time.Hour))
 
 func importFile(ctx context.Context, name string) error {
 	run := scheduler.Current(ctx)
@@ -320,4 +325,20 @@ func Example_checkpoint() {
 	// customers.csv 1000
 	// customers.csv 2000
 	// <nil>
+}
+
+func TestImport_OutlastsOccasionalErrors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const pages = 3000
+		s := apitest.Start(t, scheduler.WithFunc(Import, func(ctx context.Context, _ string) error {
+			run := scheduler.Current(ctx)
+			var done int
+			run.Resume(&done)
+			if done == pages {
+				return nil
+			}
+			return errors.Join(run.Checkpoint(done+100), errors.New("connection lost"))
+		}))
+		apitest.Wait(t, apitest.Enqueue(t, s, Import, "customers.csv"))
+	})
 }
