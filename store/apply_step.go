@@ -53,6 +53,9 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
 		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes, Unread: a.Waits.Unread})
 	}
+	if len(a.Steps) > 0 && r.Waits().StartedOver > 0 {
+		st.editWaits().StartedOver = 0
+	}
 	st.Added += uint32(len(a.Steps))
 	st.recordReplies(a.Steps)
 	group, nodes := h.stepIndex.ensure(r.ID), make([]stepGraphNode, len(a.Steps))

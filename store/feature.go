@@ -141,6 +141,9 @@ var features = append([]versionGatedFeature{
 	{"describing handlers", format.HandlerInfo.Level(), func(c *Command) bool {
 		return c.Defaults.describesHandlers() || c.Open != nil && c.Open.Defaults.describesHandlers()
 	}},
+	{"describing nullable fields", format.NullableFields.Level(), func(c *Command) bool {
+		return c.Defaults.describesNullable() || c.Open != nil && c.Open.Defaults.describesNullable()
+	}},
 	{"auditing a reload", format.CommandInfo.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},
@@ -168,6 +171,9 @@ var features = append([]versionGatedFeature{
 	}},
 	{"recording the order of a workflow's waits", format.ReleaseOrder.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Order != nil || c.Steps.Waits.Unordered != "")
+	}},
+	{"starting a replay over", format.ReplayStartsOver.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.StartedOver != 0
 	}},
 	{"recording where a workflow published its state", format.PublishPosition.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Publish != nil && c.Steps.Publish.Position != nil

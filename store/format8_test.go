@@ -10,6 +10,9 @@ import (
 // level 8 adds. Commands are appended in the order of their kinds.
 func format8Records() map[string]record {
 	records := format7Records()
+	records["handler-nullable"] = &store.HandlerInfo{Input: 1, Fields: []store.InputField{{Object: 1, Name: "keep"}}, Nullable: []bool{true}}
+	records["wait-started-over"] = &store.Waits{StartedOver: 2}
+	records["wait-started-over-update"] = &store.WaitUpdate{StartedOver: 3}
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level8, store.Level8

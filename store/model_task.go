@@ -25,6 +25,9 @@ type TaskDefaults struct {
 type HandlerInfo struct {
 	Input  uint32       `msg:"i,omitempty"` // the number of the input itself
 	Fields []InputField `msg:"f,omitempty"` // sorted by Object
+
+	// Nullable tells for each of Fields whether it can be nil. It is empty below level 8.
+	Nullable []bool `msg:"nl,omitempty"`
 }
 
 // An InputField is a member of an object in a [HandlerInfo].

@@ -115,8 +115,8 @@ func (z *CommandInfo) Msgsize() (s int) {
 func (z *HandlerInfo) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(2)
-	var zb0001Mask uint8 /* 2 bits */
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
 	_ = zb0001Mask
 	if z.Input == 0 {
 		zb0001Len--
@@ -125,6 +125,10 @@ func (z *HandlerInfo) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Fields == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2
+	}
+	if z.Nullable == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -172,6 +176,14 @@ func (z *HandlerInfo) MarshalMsg(b []byte) (o []byte, err error) {
 						o = msgp.AppendUint32(o, z.Fields[za0001].Value)
 					}
 				}
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "nl"
+			o = append(o, 0xa2, 0x6e, 0x6c)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Nullable)))
+			for za0002 := range z.Nullable {
+				o = msgp.AppendBool(o, z.Nullable[za0002])
 			}
 		}
 	}
@@ -256,6 +268,25 @@ func (z *HandlerInfo) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "nl":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Nullable")
+				return
+			}
+			if cap(z.Nullable) >= int(zb0004) {
+				z.Nullable = (z.Nullable)[:zb0004]
+			} else {
+				z.Nullable = make([]bool, zb0004)
+			}
+			for za0002 := range z.Nullable {
+				z.Nullable[za0002], bts, err = msgp.ReadBoolBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Nullable", za0002)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -274,6 +305,7 @@ func (z *HandlerInfo) Msgsize() (s int) {
 	for za0001 := range z.Fields {
 		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Fields[za0001].Name) + 2 + msgp.Uint32Size
 	}
+	s += 3 + msgp.ArrayHeaderSize + (len(z.Nullable) * (msgp.BoolSize))
 	return
 }
 
@@ -990,66 +1022,10 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Handler == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// check for omitted fields
-				zb0003Len := uint32(2)
-				var zb0003Mask uint8 /* 2 bits */
-				_ = zb0003Mask
-				if z.Handler.Input == 0 {
-					zb0003Len--
-					zb0003Mask |= 0x1
-				}
-				if z.Handler.Fields == nil {
-					zb0003Len--
-					zb0003Mask |= 0x2
-				}
-				// variable map header, size zb0003Len
-				o = append(o, 0x80|uint8(zb0003Len))
-
-				// skip if no fields are to be emitted
-				if zb0003Len != 0 {
-					if (zb0003Mask & 0x1) == 0 { // if not omitted
-						// string "i"
-						o = append(o, 0xa1, 0x69)
-						o = msgp.AppendUint32(o, z.Handler.Input)
-					}
-					if (zb0003Mask & 0x2) == 0 { // if not omitted
-						// string "f"
-						o = append(o, 0xa1, 0x66)
-						o = msgp.AppendArrayHeader(o, uint32(len(z.Handler.Fields)))
-						for za0003 := range z.Handler.Fields {
-							// check for omitted fields
-							zb0004Len := uint32(3)
-							var zb0004Mask uint8 /* 3 bits */
-							_ = zb0004Mask
-							if z.Handler.Fields[za0003].Name == "" {
-								zb0004Len--
-								zb0004Mask |= 0x2
-							}
-							if z.Handler.Fields[za0003].Value == 0 {
-								zb0004Len--
-								zb0004Mask |= 0x4
-							}
-							// variable map header, size zb0004Len
-							o = append(o, 0x80|uint8(zb0004Len))
-
-							// skip if no fields are to be emitted
-							if zb0004Len != 0 {
-								// string "o"
-								o = append(o, 0xa1, 0x6f)
-								o = msgp.AppendUint32(o, z.Handler.Fields[za0003].Object)
-								if (zb0004Mask & 0x2) == 0 { // if not omitted
-									// string "n"
-									o = append(o, 0xa1, 0x6e)
-									o = msgp.AppendString(o, z.Handler.Fields[za0003].Name)
-								}
-								if (zb0004Mask & 0x4) == 0 { // if not omitted
-									// string "v"
-									o = append(o, 0xa1, 0x76)
-									o = msgp.AppendUint32(o, z.Handler.Fields[za0003].Value)
-								}
-							}
-						}
-					}
+				o, err = z.Handler.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Handler")
+					return
 				}
 			}
 		}
@@ -1222,87 +1198,10 @@ func (z *TaskDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Handler == nil {
 					z.Handler = new(HandlerInfo)
 				}
-				var zb0005 uint32
-				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Handler.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Handler")
 					return
-				}
-				for zb0005 > 0 {
-					zb0005--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Handler")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "i":
-						z.Handler.Input, bts, err = msgp.ReadUint32Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Handler", "Input")
-							return
-						}
-					case "f":
-						var zb0006 uint32
-						zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Handler", "Fields")
-							return
-						}
-						if cap(z.Handler.Fields) >= int(zb0006) {
-							z.Handler.Fields = (z.Handler.Fields)[:zb0006]
-						} else {
-							z.Handler.Fields = make([]InputField, zb0006)
-						}
-						for za0003 := range z.Handler.Fields {
-							var zb0007 uint32
-							zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
-							if err != nil {
-								err = msgp.WrapError(err, "Handler", "Fields", za0003)
-								return
-							}
-							for zb0007 > 0 {
-								zb0007--
-								field, bts, err = msgp.ReadMapKeyZC(bts)
-								if err != nil {
-									err = msgp.WrapError(err, "Handler", "Fields", za0003)
-									return
-								}
-								switch msgp.UnsafeString(field) {
-								case "o":
-									z.Handler.Fields[za0003].Object, bts, err = msgp.ReadUint32Bytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Handler", "Fields", za0003, "Object")
-										return
-									}
-								case "n":
-									z.Handler.Fields[za0003].Name, bts, err = msgp.ReadStringBytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Handler", "Fields", za0003, "Name")
-										return
-									}
-								case "v":
-									z.Handler.Fields[za0003].Value, bts, err = msgp.ReadUint32Bytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Handler", "Fields", za0003, "Value")
-										return
-									}
-								default:
-									bts, err = msgp.Skip(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Handler", "Fields", za0003)
-										return
-									}
-								}
-							}
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Handler")
-							return
-						}
-					}
 				}
 			}
 		default:
@@ -1348,10 +1247,7 @@ func (z *TaskDefaults) Msgsize() (s int) {
 	if z.Handler == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
-		for za0003 := range z.Handler.Fields {
-			s += 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Handler.Fields[za0003].Name) + 2 + msgp.Uint32Size
-		}
+		s += z.Handler.Msgsize()
 	}
 	return
 }

@@ -42,6 +42,9 @@ type Waits struct {
 	Concurrent bool `msg:"cg,omitempty"`
 	// Order is the order in which the waits of a concurrent handler returned. It requires level 4.
 	Order *ReleaseOrder `msg:"ro,omitempty"`
+	// StartedOver counts the replays that were abandoned since the run last added a step,
+	// because they deviated from its records. It requires level 8.
+	StartedOver uint32 `msg:"so,omitempty"`
 	// Misuse is kept until the handler is next suspended; see [Run.Misuse]. It requires level 3.
 	Misuse *Misuse `msg:"mu,omitempty"`
 
@@ -102,6 +105,8 @@ type WaitUpdate struct {
 
 	Order     *ReleaseOrder `msg:"ro,omitempty"` // updates [Waits].Order; level 4
 	Unordered string        `msg:"uo,omitempty"` // the Error of an [OmittedStep] with Unordered; level 4
+
+	StartedOver uint32 `msg:"so,omitempty"` // replaces [Waits].StartedOver, unless zero; level 8
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same

@@ -1346,8 +1346,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(18)
-	var zb0001Mask uint32 /* 18 bits */
+	zb0001Len := uint32(19)
+	var zb0001Mask uint32 /* 19 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1413,13 +1413,17 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.InheritUnread == false {
+	if z.StartedOver == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Unread == nil {
+	if z.InheritUnread == false {
 		zb0001Len--
 		zb0001Mask |= 0x20000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1617,11 +1621,16 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendString(o, z.Unordered)
 		}
 		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "so"
+			o = append(o, 0xa2, 0x73, 0x6f)
+			o = msgp.AppendUint32(o, z.StartedOver)
+		}
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
@@ -1988,6 +1997,12 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Unordered")
 				return
 			}
+		case "so":
+			z.StartedOver, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StartedOver")
+				return
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2081,7 +2096,7 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += z.Order.Msgsize()
 	}
-	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 3 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0008 := range z.Unread {
 		s += z.Unread[za0008].Msgsize()
 	}
@@ -2092,8 +2107,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(21)
-	var zb0001Mask uint32 /* 21 bits */
+	zb0001Len := uint32(22)
+	var zb0001Mask uint32 /* 22 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -2151,33 +2166,37 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Misuse == nil {
+	if z.StartedOver == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Requests == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.SentKeys == nil {
+	if z.Requests == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Origin.IsZero() {
+	if z.SentKeys == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.LowestID.IsZero() {
+	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x100000
+	}
+	if z.LowestID.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x200000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2331,6 +2350,11 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "so"
+			o = append(o, 0xa2, 0x73, 0x6f)
+			o = msgp.AppendUint32(o, z.StartedOver)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "mu"
 			o = append(o, 0xa2, 0x6d, 0x75)
 			if z.Misuse == nil {
@@ -2345,7 +2369,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Misuse.Error)
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "uq"
 			o = append(o, 0xa2, 0x75, 0x71)
 			if z.Requests == nil {
@@ -2358,7 +2382,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.SentKeys)))
@@ -2366,7 +2390,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.SentKeys[za0009])
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -2375,7 +2399,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -2388,7 +2412,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -2397,7 +2421,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "lo"
 			o = append(o, 0xa2, 0x6c, 0x6f)
 			o, err = z.LowestID.MarshalMsg(o)
@@ -2662,6 +2686,12 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "so":
+			z.StartedOver, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StartedOver")
+				return
+			}
 		case "mu":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -2819,7 +2849,7 @@ func (z *Waits) Msgsize() (s int) {
 	} else {
 		s += z.Order.Msgsize()
 	}
-	s += 3
+	s += 3 + msgp.Uint32Size + 3
 	if z.Misuse == nil {
 		s += msgp.NilSize
 	} else {

@@ -17,6 +17,11 @@ func (c *SetDefaults) describesHandlers() bool {
 	return c != nil && slices.ContainsFunc(c.Tasks, func(d TaskDefaults) bool { return d.Handler != nil })
 }
 
+// describesNullable reports whether c, which may be nil, has a [HandlerInfo] with Nullable.
+func (c *SetDefaults) describesNullable() bool {
+	return c != nil && slices.ContainsFunc(c.Tasks, func(d TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 })
+}
+
 // noteRole records the kind of session that has registered the version id of task.
 func (t *taskDefaultsTable) noteRole(ses *Session, task string, id uint64) {
 	i := slices.IndexFunc(t.byTask[task], func(v TaskVersion) bool { return v.ID == id })
@@ -60,7 +65,8 @@ func withRetired(earlier []TaskVersion, v TaskVersion) []TaskVersion {
 	return list
 }
 
-// Equal reports whether h and other, which may be nil, describe the same fields.
+// Equal reports whether h and other, which may be nil, describe the same fields. It ignores
+// Nullable.
 func (h *HandlerInfo) Equal(other *HandlerInfo) bool {
 	if h == nil || other == nil {
 		return h == other

@@ -282,6 +282,14 @@ const CommandInfo Gate = 6
 // whether nodes or workers handle it. Before, a release could not be compared with the last.
 const HandlerInfo Gate = 7
 
+// NullableFields stores which input fields of a handler tell null from zero. Before, a check
+// could not see that a field had been a pointer.
+const NullableFields Gate = 8
+
+// ReplayStartsOver counts how often a workflow's replay has started over. Before, a replay that
+// had lost the recorded order always continued.
+const ReplayStartsOver Gate = 8
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

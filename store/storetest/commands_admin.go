@@ -353,6 +353,9 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 	set := &store.SetDefaults{Tasks: []store.TaskDefaults{{Task: spec.Task, Spec: spec.Copy()}}, Started: g.oneIn(2)}
 	if n := s.Meta().Index % 8; n > 0 && format.HandlerInfo.Open(s) {
 		set.Tasks[0].Handler = &store.HandlerInfo{Input: 1, Fields: []store.InputField{{Object: 1, Name: string(rune('a' + n))}}}
+		if format.NullableFields.Open(s) {
+			set.Tasks[0].Handler.Nullable = []bool{n%2 == 0}
+		}
 	}
 	if g.oneIn(2) {
 		set.Session = g.pickSession()

@@ -142,6 +142,9 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 		u.Order = &store.ReleaseOrder{Version: g.rng.Uint32N(8), From: number(), Outcomes: []uint32{g.rng.Uint32()}}
 		u.Unordered = "a goroutine was busy"
 	}
+	if format.ReplayStartsOver.Open(s) {
+		u.StartedOver = uint32(s.Meta().Index % 3)
+	}
 	if format.WorkflowMisuse.Open(s) && g.oneIn(3) {
 		u.Misuse = &store.Misuse{Fence: a.Fence, Error: "duplicate name"}
 		u.Omitted = u.Misuse.Error

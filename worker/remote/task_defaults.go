@@ -118,7 +118,7 @@ func (s *service) storeDefaults(ctx context.Context, ses *store.Session, set *st
 	r.View(func(st *store.State) {
 		lacks = slices.ContainsFunc(storable.Tasks, func(d store.TaskDefaults) bool {
 			stored := st.SessionDefaults(ses, d.Task)
-			return stored == nil || stored.Command == nil && d.Command != nil
+			return stored == nil || stored.Command == nil && d.Command != nil || stored.Handler == nil && d.Handler != nil
 		})
 	})
 	if lacks {

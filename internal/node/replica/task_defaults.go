@@ -239,9 +239,13 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 	plain := *c
 	plain.Tasks = slices.Clone(c.Tasks)
 	for i := range plain.Tasks {
-		plain.Tasks[i].Handler = nil // it has the highest gate
-		if closed[0] == format.CommandInfo {
-			plain.Tasks[i].Command = nil
+		switch d := &plain.Tasks[i]; {
+		case closed[0] == format.CommandInfo:
+			d.Command, d.Handler = nil, nil
+		case closed[0] == format.HandlerInfo:
+			d.Handler = nil
+		case d.Handler != nil:
+			d.Handler = &store.HandlerInfo{Input: d.Handler.Input, Fields: d.Handler.Fields}
 		}
 	}
 	return &plain
@@ -258,6 +262,7 @@ func (r *Replica) ClosedDefaultsGates(ctx context.Context, c *store.SetDefaults)
 	}
 	check(format.CommandInfo, func(d store.TaskDefaults) bool { return d.Command != nil })
 	check(format.HandlerInfo, func(d store.TaskDefaults) bool { return d.Handler != nil })
+	check(format.NullableFields, func(d store.TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 })
 	return closed
 }
 
