@@ -91,7 +91,7 @@ func receiveSignal(ctx context.Context, sig *signalSpec, name string, opts []Ste
 func (f *workflowAttempt) declareWait(ctx context.Context, sig *signalSpec, name string, update bool, opts []StepOption) (RunID, error) {
 	o := newStepSettings(opts)
 	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape, Update: update, SignalKind: sig.kind}
-	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
+	n, spec, err := f.newStep(ctx, name, &Call{settings: newSettings(sig.name).with(o.run)}, o)
 	if err != nil {
 		return RunID{}, err
 	}

@@ -135,6 +135,13 @@ func (f *workflowAttempt) SameInput(ctx context.Context, execution *store.Run) (
 	return bytes.Equal(earlier, current), nil
 }
 
+func (f *workflowAttempt) Input(ctx context.Context, step *store.Run) ([]byte, error) {
+	if f.client.Codec() == nil || bytes.HasPrefix(step.Input, []byte(resultRefPrefix)) {
+		return step.Input, nil
+	}
+	return worker.Open(ctx, f.client.Codec(), publicFinishedRun(step), step.Input)
+}
+
 func (f *workflowAttempt) HadInput(ctx context.Context, step *store.Run, input []byte) (bool, error) {
 	if same := bytes.Equal(step.Input, input); same || f.client.Codec() == nil {
 		return same, nil
@@ -177,9 +184,10 @@ func declareStep(ctx context.Context, noun, name string, call Call, o *stepSetti
 		return futureRef{err: opError(err, "%s %q", noun, name)}
 	}
 	var id store.RunID
-	n, spec, err := f.newStep(ctx, name, call, o)
+	bound := call
+	n, spec, err := f.newStep(ctx, name, &bound, o)
 	if err == nil {
-		id, err = f.Declare(ctx, n, spec)
+		id, err = f.DeclareGuarded(ctx, n, spec, bound.input)
 	}
 	if err != nil {
 		return futureRef{err: f.NoteUndeclared(ctx, opError(err, "%s %q", noun, name))}
@@ -188,7 +196,8 @@ func declareStep(ctx context.Context, noun, name string, call Call, o *stepSetti
 	return futureRef{client: f.client, id: RunID(id)}
 }
 
-func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+// newStep builds a step, and leaves its input in call as it is before the codec.
+func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
 	// An existing step keeps its options and input. An option that is computed from a
 	// deadline may have become invalid since, and the input may predate the nesting limit.
 	if call.settings != nil && call.err != nil && (errors.Is(call.err, call.settings.err) || errors.Is(call.err, runspec.ErrInputTooDeep)) {
@@ -237,7 +246,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 	if call.input, err = f.copyDependencies(ctx, &n.Step, call.input); err != nil {
 		return n, nil, err
 	}
-	n.Run.Input, err = f.encodeInput(ctx, name, call)
+	n.Run.Input, err = f.encodeInput(ctx, name, *call)
 	// An input that only the codec takes over the limit stays accepted, or workflows that
 	// have recorded such a step would fail on replay.
 	if err == nil && min(plainSize, len(n.Run.Input)) > f.maxPayload {

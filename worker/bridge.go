@@ -10,6 +10,7 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	PauseHeartbeat: (*Execution).pauseHeartbeat,
 	AwaitAbandoned: (*Execution).awaitAbandoned,
 	HasCodec:       (*Execution).hasCodec,
+	GoroutineID:    (*Execution).ownGoroutine,
 	CopyLog:        (*Execution).copyLog,
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
 

@@ -38,6 +38,13 @@ func (x *Execution) OnOwnGoroutine() bool {
 	return x.g != nil && x.g.id != 0 && x.g.id == goroutineID()
 }
 
+func (x *Execution) ownGoroutine() int64 {
+	if x.g == nil {
+		return 0
+	}
+	return x.g.id
+}
+
 // Leave stops a workflow's handler by calling runtime.Goexit. It must be called on
 // the handler's goroutine, after [Execution.Flow] has created the workflow state.
 //

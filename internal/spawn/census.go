@@ -28,7 +28,8 @@ type Mark uint64
 // A Count describes the members of a group that are not hidden.
 type Count struct {
 	Live    int
-	Running int  // not blocked on a channel, lock, timer or socket
+	Running int  // not blocked on a channel, lock, timer or socket; see also [ActivityOf]
+	Joining int  // blocked on a WaitGroup
 	Taken   Mark // pass it to Group.Count to get a newer count
 }
 
@@ -114,17 +115,23 @@ func countByLabel(profile string) map[string]Count {
 
 		label, _, _ = strings.Cut(label, `"`)
 		c := counts[label]
-		if c.Live += n; !isBlocked(stack) {
+		c.Live += n
+		switch blockedIn(stack) {
+		case "":
 			c.Running += n
+		case waitGroupWait:
+			c.Joining += n
 		}
 		counts[strings.Clone(label)] = c
 	}
 	return counts
 }
 
-// isBlocked reports whether a stack, given as addresses, waits for another goroutine
-// or an event. A wait for the garbage collector, for example, does not count.
-func isBlocked(stack string) bool {
+const waitGroupWait = "sync.runtime_SemacquireWaitGroup"
+
+// blockedIn returns the function in which a stack, given as addresses, waits for another
+// goroutine or an event, or "". A wait for the garbage collector, for example, does not count.
+func blockedIn(stack string) string {
 	const depth = 6 // from the scheduler to the blocking operation
 	var pcs []uintptr
 	for field := range strings.FieldsSeq(stack) {
@@ -139,10 +146,10 @@ func isBlocked(stack string) bool {
 	for parked := frame.Function == "runtime.gopark"; parked && more; {
 		switch frame, more = frames.Next(); frame.Function {
 		case "runtime.chanrecv", "runtime.chansend", "runtime.selectgo", "runtime.block", "runtime.netpollblock", "time.Sleep",
-			"sync.runtime_SemacquireWaitGroup", "sync.runtime_notifyListWait", "internal/sync.runtime_SemacquireMutex",
+			waitGroupWait, "sync.runtime_notifyListWait", "internal/sync.runtime_SemacquireMutex",
 			"sync.runtime_SemacquireRWMutex", "sync.runtime_SemacquireRWMutexR":
-			return true
+			return frame.Function
 		}
 	}
-	return false
+	return ""
 }

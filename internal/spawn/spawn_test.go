@@ -119,3 +119,36 @@ func TestGroup_SharesAndLimitsCensuses(t *testing.T) {
 	}
 	t.Error("took 100 censuses in a row")
 }
+
+// This test fails if a Go release changes the format of a dump.
+func TestActivityOf_FollowsDescendants(t *testing.T) {
+	var stop atomic.Bool
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer stop.Store(true)
+	spin := func() {
+		for !stop.Load() {
+			runtime.Gosched()
+		}
+	}
+	wg.Go(spin) // not a descendant
+
+	names, wake := make(chan string), make(chan struct{})
+	wg.Go(func() {
+		wg.Go(func() {
+			<-wake
+			spin()
+		})
+		names <- spawn.Name()
+	})
+	parent := <-names
+	classify := func(name string) (known, ignored bool) { return name == parent, false }
+
+	for spawn.ActivityOf(classify) != spawn.Idle { // until its child has blocked
+		runtime.Gosched()
+	}
+	close(wake)
+	if got := spawn.ActivityOf(classify); got != spawn.Runnable {
+		t.Errorf("activity after waking a child = %v, want Runnable", got)
+	}
+}

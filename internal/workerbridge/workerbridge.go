@@ -19,6 +19,7 @@ type Operations[E any] struct {
 	AwaitAbandoned func(E, context.Context, <-chan struct{}, func(error)) bool
 	Now            func(E) time.Time
 	HasCodec       func(E) bool
+	GoroutineID    func(E) int64
 	CopyLog        func(E, context.Context, *slog.Logger)
 
 	AppendItem       func(E, context.Context, store.StreamItem, []byte) error
@@ -62,6 +63,9 @@ func Now[E any](x E) time.Time { return operations[E]().Now(x) }
 
 // HasCodec reports whether a codec protects the payloads of x.
 func HasCodec[E any](x E) bool { return operations[E]().HasCodec(x) }
+
+// GoroutineID returns the number of the goroutine on which the handler of x was called, or 0.
+func GoroutineID[E any](x E) int64 { return operations[E]().GoroutineID(x) }
 
 // CopyLog also writes each further line of the run log of attempt x to a logger, which must
 // not block. The records have the context ctx.

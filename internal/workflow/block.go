@@ -168,7 +168,7 @@ func (s *suspension) postpone() time.Duration {
 // trySuspend ends the attempt if each of the handler's goroutines waits for a step.
 // Otherwise it returns the delay before the next try.
 func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool) (retryAfter time.Duration, err error) {
-	if t.goroutines.alone() {
+	if t.goroutines.stopIfAlone() {
 		t.attempt.LeaveForAny(runIDs(s.runs)...)
 	}
 

@@ -8,7 +8,7 @@ import (
 
 // declareCleanupLocked declares a cleanup (Undo or Finally) step. Unlike other steps,
 // it may be stored immediately rather than buffered.
-func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
+func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec, plain []byte) (store.RunID, error) {
 	if t.attempt.Ended() {
 		var cancel context.CancelFunc
 		ctx, cancel = FinalContext(ctx)
@@ -19,7 +19,7 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	// makes a canceled run wait for its handler to return. Do so only if nothing else
 	// is buffered: a flush stores all buffered steps, and stored steps may start.
 	bufferWasEmpty := !t.hasBufferedLocked() && !t.outcomes.dirty
-	found, err := t.declareLocked(ctx, n, spec, sequential)
+	found, err := t.declareLocked(ctx, n, spec, sequential, plain)
 	if err == nil && n.Step.When == store.StepFinally && t.run.Spec.PauseOnFailure > 0 {
 		t.outcomes.noteFinally(found.id)
 	}
@@ -76,7 +76,7 @@ func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	defer t.validator.wait()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for t.executing > 0 && t.attempt.Ended() {
+	for t.executing > 0 && (t.attempt.Ended() || t.keepsWork()) {
 		t.inlineReturned.Wait()
 	}
 	t.validator.stop()
@@ -85,7 +85,9 @@ func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	}
 
 	// Finish and Fail are not called for a handler that exited through Leave.
-	if t.exited = true; t.attempt.Left() && !t.mismatch && (t.attempt.Ended() || t.interruption != nil) {
+	t.exited = true
+	interrupted := t.attempt.Left() && (t.attempt.Ended() || t.interruption != nil)
+	if (interrupted || t.keepsWork()) && !t.mismatch {
 		ctx, cancel := FinalContext(ctx)
 		defer cancel()
 		if t.discardLocked(); len(t.batch.steps) > 0 {

@@ -15,5 +15,6 @@
 //
 // A handler may start goroutines. It is suspended only while all of them wait for
 // steps (goroutines.go, block.go), and every attempt returns their waits in the same
-// order (release_order.go, release_log.go).
+// order (release_order.go, release_log.go). A replay that loses that order starts over
+// (start_over.go), and so does one that would repeat a step under another name (input_guard.go).
 package workflow

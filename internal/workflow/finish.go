@@ -68,9 +68,14 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	t.mu.Lock() // the handler may have left goroutines behind
 	defer t.mu.Unlock()
 
+	if t.abandoned.Load() != nil && t.attempt.Ended() { // its result must not count
+		err = context.Cause(t.attempt.Context()) //nolint:contextcheck // the attempt's context, not the caller's
+	}
 	switch {
 	case t.mismatch:
 		return t.abortErr
+	case t.abandoned.Load() != nil && (err == nil || !t.attempt.Ended()):
+		return t.finishAbandoned()
 	case err == nil && t.abortErr == nil:
 		if err = t.succeedLocked(ctx, next); isMisuse(t.NoteMisuse(err)) {
 			t.recordMisuseLocked(ctx)
@@ -165,7 +170,7 @@ func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 	if t.batch.sent == 0 {
 		t.signals.discard()
 	}
-	if t.attempt.Ended() {
+	if t.attempt.Ended() || t.abandoned.Load() != nil {
 		t.publisher.pending = nil
 	}
 	dropped := t.batch.discard()

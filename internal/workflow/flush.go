@@ -28,6 +28,9 @@ func (t *StepTracker) Flush(ctx context.Context) error { return t.withLock(ctx, 
 // steps go in a separate command. The state machine detects duplicates by their first
 // step number, so it would ignore any steps added to a resent command.
 func (t *StepTracker) flushLocked(ctx context.Context) error {
+	if t.writesBarredLocked() {
+		return errAbandoned
+	}
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ type goroutineSet struct {
 
 	mu      sync.Mutex
 	waits   lazySet[*goroutineWait] // of the other goroutines
-	seen    bool                    // another goroutine has waited
+	seen    bool                    // another goroutine has waited or executed a step
 	changes uint64                  // counts the events that outdate a census
 	changed spawn.Mark              // at the last change
 }
@@ -87,6 +87,25 @@ func (s *goroutineSet) alone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !s.seen && s.group().Alone()
+}
+
+// stopIfAlone is [goroutineSet.stop] for a handler that is alone. A goroutine that it did not
+// start, as of a pool, may yet make a call.
+func (s *goroutineSet) stopIfAlone() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.seen && s.group().Alone() && !s.stopped.Swap(true)
+}
+
+// join records that a goroutine other than the handler's is about to wait or execute a step.
+func (s *goroutineSet) join() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopped.Load() {
+		return errSuspended
+	}
+	s.seen = true
+	return nil
 }
 
 // begin records that the caller waits. w is nil on the handler's goroutine.
@@ -179,8 +198,12 @@ func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
 		_, err := t.level.reaches(ctx, format.ReleaseOrder.Level()) // for recordsOrderLocked
 		return err
 	}
-	if t.goroutines.group().Alone() || t.attempt.Ended() || t.onHandlerGoroutineLocked() {
+	// A handler that has started no goroutine may still use those of a pool.
+	if t.attempt.Ended() || t.onHandlerGoroutineLocked() {
 		return nil
+	}
+	if err := t.goroutines.join(); err != nil {
+		return err
 	}
 	if ok, err := t.level.reaches(ctx, format.ConcurrentWorkflows.Level()); !ok {
 		return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -134,6 +135,9 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption
 	}
+	if t.abandoned.Load() != nil { // even if the attempt has ended
+		return errAbandoned
+	}
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
@@ -142,7 +146,7 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||
 		// A stored failure counts as handled and is not retried. Do not commit
 		// just for a concurrent step's failure, which may yet fail the handler.
-		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || t.attempt.OnOwnGoroutine())
+		len(b.failedOn) > 0 && (b.failedOn[spawn.Name()] || b.failedOnHandler || t.attempt.OnOwnGoroutine())
 	if !required && !b.hasRunnable() {
 		return t.saveOrderLocked(ctx)
 	}
@@ -185,7 +189,7 @@ func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n 
 		n.Error = cmp.Or(errorKey(stepErr).Text, "error without a text")
 
 		t.addInlineLocked(scope, n)
-		t.batch.failedOn.add(goroutineName())
+		t.batch.failedOn.add(spawn.Name())
 		t.batch.failedOnHandler = t.batch.failedOnHandler || t.attempt.OnOwnGoroutine()
 		t.outcomes.observe(returnedStepError{err: stepErr, steps: steps, original: true, scope: scope.parent})
 		return nil

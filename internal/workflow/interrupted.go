@@ -39,6 +39,8 @@ func (t *StepTracker) flushResultLocked(ctx context.Context) error {
 }
 
 func (t *StepTracker) flushFinalLocked(ctx context.Context) error {
+	t.finalWrite = true
+	defer func() { t.finalWrite = false }()
 	err := t.flushLocked(ctx)
 	if t.checkInterruptedLocked(err) && t.exited { // not earlier, since cleanup steps may start immediately
 		_ = t.flushWithoutLeaseLocked(ctx, err) // fails if another attempt has taken over

@@ -9,7 +9,9 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 const (
@@ -34,7 +36,7 @@ const handlerName = "handler"
 const (
 	lostBusy      = "a goroutine ran for 10 seconds without waiting; move its work into a step"
 	lostUnchecked = "its goroutines could not all be checked; wait for many steps with WaitAll instead"
-	lostOvertaken = "a replay did not reach a wait in its turn; the code has changed, or a goroutine sleeps or does I/O outside of a step"
+	lostOvertaken = "a replay did not reach a wait in its turn; the code has changed, goroutines race for a lock, or one sleeps or does I/O outside of a step"
 	lostShared    = "several goroutines wait for the same step; wait for it before starting them"
 	lostTooLong   = "it has too many waits to record; use ContinueAsNew"
 )
@@ -53,12 +55,16 @@ type releaseOrder struct {
 	enabled atomic.Bool // the handler has goroutines; until then, waits are only logged
 	total   uint32      // steps that earlier attempts declared
 	began   time.Time
-	own     func() bool // reports whether the caller is on the handler's goroutine
+	attempt *worker.Execution
+
+	overtaken atomic.Bool // lost has become lostOvertaken, and the tracker has yet to react
 
 	mu           sync.Mutex
 	log          releaseLog
 	queue        []*turn
 	active       lazySet[string] // goroutines that made a call and have not waited since
+	callers      map[string]bool // whether each goroutine that has ever waited does so now
+	handler      string          // the [spawn.Name] of the handler's goroutine, once enabled
 	handlerWaits bool
 	wakeable     bool // a goroutine is blocked outside of a wait, so any turn may wake it
 	calls        int  // in progress; they may block on the log or a codec
@@ -97,8 +103,8 @@ type turn struct {
 // one. ok is false if they cannot be found.
 type census func(after spawn.Mark) (count spawn.Count, ok bool)
 
-func (o *releaseOrder) init(run *store.Run, own func() bool) {
-	o.own, o.began = own, time.Now()
+func (o *releaseOrder) init(run *store.Run, attempt *worker.Execution) {
+	o.attempt, o.began = attempt, time.Now()
 	o.log.init(run.Waits().Order)
 	if run.Waits().Concurrent {
 		o.total = run.Steps().Added
@@ -109,17 +115,21 @@ func (o *releaseOrder) init(run *store.Run, own func() bool) {
 // enable is called before the first wait of a goroutine other than the handler's.
 func (o *releaseOrder) enable() {
 	o.update(func() {
-		if !o.enabled.Swap(true) && !o.handlerWaits {
+		if o.enabled.Swap(true) {
+			return
+		}
+		o.callers, o.handler = make(map[string]bool), spawn.NameOf(workerbridge.GoroutineID(o.attempt))
+		if !o.handlerWaits {
 			o.active.add(handlerName)
 		}
 	})
 }
 
 func (o *releaseOrder) caller() string {
-	if !o.enabled.Load() || o.own() {
+	if !o.enabled.Load() || o.attempt.OnOwnGoroutine() {
 		return handlerName
 	}
-	return goroutineName()
+	return spawn.Name()
 }
 
 // update calls change with o.mu held, and wakes the next queued wait.
@@ -170,6 +180,7 @@ func (o *releaseOrder) setWaitingLocked(goroutine string, waiting bool) {
 	if !o.enabled.Load() {
 		return
 	}
+	o.callers[goroutine] = waiting
 	if o.waitedAt = time.Now(); waiting {
 		delete(o.active, goroutine)
 	} else {
@@ -296,11 +307,13 @@ func (o *releaseOrder) readyLocked(t *turn) bool {
 // settleLocked takes a census, and stops waiting for the other goroutines if none is
 // running. It returns the mark of that census.
 func (o *releaseOrder) settleLocked(t *turn, after spawn.Mark, take census) spawn.Mark {
-	var count spawn.Count
-	checked, changes, start := false, o.changes, time.Now()
-	if o.spent < censusAllowance+start.Sub(o.began)/censusShare {
-		o.unlocked(func() { count, checked = take(after) })
-		o.spent += time.Since(start)
+	changes := o.changes
+	count, checked := o.countLocked(after, take)
+	if checked && count.Running == 0 && o.changes == changes && o.mayHaveWokenLocked(t, count) {
+		idle := o.awaitWokenLocked(t)
+		if !idle && o.changes == changes {
+			count, checked = o.countLocked(spawn.Now(), take)
+		}
 	}
 	if count.Running > 0 || o.changes != changes {
 		return count.Taken
@@ -318,12 +331,25 @@ func (o *releaseOrder) settleLocked(t *turn, after spawn.Mark, take census) spaw
 	return count.Taken
 }
 
+// countLocked takes a census, unless the attempt has used up its allowance.
+func (o *releaseOrder) countLocked(after spawn.Mark, take census) (count spawn.Count, checked bool) {
+	start := time.Now()
+	if o.spent < censusAllowance+start.Sub(o.began)/censusShare {
+		o.unlocked(func() { count, checked = take(after) })
+		o.spent += time.Since(start)
+	}
+	return count, checked
+}
+
 func (o *releaseOrder) releaseLocked(t *turn) error {
 	overtakes := o.log.overtakes(t.position)
 	if err := t.refuse(overtakes && t.position == unlisted); err != nil {
 		return err
 	}
 	if overtakes && !t.mayOvertake {
+		if o.lost == "" {
+			o.overtaken.Store(true)
+		}
 		o.loseLocked(lostOvertaken)
 	}
 	if !o.log.add(t.key(), t.position) {

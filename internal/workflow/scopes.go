@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"bytes"
 	"context"
 	"reflect"
 	"runtime"
@@ -98,11 +97,4 @@ func calledInScope() bool {
 		fn := runtime.FuncForPC(pc)
 		return fn != nil && fn.Entry() == entry
 	})
-}
-
-// goroutineName returns "goroutine N" for the caller. A call costs microseconds.
-func goroutineName() string {
-	var buf [64]byte
-	name, _, _ := bytes.Cut(buf[:runtime.Stack(buf[:], false)], []byte(" ["))
-	return string(name)
 }

@@ -43,7 +43,7 @@ func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *
 // undecodable signal, and a second step was added to keep waiting. If so, w is pointed
 // at the second step.
 func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
-	found, err := t.declareLocked(ctx, n, w.spec, order)
+	found, err := t.declareLocked(ctx, n, w.spec, order, nil)
 	if err != nil {
 		return found.id, err
 	}

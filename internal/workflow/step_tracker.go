@@ -37,6 +37,7 @@ type StepTracker struct {
 	logged     atomic.Uint32 // see [StepTracker.LoggedRecords]
 
 	reportedUnordered atomic.Bool
+	abandoned         atomic.Pointer[abandonment] // written under mu
 
 	mu          chansync.Locker        // guards all below; held during calls to the log
 	declared    map[store.RunID]string // step names used by this attempt
@@ -59,12 +60,16 @@ type StepTracker struct {
 	versions   map[string]int
 	copies     map[Dependency]store.RunID // see [StepTracker.CopyDependency]
 
+	guards            map[string]*inputGuard // by task
+	reportedUnguarded bool
+
 	addedWork      bool  // the handler has added or resumed a step, so it is no longer repeating itself
 	usesInline     bool  // as stored in [store.Waits].Inline
 	wroteCleanup   bool  // a cleanup step was written without buffering
 	interruption   error // why the attempt ended early, once a write has failed
 	exited         bool  // the handler has returned, panicked or been suspended
 	withoutLease   bool  // the current flush is made after losing the lease
+	finalWrite     bool  // the current flush concludes the attempt
 	excessSteps    int   // declared beyond [store.MaxSteps]
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
@@ -90,7 +95,8 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 	f.signals = newSignalWaiterSet(waits)
 	f.usesInline = waits.Inline
 	f.goroutines.concurrent.Store(waits.Concurrent)
-	f.order.init(run, attempt.OnOwnGoroutine)
+	f.goroutines.seen = waits.Concurrent
+	f.order.init(run, attempt)
 	f.history.onReplaced = f.order.noteReplaced
 	return f
 }
@@ -100,23 +106,29 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 //
 // Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [StepTracker.AbortMismatch].
 func (t *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
+	return t.DeclareGuarded(ctx, n, spec, nil)
+}
+
+// DeclareGuarded is like Declare for a step that the application has named. plain is its input
+// before the codec. If a replay has moved that input from a recorded step, the attempt ends.
+func (t *StepTracker) DeclareGuarded(ctx context.Context, n store.NewStep, spec *store.Spec, plain []byte) (id store.RunID, err error) {
 	if n.Step.Kind == store.StepTask && (spec.SharedTrace || t.run.Spec.SharedTrace) {
 		n.Run.Trace = telemetry.CaptureTrace(ctx)
 	}
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		n.Step.Nested = n.Step.Kind != store.StepSleep && t.scopes.current(ctx) != nil
 		if n.Step.When != store.StepNow {
-			id, err = t.declareCleanupLocked(logCtx, n, spec)
+			id, err = t.declareCleanupLocked(logCtx, n, spec, plain)
 			return err
 		}
-		found, err := t.declareLocked(logCtx, n, spec, sequential)
+		found, err := t.declareLocked(logCtx, n, spec, sequential, plain)
 		id = found.id
 		return err
 	})
 	return id, err
 }
 
-func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepNumberingMode) (stepLookupResult, error) {
+func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepNumberingMode, plain []byte) (stepLookupResult, error) {
 	found, err := t.reserveStepLocked(ctx, n.Step.Name, order, retryplan.PolicyOf(&n.Step))
 	if err != nil {
 		return found, err
@@ -144,7 +156,9 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 			return found, mismatchErrorf("step %q waits for update %q in only one of the recorded run and the current code", n.Step.Name, spec.Task)
 		}
 		t.history.noteRepeatedNeeds(r, n.Step.Needs, t.declared)
-		return found, nil
+	}
+	if err := t.guardInputLocked(ctx, found, &n, spec, plain); err != nil || found.record != nil {
+		return found, err
 	}
 
 	resume := false
@@ -322,7 +336,14 @@ func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context
 		if t.abortErr != nil && !t.attempt.Ended() { // deferred calls may still declare cleanup
 			return t.abortErr
 		}
-		return do(t.logContext(ctx))
+		logCtx := t.logContext(ctx)
+		if err := t.abandonIfOvertakenLocked(logCtx); err != nil {
+			return err
+		}
+		if t.writesBarredLocked() && (t.keepsWork() || t.goroutines.stopped.Load()) { // another goroutine has ended it
+			return errAbandoned
+		}
+		return do(logCtx)
 	}())
 }
 
@@ -345,6 +366,9 @@ func (t *StepTracker) logContext(ctx context.Context) context.Context {
 func (t *StepTracker) Check(ctx context.Context, err error) error {
 	if err == nil || errors.Is(err, errSuspended) || isRejection(err) && !t.attempt.Ended() {
 		return t.NoteMisuse(err)
+	}
+	if errors.Is(err, errAbandoned) {
+		return t.leaveAbandoned()
 	}
 	if mismatch, ok := errors.AsType[replayMismatchError](err); ok {
 		return t.AbortMismatch(errors.New(string(mismatch)))

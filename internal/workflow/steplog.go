@@ -57,6 +57,8 @@ type PublicAPIAdapter interface {
 	// SameInput reports whether an earlier execution of the restarted child workflow
 	// had the same input as this one.
 	SameInput(ctx context.Context, execution *store.Run) (bool, error)
+	// Input returns the input of a step, decoded by the codec.
+	Input(ctx context.Context, step *store.Run) ([]byte, error)
 	// HadInput reports whether a finished step had the given input, which is encoded.
 	HadInput(ctx context.Context, step *store.Run, input []byte) (bool, error)
 	// AttemptError converts err to the attempt's result; overload becomes a snooze.

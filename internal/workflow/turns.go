@@ -28,6 +28,10 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 	nested := t.scopes.current(ctx) != nil
 	t.mu.Unlock()
 
+	if t.order.enabled.Load() && !nested {
+		t.goroutines.show(ctx) // a goroutine of a pool has not inherited the label
+	}
+
 	inserted := r.Step.Number > t.history.total || r.Step.More != nil && r.Step.More.Precedes != 0
 	w := &turn{step: r, mayOvertake: nested || inserted || t.history.generation > 0}
 	if !nested {
@@ -51,12 +55,17 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 	return t.reportUnordered(ctx)
 }
 
-// reportUnordered reports, once per attempt, that the order could not be established.
+// reportUnordered reports, once per attempt, that the order could not be established,
+// unless the replay starts over.
 func (t *StepTracker) reportUnordered(ctx context.Context) error {
 	reason := t.order.lostReason()
 	if reason == "" || t.attempt.Ended() || t.reportedUnordered.Swap(true) {
 		return nil
 	}
+	if err := t.locked(ctx, t.abandonIfOvertakenLocked); err != nil || t.abandoned.Load() != nil {
+		return err
+	}
+
 	t.order.beginCall()
 	t.attempt.Logger().WarnContext(ctx, "workflow cannot keep its goroutines in order", keyError, reason)
 	t.order.endCall()
@@ -71,7 +80,7 @@ func (t *StepTracker) reportUnordered(ctx context.Context) error {
 // recordsOrderLocked reports whether the release order is stored. It is false until the
 // cluster's level is known.
 func (t *StepTracker) recordsOrderLocked() bool {
-	return t.goroutines.concurrent.Load() && format.ReleaseOrder.Open(&t.level)
+	return t.goroutines.concurrent.Load() && format.ReleaseOrder.Open(&t.level) && t.abandoned.Load() == nil
 }
 
 // orderUnsavedLocked reports whether the release order must be written before the
@@ -98,6 +107,9 @@ func (t *StepTracker) orderUpdateLocked() (update *store.ReleaseOrder, commit fu
 
 // saveOrderLocked stores the release order without the buffered steps.
 func (t *StepTracker) saveOrderLocked(ctx context.Context) error {
+	if t.writesBarredLocked() {
+		return errAbandoned
+	}
 	if !t.orderUnsavedLocked() {
 		return nil
 	}
