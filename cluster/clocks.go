@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -81,7 +82,7 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.leading = true
 	c.leapExcess.Store(nil)
 
-	next := &clusterClockReading{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
+	next := &clusterClockReading{wall: c.wall.Now().UnixNano(), node: c.id, at: timeskip.Of(c.wall).Now()}
 
 	switch anchor := c.anchor.Load(); {
 	case anchor != nil: // continue from the previous leader's reading
@@ -209,7 +210,7 @@ func (c *clusterClock) settle(m *store.Meta, limit int64) {
 // process becomes leader or receives the time from a peer.
 func (c *clusterClock) elapsed() int64 {
 	if anchor := c.anchor.Load(); anchor != nil {
-		return anchor.elapsedAt(time.Now())
+		return anchor.elapsedAt(timeskip.Of(c.wall).Now())
 	}
 	return 0
 }
@@ -232,7 +233,7 @@ func (c *clusterClock) leaderOffset() (off int64, leader string) {
 	if anchor == nil {
 		return 0, ""
 	}
-	return c.wall.Now().UnixNano() - anchor.wall - int64(time.Since(anchor.at)), anchor.node
+	return c.wall.Now().UnixNano() - anchor.wall - int64(timeskip.Of(c.wall).Since(anchor.at)), anchor.node
 }
 
 func (c *clusterClock) recordApplied(wall, elapsed int64) {
@@ -245,6 +246,11 @@ func (c *clusterClock) recordApplied(wall, elapsed int64) {
 // in the last log entry plus the wall time that has passed since.
 func (c *clusterClock) now() (wall, elapsed int64) {
 	wall = c.wall.Now().UnixNano()
+
+	// A test's clock may jump between two readings, which would look like a clock step.
+	if anchor := c.anchor.Load(); anchor != nil && timeskip.Of(c.wall) != nil {
+		return wall, anchor.elapsedAt(time.Unix(0, wall))
+	}
 
 	last := c.lastElapsed.Load()
 	if current := c.elapsed(); current != 0 {

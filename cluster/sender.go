@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -42,6 +43,8 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 			continue
 		}
 
+		releaseClock := timeskip.Of(b.node.cfg.Clock).Hold("a log entry")
+
 		// Release the token once Raft has the entry, so the next one is encoded
 		// during the write.
 		future, err := b.send(s, bt, r)
@@ -52,6 +55,7 @@ func (b *commandBatcher) run(s *commandSenderPool) {
 
 		dropped := b.finish(bt, err)
 		b.localBatches.Done()
+		releaseClock()
 		if dropped && len(bt.body.Commands) > 0 {
 			b.node.replica.notifyDropped()
 			if errors.Is(err, ErrNotLeader) && !b.backOff() {

@@ -135,10 +135,11 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 			run.Trace = telemetry.CaptureTrace(ctx)
 		}
 		// Anchor delays to the present rather than to delivery, unless that overflows.
+		var delayStart int64
 		if at := now.UnixNano(); run.Clock == store.Elapsed && run.Due > 0 && run.Due < math.MaxInt64-at {
-			run.Clock, run.Due = store.Wall, at+run.Due
+			run.Clock, run.Due, delayStart = store.Wall, at+run.Due, at
 		}
-		body, err := encodeBody(e.Specs[run.Spec], *run)
+		body, err := encodeBody(e.Specs[run.Spec], *run, delayStart)
 		if err != nil {
 			return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[i].Task(), err)
 		}
@@ -180,14 +181,15 @@ func (b *Box) Wake() {
 }
 
 // encodeBody returns an outbox row's body, in the format that remote clients also use.
-func encodeBody(spec []byte, run store.NewRun) ([]byte, error) {
+// delayStart is the Unix time in ns to which a delay was added, or 0; see [delayRebaser].
+func encodeBody(spec []byte, run store.NewRun, delayStart int64) ([]byte, error) {
 	run.Spec = 0
-	return store.EncodeCommand(store.Command{
-		Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec}, Runs: []store.NewRun{run}},
-	})
+	c := store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec}, Runs: []store.NewRun{run}}}
+	level, _ := c.RequiredLevel()
+	return store.EncodeBatch(nil, &store.Batch{Level: level, Wall: delayStart, Commands: []store.Command{c}})
 }
 
-func (row *claimedRow) decode(body []byte, specs *store.Specs) error {
+func (row *claimedRow) decode(body []byte, specs *store.Specs, delays *delayRebaser) error {
 	body, written, claimed := splitTimestamps(body)
 	b, err := store.DecodeBatch(body)
 	if err != nil {
@@ -203,6 +205,7 @@ func (row *claimedRow) decode(body []byte, specs *store.Specs) error {
 		return err
 	}
 	run := &e.Runs[0]
+	delays.rebase(run, b.Wall)
 	run.Tried = earliestDelivery(row.tried)
 	if d := run.Debounce; d != nil {
 		d.Relayed, d.Redelivered = true, claimed != 0

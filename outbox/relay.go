@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -34,6 +35,10 @@ type relay struct {
 	to     scheduler.Client
 	log    *slog.Logger
 	wakeCh chan struct{} // requests an immediate poll
+
+	// These are nil outside of schedulertest.RealIO.
+	testClock *timeskip.Clock
+	delays    *delayRebaser
 
 	// Owned by the relay's goroutine.
 	specs           store.Specs
@@ -85,7 +90,9 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 	if local {
 		r.log = root.Node(s).Logger()
 		r.duplicates.metrics = root.Node(s).Telemetry()
-		if root.Node(s).Dir() == "" {
+		r.testClock = timeskip.Of(root.Node(s).Replica.Clock())
+		r.delays = newDelayRebaser(r.testClock)
+		if root.Node(s).Dir() == "" && r.testClock == nil {
 			r.log.Warn("outbox is relaying to an in-memory scheduler; runs are lost on exit without WithDataDir")
 		}
 		unregister := root.Node(s).AddHealthCheck(r.problems)
@@ -112,7 +119,13 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 }
 
 // now estimates the database's time, the only clock that all relays share.
-func (r *relay) now() time.Time { return r.dbTime.Add(time.Since(r.localTime)) }
+// A test's clock takes its place, so that retries are skipped too.
+func (r *relay) now() time.Time {
+	if r.testClock != nil {
+		return r.testClock.Now()
+	}
+	return r.dbTime.Add(time.Since(r.localTime))
+}
 
 func (r *relay) syncClock(ctx context.Context) error {
 	var now int64
@@ -124,6 +137,8 @@ func (r *relay) syncClock(ctx context.Context) error {
 }
 
 func (r *relay) run(ctx context.Context) {
+	poller := r.testClock.NewSource("an outbox relay")
+	defer poller.Stop()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	last := time.Now() // when a row was last found
@@ -153,7 +168,9 @@ func (r *relay) run(ctx context.Context) {
 			return
 		case <-r.wakeCh:
 		case <-timer.C:
+		case <-poller.BeginSleep(r.retryInterval()):
 		}
+		poller.EndSleep()
 	}
 }
 
@@ -161,7 +178,7 @@ func (r *relay) run(ctx context.Context) {
 func (r *relay) relayBatch(ctx context.Context) (int, error) {
 	queryCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if !time.Now().Before(r.nextMaintenance) {
+	if !time.Now().Before(r.nextMaintenance) || r.retriesOnTestClock() {
 		if err := r.maintain(queryCtx); err != nil {
 			return 0, err
 		}
@@ -217,7 +234,7 @@ func (r *relay) maintain(ctx context.Context) error {
 		return err
 	}
 
-	more, err := r.pruneResults(ctx, now.Add(-resultRetention).UnixMilli())
+	more, err := r.pruneResults(ctx, r.dbTime.Add(-resultRetention).UnixMilli())
 	if err != nil {
 		rejected = append(rejected, health.OutboxNotPruned.New("", err))
 	}

@@ -100,7 +100,7 @@ func (r *relay) readDue(ctx context.Context, tx *sql.Tx, now time.Time) ([]claim
 			return nil, err
 		}
 		if row := byID[id]; row != nil {
-			row.err = row.decode(body, &r.specs)
+			row.err = row.decode(body, &r.specs, r.delays)
 		}
 	}
 	return rows, found.Err()

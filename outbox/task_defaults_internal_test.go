@@ -14,13 +14,13 @@ func TestRow_KeepsTaskByName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body, err := encodeBody(written.Specs[0], written.Runs[0])
+	body, err := encodeBody(written.Specs[0], written.Runs[0], 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	var row claimedRow
-	if err := row.decode(body, new(store.Specs)); err != nil {
+	if err := row.decode(body, new(store.Specs), nil); err != nil {
 		t.Fatal(err)
 	}
 	relayed, err := root.Calls(t.Context(), []scheduler.Call{row.call}, maxPayload, true)

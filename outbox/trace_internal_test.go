@@ -35,7 +35,7 @@ func TestRow_CarriesTraceOnlyIfShared(t *testing.T) {
 	}
 
 	var row claimedRow
-	if err := row.decode(shared, new(store.Specs)); err != nil {
+	if err := row.decode(shared, new(store.Specs), nil); err != nil {
 		t.Fatal(err)
 	}
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {

@@ -3,9 +3,9 @@ package schedulertest
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -20,6 +20,7 @@ type Scheduler struct {
 	*scheduler.Scheduler
 
 	t           *testing.T
+	mode        timeMode
 	opts        []scheduler.Option
 	beforeStart []func(*scheduler.Scheduler) error
 	usesTempDir bool      // the data directory was replaced with a temporary one
@@ -29,9 +30,22 @@ type Scheduler struct {
 	pendingFailures map[string][]error
 }
 
-// Run starts a scheduler with opts in a testing/synctest bubble, calls f and shuts
-// the scheduler down. The clock starts at midnight UTC on Saturday, 2000-01-01, and
-// logs go to the test's output.
+// A timeMode is a way to pass time: in a synctest bubble, or with [RealIO].
+type timeMode interface {
+	now() time.Time
+	options() []scheduler.Option // for the next scheduler
+	start(*scheduler.Scheduler) error
+	advance(time.Duration) error
+	drainSources()              // before an outage
+	stop()                      // before a shutdown
+	passDowntime(time.Duration) // between a shutdown and a start
+	finalDrain() time.Duration  // how long handlers may continue after the test
+}
+
+// Run starts a scheduler with opts, calls f and shuts the scheduler down. The clock
+// starts at midnight UTC on Saturday, 2000-01-01, and logs go to the test's output.
+// f runs in a testing/synctest bubble. Pass [RealIO] if the test uses sockets, subtests
+// or shared fixtures.
 //
 // [scheduler.WithDataDir] is redirected to a temporary directory,
 // [scheduler.WithCluster] is ignored, and retention is unlimited by default. Omit
@@ -44,40 +58,60 @@ func Run(t *testing.T, f func(t *testing.T, s *Scheduler), opts ...scheduler.Opt
 // RunAt is like [Run] but starts the clock at begin, which must not precede 2000.
 func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), opts ...scheduler.Option) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		if time.Until(begin) < 0 {
-			t.Fatalf("RunAt: begin must not precede the year 2000, got %v", begin)
-		}
-		time.Sleep(time.Until(begin)) // nothing is running yet
-
-		// Some timers outlive the scheduler and must expire before the bubble exits.
-		t.Cleanup(func() { time.Sleep(time.Hour) })
-
-		s := &Scheduler{t: t, startTime: time.Now(), pendingFailures: make(map[string][]error)}
-		s.opts = []scheduler.Option{
-			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
-			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
-		}
-		for _, o := range opts {
-			if hook, ok := o.(beforeStart); ok {
-				s.beforeStart = append(s.beforeStart, hook.call)
-			} else {
-				s.opts = append(s.opts, o)
-			}
-		}
-		s.opts = append(s.opts, internals.Override(bridge.TestOverrides{SingleNode: true})) // networking does not work in virtual time
-		s.start()
-		t.Cleanup(s.stop)
-		f(t, s)
-		s.checkFailuresInjected()
-	})
+	switch {
+	case begin.UTC().Year() < 2000:
+		t.Fatalf("RunAt: begin must not precede the year 2000, got %v", begin)
+	case slices.ContainsFunc(opts, isRealIO):
+		runWithRealIO(t, begin, f, opts)
+	default:
+		runInBubble(t, begin, f, opts)
+	}
 }
 
+func run(t *testing.T, mode timeMode, f func(*testing.T, *Scheduler), opts []scheduler.Option) {
+	t.Helper()
+	s := &Scheduler{t: t, mode: mode, startTime: mode.now(), pendingFailures: make(map[string][]error)}
+	s.opts = []scheduler.Option{
+		scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
+		scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
+	}
+	for _, o := range opts {
+		switch o := o.(type) {
+		case realIOOption:
+		case beforeStart:
+			s.beforeStart = append(s.beforeStart, o.call)
+		default:
+			s.opts = append(s.opts, o)
+		}
+	}
+	s.opts = append(s.opts, internals.Override(bridge.TestOverrides{SingleNode: true})) // networking does not work in virtual time
+
+	s.start()
+	t.Cleanup(s.stop)
+	f(t, s)
+	t.Cleanup(s.checkFailuresInjected) // after parallel subtests
+}
+
+// Now returns the time on the scheduler's clock. With [RealIO], give it to the
+// application in place of [time.Now]. It is safe for concurrent use.
+func (s *Scheduler) Now() time.Time { return s.timeMode().now() }
+
 // Advance moves the clock forward by d and waits until every handler has returned
-// or blocked.
+// or blocked. With [RealIO], only a wait for the scheduler counts as blocked, and
+// Advance fails the test if a handler makes no progress for 30 seconds.
 func (s *Scheduler) Advance(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	if err := s.timeMode().advance(d); err != nil {
+		s.t.Helper()
+		s.t.Fatalf("Advance: %v", err)
+	}
+}
+
+// timeMode supports a Scheduler that a test has built itself, in its own bubble.
+func (s *Scheduler) timeMode() timeMode {
+	if s.mode == nil {
+		return bubbleMode{}
+	}
+	return s.mode
 }
 
 // Outage shuts the scheduler down, advances the clock by d and restarts it with the same
@@ -89,18 +123,19 @@ func (s *Scheduler) Outage(d time.Duration) {
 		s.t.Fatal("Outage requires scheduler.WithDataDir (any path), because in-memory state is lost on restart")
 	}
 
+	s.mode.drainSources()
 	s.shutDown(internals.Node(s.Scheduler).DrainTimeout())
-	time.Sleep(d)
+	s.mode.passDowntime(d)
 	s.start()
 }
 
 func (s *Scheduler) start() {
 	s.t.Helper()
-	inner, err := scheduler.New(s.opts...)
+	inner, err := scheduler.New(append(s.mode.options(), s.opts...)...)
 	if err == nil && !s.usesTempDir && internals.Node(inner).Dir() != "" {
 		s.usesTempDir = true
 		s.opts = append(s.opts, scheduler.WithDataDir(s.t.TempDir()))
-		inner, err = scheduler.New(s.opts...)
+		inner, err = scheduler.New(append(s.mode.options(), s.opts...)...)
 	}
 	if err != nil {
 		s.t.Fatal(err)
@@ -111,18 +146,19 @@ func (s *Scheduler) start() {
 			s.t.Fatalf("BeforeStart: %v", err)
 		}
 	}
-	if err := inner.Start(s.t.Context()); err != nil {
+	if err := s.mode.start(inner); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
 func (s *Scheduler) stop() {
 	s.t.Helper()
-	s.shutDown(time.Minute)
+	s.shutDown(s.mode.finalDrain())
 }
 
 func (s *Scheduler) shutDown(timeout time.Duration) {
 	s.t.Helper()
+	s.mode.stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.t.Context()), timeout)
 	defer cancel()
 	if err := s.Shutdown(ctx); err != nil {

@@ -185,7 +185,12 @@ func (b *Batch[In, Out]) leave(g *batchHandlerCall[In, Out], m *batchItem[In, Ou
 
 func (b *Batch[In, Out]) execute(g *batchHandlerCall[In, Out]) {
 	b.takeSlot(g)
-	chansync.Wait(g.full, b.wait)
+	timer := g.call.pool.testClock.NewTimer(b.wait)
+	select {
+	case <-g.full:
+	case <-timer.C:
+	}
+	timer.Stop()
 
 	in, refused := b.begin(g)
 	for _, m := range refused {

@@ -20,6 +20,7 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	EndStreamSegment: (*Execution).endStreamSegment,
 	LastAppend:       (*Execution).lastAppend,
 
+	Activity:    func(pool any) workerbridge.Activity { return pool.(*Pool).activity() },
 	GrowSlots:   func(pool any, n int) { pool.(*Pool).growSlots(n) },
 	SetHandlers: func(pool, handlers any) { pool.(*Pool).setHandlers(handlers.(map[string]Handler)) },
 })

@@ -35,8 +35,9 @@ func (c *handlerContext) Err() error {
 	}
 
 	err := c.std().Err()
-	if err != nil && c.batch.Load() != nil && errors.Is(c.firstCause(), ErrTimeout) {
-		return context.DeadlineExceeded // a batch member's timeout is a timer, not a deadline
+	usesTimer := c.batch.Load() != nil || c.pool.testClock != nil // instead of a deadline
+	if err != nil && usesTimer && errors.Is(c.firstCause(), ErrTimeout) {
+		return context.DeadlineExceeded
 	}
 	return err
 }

@@ -237,6 +237,10 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 	if x.batch.Load() == nil {
 		x.observeStart(x.started)
 	}
+	if p.testClock != nil && x.deadline != 0 { // time may be skipped while the handler waits
+		stop := p.testClock.AfterFunc(time.Duration(x.timeout()), x.timeOut)
+		defer stop()
+	}
 	return x.call()
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -47,6 +48,7 @@ type Pool struct {
 	runLogCtx    context.Context //nolint:containedctx // base, with [runlog.Mark]
 	writes       context.Context //nolint:containedctx // for Report and Checkpoint; canceled on close
 	cancelWrites context.CancelCauseFunc
+	testClock    *timeskip.Clock // from base; nil outside of schedulertest.RealIO
 
 	yields  sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
 	streams streamSender   // has its own lock
@@ -74,6 +76,8 @@ type Pool struct {
 	watchdog   stuckHandlerWatchdog
 	reporter   resultReporter
 	drainErr   error
+
+	testDelayed map[int64][]*Execution // replaces delayed if there is a testClock; by due time
 }
 
 type poolState uint8
@@ -139,6 +143,7 @@ func (p *Pool) openLocked(ctx context.Context) {
 	p.base = context.WithoutCancel(ctx)
 	p.runLogCtx = runlog.Mark(context.WithoutCancel(ctx))
 	p.writes, p.cancelWrites = context.WithCancelCause(p.base)
+	p.testClock = timeskip.From(ctx)
 	p.state = open
 }
 
@@ -233,6 +238,8 @@ func (p *Pool) assign(as []Assignment, now clockReading) {
 		switch {
 		case p.state == draining:
 			p.dropLocked(x, store.OutcomeReleased, now)
+		case a.In > 0 && p.testClock != nil:
+			p.delayOnTestClockLocked(x, a.In)
 		case a.In > 0:
 			p.delayed.push(x)
 		default:

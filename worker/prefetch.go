@@ -126,6 +126,9 @@ func (p *Pool) setBatchVacanciesLocked(task string, n int) {
 
 // measureLocked records how long (ns) a handler held its worker slot.
 func (p *Pool) measureLocked(took int64) {
+	if p.testClock != nil { // a test must not depend on the speed of its handlers
+		took = 0
+	}
 	p.prefetch.measure(took)
 	p.offerLocked()
 }

@@ -66,6 +66,10 @@ func (p *Pool) fireTimers() (due int64) {
 	stuck := p.watchdog.takeStuck(now.at)
 	changed, capacity := p.timers.offer, p.capacityLocked()
 	p.timers.offer = false
+	if changed {
+		releaseClock := p.testClock.Hold("a change of capacity")
+		defer releaseClock()
+	}
 
 	due, ok := p.delayed.next()
 	if !ok {
@@ -91,8 +95,9 @@ func (p *Pool) nextCheck() int64 {
 }
 
 // watchOverdueLocked schedules a check for attempts that wait too long for a worker slot.
+// On a test's clock, handlers take no time, so no wait is too long.
 func (p *Pool) watchOverdueLocked(now int64) {
-	if p.timers.overdueAt == never {
+	if p.timers.overdueAt == never && p.testClock == nil {
 		p.timers.overdueAt, p.timers.mark = now+maxSlotWait, p.slots.started
 		chansync.Notify(p.wakeTimers)
 	}

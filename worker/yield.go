@@ -45,6 +45,7 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 		return func(context.Context) error { return nil }, false
 	}
 
+	p.testClock.NoteChange()
 	if x.yields++; x.yields == 1 {
 		p.yieldPermitLocked(x)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -22,7 +23,8 @@ type alertQueue struct {
 	missed    func(ctx context.Context, sc *store.Schedule, t *store.Tick) // optional
 	runs      *RunService
 	log       *slog.Logger
-	pending   chan alertCallback
+	testClock *timeskip.Clock // nil outside of schedulertest.RealIO
+	pending   chan queuedAlert
 	dropped   atomic.Int64 // alerts lost to a full queue
 
 	cancel  context.CancelCauseFunc // cancels the callbacks; nil before start
@@ -37,6 +39,11 @@ type alertCallback struct {
 	call    func(ctx context.Context)
 }
 
+type queuedAlert struct {
+	alertCallback
+	releaseClock func()
+}
+
 const (
 	maxAlerts  = 1000
 	alertGrace = time.Second // for a callback to return after cancellation
@@ -47,8 +54,8 @@ func newAlertQueue(cfg *Config, runs *RunService, log *slog.Logger) *alertQueue 
 		return nil
 	}
 	return &alertQueue{
-		failed: cfg.Failed, recovered: cfg.Recovered, missed: cfg.Missed, runs: runs, log: log,
-		pending: make(chan alertCallback, maxAlerts), closing: make(chan struct{}), done: make(chan struct{}),
+		failed: cfg.Failed, recovered: cfg.Recovered, missed: cfg.Missed, runs: runs, log: log, testClock: timeskip.Of(cfg.Clock),
+		pending: make(chan queuedAlert, maxAlerts), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 }
 
@@ -87,9 +94,11 @@ func (a *alertQueue) addForTick(sc *store.Schedule, t *store.Tick) {
 }
 
 func (a *alertQueue) add(alert alertCallback) {
+	releaseClock := a.testClock.Hold(alert.option)
 	select {
-	case a.pending <- alert:
+	case a.pending <- queuedAlert{alert, releaseClock}:
 	default:
+		releaseClock()
 		if a.dropped.Add(1) == 1 {
 			a.log.Warn("alert queue is full; dropping alerts", keyOption, alert.option)
 		}
@@ -134,7 +143,11 @@ func (a *alertQueue) deliver(ctx context.Context) {
 	}
 }
 
-func (a *alertQueue) call(ctx context.Context, alert alertCallback) {
+func (a *alertQueue) call(ctx context.Context, alert queuedAlert) {
+	ctx, endWork := a.testClock.Work(ctx, alert.option)
+	defer endWork()
+	alert.releaseClock()
+
 	defer func() {
 		if v := recover(); v != nil {
 			a.log.With(alert.subject).Error("alert callback panicked",

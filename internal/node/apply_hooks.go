@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,6 +28,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.permits.notify(events)
 	n.Storage.Applied(events)
 	chansync.Notify(n.trouble.applied)
+	timeskip.Of(n.cfg.Clock).NoteChange()
 
 	// Only the leader records events, so that each is counted and alerted once per cluster.
 	if !n.Replica.Raft().Leading() {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -75,7 +75,8 @@ func (d *deadlockDetector) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		for clock.Sleep(ctx, deadlockInterval) {
+		poller := timeskip.From(ctx).NewPoller("the check for deadlocks")
+		for poller.Sleep(ctx, deadlockInterval) {
 			waits := d.localWaits()
 			if len(waits) == 0 {
 				break
@@ -84,6 +85,7 @@ func (d *deadlockDetector) run(ctx context.Context) {
 				d.check(ctx, waits)
 			}
 		}
+		poller.Stop()
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -201,7 +202,7 @@ func (w *localWorker) reportCapacity() {
 func (w *localWorker) reportHealth(ctx context.Context) {
 	measure := w.cfg.Load
 	if measure == nil {
-		if clock.Virtual() { // health is constant, and a timer would slow tests that skip months
+		if clock.Virtual() || timeskip.Of(w.cfg.Clock) != nil { // health is constant, and a timer would slow tests that skip months
 			return
 		}
 		measure = new(load.Monitor).Report

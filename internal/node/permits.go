@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -87,14 +88,15 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, rep *replica.Repli
 	defer endWait()
 	changed := p.watch(r.ID)
 	defer p.unwatch(r.ID, changed)
-	timer, started := time.NewTimer(longWait), time.Now()
+	clock := timeskip.Of(rep.Clock())
+	timer, started := clock.NewTimer(longWait), clock.Now()
 	defer timer.Stop()
 
 	resuming := false
 	for {
 		permit, limited, held := permitState(rep, r)
 		var timerC <-chan time.Time // nil if no timer is needed
-		switch untilLongWait := longWait - time.Since(started); {
+		switch untilLongWait := longWait - clock.Since(started); {
 		case !held:
 			return worker.ErrLeaseLost
 		case resuming && permit == store.PlaceHeld:

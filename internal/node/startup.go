@@ -20,6 +20,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -73,6 +74,9 @@ func (n *Node) openLog(ctx context.Context) error {
 		Logger:      n.log,
 		Retention:   n.cfg.Retention,
 		LostAfter:   workerLossTimeout,
+	}
+	if timeskip.Of(n.cfg.Clock) != nil {
+		cfg.Steady, cfg.Alarm = true, silentAlarm{}
 	}
 	if n.cfg.AdjustDispatch != nil {
 		n.cfg.AdjustDispatch(&cfg)

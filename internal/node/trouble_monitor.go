@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -48,15 +49,19 @@ func (m *troubleMonitor) problems() []health.Problem {
 
 // run refreshes the verdicts until ctx is done.
 func (m *troubleMonitor) run(ctx context.Context, detector *troubleDetector) {
+	testClock := timeskip.From(ctx)
+	poller := testClock.NewPoller("the check for failing tasks")
+	defer poller.Stop()
+
 	// A virtual clock may pass years, so skip the checks that cannot find anything new.
 	mayIdle := clock.Steady(m.replica.Clock()) && m.replica.SingleNode()
 	changed := time.Now()
 	for {
 		failing.VerifyLapses(ctx, m.replica, lapsesPerCheck)
-		started, pause := time.Now(), troubleInterval
+		started, pause := testClock.Now(), troubleInterval
 		m.refresh(ctx, detector)
 		if m.replica.Raft().Leading() {
-			pause = min(max(troubleDuty*time.Since(started), pause), maxTroubleInterval)
+			pause = min(max(troubleDuty*testClock.Since(started), pause), maxTroubleInterval)
 		}
 
 		select {
@@ -71,7 +76,7 @@ func (m *troubleMonitor) run(ctx context.Context, detector *troubleDetector) {
 				}
 			}
 		}
-		if !clock.Sleep(ctx, pause) {
+		if !poller.Sleep(ctx, pause) {
 			return
 		}
 	}

@@ -28,12 +28,14 @@ type Operations[E any] struct {
 	EndStreamSegment func(E, bool)
 	LastAppend       func(E) (uint64, bool)
 
+	Activity    func(pool any) Activity
 	GrowSlots   func(pool any, n int)
 	SetHandlers func(pool, handlers any)
 }
 
 var (
 	registered  any
+	activity    func(pool any) Activity
 	growSlots   func(pool any, n int)
 	setHandlers func(pool, handlers any)
 )
@@ -41,7 +43,7 @@ var (
 // Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
 // the empty result.
 func Register[E any](ops Operations[E]) struct{} {
-	registered, setHandlers, growSlots = &ops, ops.SetHandlers, ops.GrowSlots
+	registered, setHandlers, growSlots, activity = &ops, ops.SetHandlers, ops.GrowSlots, ops.Activity
 	return struct{}{}
 }
 
@@ -94,6 +96,23 @@ func EndStreamSegment[E any](x E, isNew bool) { operations[E]().EndStreamSegment
 // SetHandlers adds a map[string]worker.Handler to a *worker.Pool that already has handlers.
 // They replace those of the same tasks, except in attempts that have started.
 func SetHandlers(pool, handlers any) { setHandlers(pool, handlers) }
+
+// An Activity is the work that a pool has in progress.
+type Activity struct {
+	Busy     bool // with anything other than handlers
+	Attempts []Attempt
+}
+
+// An Attempt is a handler that has not returned.
+type Attempt struct {
+	Run       store.RunID
+	Task      string
+	Goroutine int64
+	Waiting   bool // it has yielded, collects a batch or represents a lock
+}
+
+// PoolActivity returns the activity of a *worker.Pool.
+func PoolActivity(pool any) Activity { return activity(pool) }
 
 // GrowSlots raises the number of slots of a *worker.Pool to n.
 func GrowSlots(pool any, n int) { growSlots(pool, n) }

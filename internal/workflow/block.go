@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -68,7 +69,7 @@ func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bo
 func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
 	waiting, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: time.Now().Add(t.inMemoryTimeout(runs)), cancel: cancel}
+	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: timeskip.From(ctx).Now().Add(t.inMemoryTimeout(runs)), cancel: cancel}
 	t.goroutines.begin(w)
 	defer t.goroutines.end(ctx, w)
 
@@ -111,7 +112,7 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 	resume = t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
 	for {
 		t.order.leave()
-		due := time.Now().Add(timeout)
+		due := timeskip.From(ctx).Now().Add(timeout)
 		switch err = t.awaitAny(ctx, runs, timeout); {
 		case err == nil || !resumable:
 			return resume, err
@@ -122,7 +123,7 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 			return resume, err
 		}
 
-		failed := time.Now().Before(due)
+		failed := timeskip.From(ctx).Now().Before(due)
 		if !failed && watch.left > 0 && !t.holdsUpStep(ctx, runs) {
 			timeout = watch.next()
 			continue
@@ -188,10 +189,11 @@ func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool
 	case working, others.pinned, len(awaits) > store.MaxNeeds, len(others.steps) > 0 && !t.goroutines.concurrent.Load():
 		return s.postpone(), nil
 	}
-	if d := time.Until(others.until); d > 0 {
+	if d := timeskip.From(ctx).Until(others.until); d > 0 {
 		return d, nil
 	}
 
+	urgent = urgent || timeskip.From(ctx) != nil // the rate limit is in real time
 	group := t.goroutines.group()
 	count, wait := group.Count(spawn.Query{After: max(others.changed, s.counted), Nested: nested, Urgent: urgent}) //nolint:contextcheck // the group's context only holds labels
 	if wait > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -122,6 +123,8 @@ func (t *StepTracker) callInline(ctx context.Context, name string, scope *inline
 		ctx, span = telemetry.StartInlineStep(ctx, name)
 		defer func() { span.End(err) }() // also if the handler is suspended inside fn
 	}
+	ctx, endWork := timeskip.From(ctx).Work(ctx, "an inline step")
+	defer endWork()
 	t.order.leave()
 	defer t.order.rejoin()
 	defer t.goroutines.show(ctx)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -219,6 +220,8 @@ func (o *releaseOrder) await(ctx context.Context, t *turn, count census) error {
 		return nil
 	}
 
+	releaseClock := timeskip.From(ctx).Hold("the ordering of a workflow's goroutines") // its pauses are real
+	defer releaseClock()
 	o.enqueueLocked(t)
 	defer func() {
 		o.queue = slices.DeleteFunc(o.queue, func(other *turn) bool { return other == t })

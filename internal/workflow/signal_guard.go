@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -129,15 +130,10 @@ func (p *signalPoller) start(ctx context.Context, handler *spawn.Group, poll fun
 	ctx, p.cancel = context.WithCancel(ctx)
 	p.wg.Go(func() {
 		handler.Hide()
-		ticker := time.NewTicker(signalValidationInterval)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-				poll(ctx)
-			}
+		poller := timeskip.From(ctx).NewPoller("the validation of signals")
+		defer poller.Stop()
+		for poller.Sleep(ctx, signalValidationInterval) {
+			poll(ctx)
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -151,6 +152,9 @@ var errAwaitTimeout = errors.New("timed out waiting for the run")
 func (r *Replica) Receive(ctx context.Context, waiter *Waiter, stop <-chan time.Time) (*store.Run, error) {
 	endWait := r.TrackWait(ctx)
 	defer endWait()
+	ctx, endTestWait := timeskip.Of(r.cfg.Clock).BeginWait(ctx, stop != nil)
+	defer endTestWait()
+
 	select {
 	case run, open := <-waiter.C:
 		if !open && r.historical {

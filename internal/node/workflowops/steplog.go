@@ -10,6 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
@@ -59,7 +60,7 @@ func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout ti
 	if timeout == 0 {
 		return s.runner.Await(ctx, id)
 	}
-	timer := time.NewTimer(timeout)
+	timer := timeskip.From(ctx).NewTimer(timeout)
 	defer timer.Stop()
 	return s.runner.AwaitUntil(ctx, id, timer.C)
 }

@@ -154,6 +154,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/chansync"},
 		{Path: "internal/load", May: []string{"internal/memlimit"}},
 		{Path: "internal/clock"},
+		{Path: "internal/timeskip"},
 		{Path: "internal/closed", Pure: true},
 		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
@@ -184,7 +185,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
 		{Path: "console", May: []string{"internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
-		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
+		{Path: "schedulertest", May: []string{".", "store", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
 			"cluster", "cluster/boltlog", "store", "store/boltstore", "internal/backup", "internal/node/nodeerr", "internal/node/storageops", "internal/runspec",
@@ -259,7 +260,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/timeskip", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
