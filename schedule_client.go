@@ -79,7 +79,8 @@ func joinWarnings(list []reconcile.Warning) ScheduleWarnings {
 
 // Set creates a schedule or replaces its whole definition; see [Scheduler.Schedule]. An
 // unchanged definition moves no tick. It writes nothing, except once to make a schedule of
-// an earlier release follow its task, which adds a version. A paused schedule stays paused.
+// an earlier release follow its task, or to store another tenant or labels of that task. Either
+// adds a version. A paused schedule stays paused.
 // Only [ScheduleClient.SetEach] reports warnings, and that a schedule moved to another tenant.
 func (c ScheduleClient) Set(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
 	defer annotate(&err, "schedule %q", id)

@@ -32,9 +32,13 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 		legacyCommandHandler{s}.finishMigration()
 	}
 
+	s.storeTakeovers()
+	s.scheduleHandler.followTaskChanges()
+
 	results := make([]Result, len(b.Commands))
 	for i := range b.Commands {
 		results[i] = s.applyOnce(&b.Commands[i])
+		s.scheduleHandler.followTaskChanges()
 		s.finalizer.propagate()
 		s.attempts.resumeHandlers()
 	}

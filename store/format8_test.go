@@ -14,6 +14,16 @@ func format8Records() map[string]record {
 	records["wait-started-over"] = &store.Waits{StartedOver: 2}
 	records["wait-started-over-update"] = &store.WaitUpdate{StartedOver: 3}
 
+	region := []store.Pair{{Key: "region", Value: "eu"}}
+	records["placed-schedule"] = &store.Schedule{ID: "export", Spec: &store.Spec{
+		Task: "t", Own: store.FollowsTask, Caller: &store.CallerOptions{Labels: region, Kept: []string{"timeout"}},
+	}}
+	records["varying-task"] = &store.TaskVersions{
+		All:     []store.TaskVersion{{ID: 1, Defaults: store.TaskDefaults{Task: "t"}}},
+		Recent:  []store.TaskVersion{{Defaults: store.TaskDefaults{Task: "t", Meta: region}, App: "shop", Gen: 1}},
+		Varying: []string{"requires=region", "tenant"},
+	}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level8, store.Level8
 

@@ -34,7 +34,10 @@ func (s *State) setCluster(c *SetCluster) Result {
 	}
 
 	s.meta.Cluster = cmp.Or(s.meta.Cluster, c.ID)
-	s.meta.Level = max(s.meta.Level, c.Level)
+	if c.Level > s.meta.Level {
+		s.meta.Level = c.Level
+		s.compareAllPlacements()
+	}
 	// Format follows the cluster and not the build, so that members that have
 	// not been upgraded can still install this node's snapshots.
 	s.meta.Format = max(s.meta.Format, s.meta.Level)

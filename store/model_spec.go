@@ -90,8 +90,8 @@ type Spec struct {
 	// Own is nonzero only in a schedule that follows its task. It then has [FollowsTask] set,
 	// and a bit for each scalar option that the schedule sets, in the order of the run option
 	// table. Labels, Uses and the schedule's Meta hold only its own entries, and an amount of 0
-	// removes a resource. An inherited Queue or Tenant is the task's as of the last edit. See
-	// [TaskDefaults.Complete]. Level 7.
+	// removes a resource. An inherited Queue is the task's as of the last edit, and for an
+	// inherited Tenant see [CallerOptions]. See [TaskDefaults.Complete]. Level 7.
 	Own uint64 `json:"-"`
 
 	// Assumed marks those own options that came from the caller's definition of the task, before
@@ -100,7 +100,21 @@ type Spec struct {
 	Assumed        uint64   `json:"-"`
 	AssumedEntries []string `json:"-"`
 
+	// Caller is set only in a schedule that follows its task, and is nil if empty. Level 8.
+	Caller *CallerOptions `json:"-"`
+
 	raw []byte
+}
+
+// CallerOptions describes the definition of the task with which a schedule was set: the caller's,
+// or the one in force if the caller only named the task. Its tenant is [Spec].Tenant.
+type CallerOptions struct {
+	// Labels are sorted. Each replaces the task's once it is in [TaskVersions].Varying.
+	Labels []Pair `msg:"l,omitempty"`
+
+	// Kept lists the options, such as "timeout" or "meta=team", that became the schedule's own
+	// because no registered definition had their values.
+	Kept []string `msg:"k,omitempty"`
 }
 
 // encodedRunSpec is the encoded form of a Spec's fields. It is a type of its own so
@@ -135,7 +149,10 @@ type encodedRunSpec struct {
 	Own              uint64   `msg:"ow,omitempty"`
 	Assumed          uint64   `msg:"as,omitempty"`
 	AssumedEntries   []string `msg:"ae,omitempty"`
-	raw              []byte
+
+	Caller *CallerOptions `msg:"ca,omitempty"`
+
+	raw []byte
 }
 
 // specFeatures lists the run options added after [Level1]. A run, step or schedule
@@ -159,6 +176,7 @@ var specFeatures = []struct {
 	{"following a task's options", format.FollowingSchedules.Level(), "ow", func(s *Spec) bool { return s.Own != 0 }},
 	{"following a task's options", format.FollowingSchedules.Level(), "as", func(s *Spec) bool { return s.Assumed != 0 }},
 	{"following a task's options", format.FollowingSchedules.Level(), "ae", func(s *Spec) bool { return len(s.AssumedEntries) > 0 }},
+	{"keeping a caller's options", format.VaryingPlacement.Level(), "ca", func(s *Spec) bool { return s.Caller != nil }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 

@@ -7,6 +7,162 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
+func (z *CallerOptions) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Labels == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Kept == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
+			for za0001 := range z.Labels {
+				// map header, size 2
+				// string "k"
+				o = append(o, 0x82, 0xa1, 0x6b)
+				o = msgp.AppendString(o, z.Labels[za0001].Key)
+				// string "v"
+				o = append(o, 0xa1, 0x76)
+				o = msgp.AppendString(o, z.Labels[za0001].Value)
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "k"
+			o = append(o, 0xa1, 0x6b)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
+			for za0002 := range z.Kept {
+				o = msgp.AppendString(o, z.Kept[za0002])
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *CallerOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "l":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Labels")
+				return
+			}
+			if cap(z.Labels) >= int(zb0002) {
+				z.Labels = (z.Labels)[:zb0002]
+			} else {
+				z.Labels = make([]Pair, zb0002)
+			}
+			for za0001 := range z.Labels {
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Labels", za0001)
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Labels", za0001)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "k":
+						z.Labels[za0001].Key, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Labels", za0001, "Key")
+							return
+						}
+					case "v":
+						z.Labels[za0001].Value, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Labels", za0001, "Value")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Labels", za0001)
+							return
+						}
+					}
+				}
+			}
+		case "k":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Kept")
+				return
+			}
+			if cap(z.Kept) >= int(zb0004) {
+				z.Kept = (z.Kept)[:zb0004]
+			} else {
+				z.Kept = make([]string, zb0004)
+			}
+			for za0002 := range z.Kept {
+				z.Kept[za0002], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Kept", za0002)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *CallerOptions) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Labels {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Kept {
+		s += msgp.StringPrefixSize + len(z.Kept[za0002])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Pair) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2
@@ -263,8 +419,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(30)
-	var zb0001Mask uint32 /* 30 bits */
+	zb0001Len := uint32(31)
+	var zb0001Mask uint32 /* 31 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -365,6 +521,10 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.AssumedEntries == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
+	}
+	if z.Caller == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -531,6 +691,19 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.AssumedEntries)))
 			for za0003 := range z.AssumedEntries {
 				o = msgp.AppendString(o, z.AssumedEntries[za0003])
+			}
+		}
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+			// string "ca"
+			o = append(o, 0xa2, 0x63, 0x61)
+			if z.Caller == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Caller.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Caller")
+					return
+				}
 			}
 		}
 		// string "raw"
@@ -833,6 +1006,23 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ca":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Caller = nil
+			} else {
+				if z.Caller == nil {
+					z.Caller = new(CallerOptions)
+				}
+				bts, err = z.Caller.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Caller")
+					return
+				}
+			}
 		case "raw":
 			z.raw, bts, err = msgp.ReadBytesBytes(bts, z.raw)
 			if err != nil {
@@ -864,6 +1054,12 @@ func (z *encodedRunSpec) Msgsize() (s int) {
 	s += 2 + msgp.StringPrefixSize + len(z.Zone) + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.ArrayHeaderSize
 	for za0003 := range z.AssumedEntries {
 		s += msgp.StringPrefixSize + len(z.AssumedEntries[za0003])
+	}
+	s += 3
+	if z.Caller == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Caller.Msgsize()
 	}
 	s += 4 + msgp.BytesPrefixSize + len(z.raw)
 	return

@@ -100,7 +100,10 @@ func (d *TaskDefaults) Complete(own *Spec, meta []Pair) (*Spec, []Pair) {
 			o.copy(s, own)
 		}
 	}
-	s.Labels = mergeEntries(own.Labels, task.Labels, pairKey)
+	if d.varies(tenantOption) {
+		s.Tenant = own.Tenant
+	}
+	s.Labels = mergeEntries(own.Labels, d.inheritedLabels(own), pairKey)
 	s.Uses = keepEntries(mergeEntries(own.Uses, task.Uses, useName), func(u Use) bool { return u.N > 0 })
 
 	if own.Own&ownBackoff == 0 { // the task's backoff must not raise the schedule's maximum
@@ -138,6 +141,7 @@ func (d *TaskDefaults) settle(own *Spec) *Spec {
 			o.copy(s, &builtInSpec)
 		}
 	}
+	s.Tenant = own.Tenant // see [CallerOptions]
 	if own.Assumed&ownRequires != 0 {
 		s.Labels = unconfirmedEntries(own, "requires", own.Labels, task.Labels, pairKey)
 	}

@@ -15,6 +15,9 @@ type TaskDefaults struct {
 
 	Command *CommandInfo `msg:"c,omitempty"` // nil for other tasks; level 6
 	Handler *HandlerInfo `msg:"h,omitempty"` // nil unless the handler is written in Go; level 7
+
+	// Varying is the task's [TaskVersions].Varying, in the defaults that a [State] returns.
+	Varying []string `msg:"-" json:"-"`
 }
 
 // HandlerInfo describes which JSON fields of its input a handler reads, so that another
@@ -87,6 +90,14 @@ type TaskVersions struct {
 	// Earlier holds the last versions that have left All, the latest first. Their defaults
 	// have only a Task and a Handler. Level 7.
 	Earlier []TaskVersion `msg:"e,omitempty"`
+
+	// Recent is like Earlier, but has the last distinct options and metadata. Level 8.
+	Recent []TaskVersion `msg:"r,omitempty" json:",omitempty"`
+
+	// Varying lists, sorted, on what live processes of one generation have ever disagreed:
+	// "tenant", or a label such as "requires=region". Schedules do not follow the task in
+	// those; see [CallerOptions]. Level 8.
+	Varying []string `msg:"p,omitempty" json:",omitempty"`
 }
 
 // A TaskVersion is a task's defaults as one release of an application declares them.

@@ -1459,8 +1459,8 @@ func (z *TaskVersion) Msgsize() (s int) {
 func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.First == nil {
 		zb0001Len--
@@ -1469,6 +1469,14 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Earlier == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Recent == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Varying == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1508,6 +1516,26 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Earlier", za0002)
 					return
 				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Recent)))
+			for za0003 := range z.Recent {
+				o, err = z.Recent[za0003].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Recent", za0003)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Varying)))
+			for za0004 := range z.Varying {
+				o = msgp.AppendString(o, z.Varying[za0004])
 			}
 		}
 	}
@@ -1587,6 +1615,44 @@ func (z *TaskVersions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "r":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Recent")
+				return
+			}
+			if cap(z.Recent) >= int(zb0004) {
+				z.Recent = (z.Recent)[:zb0004]
+			} else {
+				z.Recent = make([]TaskVersion, zb0004)
+			}
+			for za0003 := range z.Recent {
+				bts, err = z.Recent[za0003].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Recent", za0003)
+					return
+				}
+			}
+		case "p":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Varying")
+				return
+			}
+			if cap(z.Varying) >= int(zb0005) {
+				z.Varying = (z.Varying)[:zb0005]
+			} else {
+				z.Varying = make([]string, zb0005)
+			}
+			for za0004 := range z.Varying {
+				z.Varying[za0004], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Varying", za0004)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1614,6 +1680,14 @@ func (z *TaskVersions) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Earlier {
 		s += z.Earlier[za0002].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.Recent {
+		s += z.Recent[za0003].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0004 := range z.Varying {
+		s += msgp.StringPrefixSize + len(z.Varying[za0004])
 	}
 	return
 }

@@ -105,6 +105,7 @@ func (t *sessionTable) open(o *OpenSession) Result {
 	t.register(slices.Concat(o.Tasks, o.Asks), o.Uses)
 	if o.Defaults != nil {
 		t.defaults.register(&t.byID[id].Session, o.Defaults)
+		t.comparePlacements(&t.byID[id].Session)
 	}
 	t.emit(Event{Kind: EventSessionOpened, Session: id})
 	return Result{N: id}
@@ -129,6 +130,7 @@ func (t *sessionTable) setDefaults(c *SetDefaults) Result {
 		return Result{Code: CodeNotFound}
 	}
 	t.defaults.register(&ses.Session, c)
+	t.comparePlacements(&ses.Session)
 	t.dirtySessions[c.Session] = struct{}{}
 
 	if u := c.Update; u != nil {

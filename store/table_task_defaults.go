@@ -27,6 +27,11 @@ type taskDefaultsTable struct {
 	taskOf  map[uint64]string        // by version ID
 	holders map[uint64]int           // number of sessions, by version ID
 	first   map[string]*TaskVersion  // by task; see [TaskVersions]
+	recent  map[string][]TaskVersion // likewise
+	varying map[string][]string      // likewise
+
+	contested map[string]struct{}      // the tasks whose first version awaits a takeover
+	replaced  map[string]*TaskDefaults // by task, before the current command; empty between commands
 
 	completed map[string]completedSpec // a cache, by [completionKey]
 }
@@ -39,7 +44,8 @@ func newTaskDefaultsTable(shared *stateMachineContext) *taskDefaultsTable {
 		stateMachineContext: shared,
 		byTask:              make(map[string][]TaskVersion), taskOf: make(map[uint64]string), holders: make(map[uint64]int),
 		first:   make(map[string]*TaskVersion),
-		earlier: make(map[string][]TaskVersion),
+		earlier: make(map[string][]TaskVersion), recent: make(map[string][]TaskVersion), varying: make(map[string][]string),
+		contested: make(map[string]struct{}), replaced: make(map[string]*TaskDefaults),
 	}
 }
 
@@ -48,6 +54,7 @@ func (t *taskDefaultsTable) load(r *Record) error {
 	if _, err := versions.UnmarshalMsg(r.Data); err != nil || len(versions.All) == 0 {
 		return fmt.Errorf("%w: defaults of task %q: %v", ErrFormat, r.Key, err)
 	}
+	t.recent[r.Key], t.varying[r.Key] = versions.Recent, versions.Varying
 	t.index(r.Key, versions.All)
 	if versions.First != nil {
 		t.first[r.Key] = versions.First
@@ -143,13 +150,18 @@ func (t *taskDefaultsTable) release(ses *Session) {
 
 // afterTakeover returns all without its first version, if the second has replaced it by now.
 func afterTakeover(all []TaskVersion, now int64) []TaskVersion {
-	if len(all) > 1 && all[0].Unused && now-max(all[0].Since, all[1].Since) >= takeoverDelay {
+	if len(all) > 1 && all[0].Unused && now >= takeoverTime(all) {
 		return all[1:]
 	}
 	return all
 }
 
+// takeoverTime returns when the second version replaces the first, if that stays unused.
+func takeoverTime(all []TaskVersion) int64 { return max(all[0].Since, all[1].Since) + takeoverDelay }
+
+// store replaces the versions of task with all, which must not be shared yet.
 func (t *taskDefaultsTable) store(task string, all []TaskVersion) {
+	t.noteChange(task)
 	t.retire(task, all)
 	t.index(task, all)
 	row := t.taskDefaultsRecord(task, all)
@@ -160,14 +172,21 @@ func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
 	for _, v := range t.byTask[task] {
 		delete(t.taskOf, v.ID)
 	}
-	for _, v := range all {
-		t.taskOf[v.ID] = task
+	for i := range all {
+		t.taskOf[all[i].ID] = task
+		all[i].Defaults.Varying = t.varying[task]
 	}
 	t.byTask[task] = all
+
+	if len(all) > 1 && all[0].Unused {
+		t.contested[task] = struct{}{}
+	} else {
+		delete(t.contested, task)
+	}
 }
 
 func (t *taskDefaultsTable) taskDefaultsRecord(task string, all []TaskVersion) *Record {
-	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task]}
+	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task], Recent: t.recent[task], Varying: t.varying[task]}
 	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode(versions.MarshalMsg(nil))}
 }
 

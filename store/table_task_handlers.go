@@ -46,6 +46,9 @@ func (t *taskDefaultsTable) retire(task string, next []TaskVersion) {
 	for _, v := range slices.Backward(t.byTask[task]) {
 		if !slices.ContainsFunc(next, func(kept TaskVersion) bool { return kept.ID == v.ID }) {
 			t.earlier[task] = withRetired(t.earlier[task], v)
+			if format.VaryingPlacement.Open(t) {
+				t.recent[task] = withRecent(t.recent[task], v)
+			}
 		}
 	}
 }
@@ -79,8 +82,10 @@ func (h *HandlerInfo) Equal(other *HandlerInfo) bool {
 func (t *taskDefaultsTable) TaskVersions(task string, now int64) TaskVersions {
 	stored := t.byTask[task]
 	versions := TaskVersions{All: afterTakeover(stored, max(now, t.meta.Elapsed)), First: t.first[task], Earlier: t.earlier[task]}
+	versions.Recent, versions.Varying = t.recent[task], t.varying[task]
 	if len(versions.All) < len(stored) {
 		versions.Earlier = withRetired(versions.Earlier, stored[0])
+		versions.Recent = withRecent(versions.Recent, stored[0])
 	}
 	return versions
 }

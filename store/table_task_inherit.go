@@ -100,7 +100,7 @@ func (t *taskDefaultsTable) currentNames(e *scheduleEntry) scheduleNames {
 	if own.inherits(ownQueue, first != nil && names.Queue == first.options().Queue) {
 		names.Queue = defaults.options().Queue
 	}
-	if own.inherits(ownTenant, first != nil && names.Tenant == first.options().Tenant) {
+	if !defaults.varies(tenantOption) && own.inherits(ownTenant, first != nil && names.Tenant == first.options().Tenant) {
 		names.Tenant = defaults.options().Tenant
 	}
 	return names

@@ -46,6 +46,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 		d.clockLeapChanged(st, b.False, now)
 	}
 	d.cutting = st.Cutting()
+	d.takeover.follow(st)
 	d.compact(st, now)
 	d.auditIfDue(st, now)
 	d.wakeIfDueLocked() // even without events: a reverted lease may unblock runs

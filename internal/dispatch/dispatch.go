@@ -46,6 +46,7 @@ type Dispatcher struct {
 	tracker      leaseTracker
 	trials       trialPlanner
 	quarantines  quarantineIndex
+	takeover     takeoverTimer
 	pruner       historyPruner
 	shards       broadcastShardTracker
 	stalls       stallDetector
@@ -129,6 +130,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	now := d.cfg.now()
 	d.limits.slots = st.Slots()
 	d.canaries.load(st)
+	d.takeover.follow(st)
 	d.trials.follow(st, now.elapsed)
 	d.canaries.watchAll(st, now.elapsed)
 	d.timers.lead(st, now)
@@ -331,6 +333,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)
 	sleep = d.index.failures.sleep(now.elapsed, d.canaries.sleep(now.elapsed, sleep))
+	sleep = d.takeover.sleep(now.elapsed, sleep)
 	sleep = d.audits.sleep(now.elapsed, sleep)
 	if len(d.ready.partitions)+len(d.stalls.suspects) > 0 {
 		sleep = min(sleep, d.stalls.next-now.elapsed)

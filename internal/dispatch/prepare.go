@@ -66,6 +66,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 
 	d.tracker.judgeOverdue(e)
 	d.canaries.propose(e)
+	d.takeover.propose(e)
 	d.index.failures.review(e.elapsed)
 	d.updateQuotaReservations(st, e.clockReading)
 	d.trials.plan(e)

@@ -352,6 +352,15 @@ const SignalSender Gate = 3
 // task whenever it creates a run. Before, it copied the task's defaults when it was set.
 const FollowingSchedules Gate = 7
 
+// VaryingPlacement records a task's recent options and whether its processes disagree on its
+// tenant or labels, and lets a schedule keep its caller's. Before, the process that started last
+// moved all schedules to its region.
+const VaryingPlacement Gate = 8
+
+// UnstartedRunsFollow passes a task's new defaults on to the unstarted runs of the schedules that
+// follow it. Before, a tick in the downtime of a deploy could run with the old ones.
+const UnstartedRunsFollow Gate = 8
+
 // StrandedRuns passes a schedule's new task or input on to its runs that lack a handler or
 // cannot be decoded. Before, they kept the old ones and blocked the schedule.
 const StrandedRuns Gate = 7

@@ -15,6 +15,7 @@ const (
 	CalendarsRemoved   = "the new trigger does not support %q, so its calendars were removed: to restore them, roll back to version %d"
 
 	ScheduleChangedTenant = "schedule %q moved from tenant %q to tenant %q"
+	ScheduleTaskVaries    = "the processes of task %q differ in %s, and the schedule took the value of one of them: to choose it, set the option"
 	ScheduleKeptTenant    = "the schedule exists outside the handler's tenant %q, and stays there: to move it, name the tenant"
 	ScheduleTimePassed    = "%s had already passed when it was set, so it does not run"
 	ScheduleTimesPassed   = "%d times up to %s had already passed when they were set, so they do not run"

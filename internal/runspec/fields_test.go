@@ -119,7 +119,7 @@ func TestFields_RequireTheirFormatLevel(t *testing.T) {
 // A field without a row would be lost whenever a schedule is copied or restored.
 func TestFields_CoverSpec(t *testing.T) {
 	builtIn := runspec.RunTemplate{Spec: new(runspec.Default("task")), DebounceKey: "key"}
-	covered := map[string]bool{"Task": true, "Zone": true, "SiteDefaults": true, "Own": true, "Assumed": true, "AssumedEntries": true} // not options
+	covered := map[string]bool{"Task": true, "Zone": true, "SiteDefaults": true, "Own": true, "Assumed": true, "AssumedEntries": true, "Caller": true} // not options
 	for _, f := range runspec.AllFields {
 		example, encodeErr := json.Marshal(f.Example)
 		value, parseErr := schedfile.ParseOption(f, example)

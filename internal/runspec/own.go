@@ -312,9 +312,11 @@ func (t RunTemplate) DescribeInherited(d *store.TaskDefaults) (options map[strin
 	var inherited RunTemplate
 	inherited.Spec, _ = d.Complete(t.Spec, nil)
 	inherited.Meta = otherKeys(task.Meta, t.Meta, pairKey)
-	inherited.Labels = otherKeys(task.Labels, t.Labels, pairKey)
+	inherited.Labels = otherKeys(inherited.Labels, t.Labels, pairKey)
 	inherited.Uses = otherKeys(task.Uses, t.Uses, useKey)
 
+	task.Spec = task.Copy()
+	task.Tenant, task.Labels = inherited.Tenant, inherited.Labels // they may vary by process
 	for i := range Fields {
 		f := &Fields[i]
 		_, builtIn := f.render(&builtInDefaults)

@@ -43,6 +43,9 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 	if format.FollowingSchedules.Open(s) && g.oneIn(2) {
 		spec.Own = store.FollowsTask | g.rng.Uint64()
 		spec.Assumed = spec.Own & g.rng.Uint64() & g.rng.Uint64()
+		if format.VaryingPlacement.Open(s) && s.Meta().Index%2 == 0 {
+			spec.Caller, spec.Labels = &store.CallerOptions{Labels: spec.Labels, Kept: []string{"timeout"}}, nil
+		}
 	}
 	sc := store.Schedule{
 		ID: g.scheduleID(), Spec: spec, Input: []byte(`{}`), App: "app", Gen: uint64(g.rng.IntN(3)),

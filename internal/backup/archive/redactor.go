@@ -58,7 +58,7 @@ var fieldRules = map[string]redactionRule{
 	"TaskDefaults.Task": keepField, "TaskVersion.App": keepField, "TaskCrashes.Task": keepField, "TaskCrashes.Queue": keepField,
 	"Quarantine.Task": keepField, "ProcessExit.Task": keepField, "ProcessExit.Queue": keepField, "KeptResultNotice.Task": keepField,
 	"SessionUpdate.Tasks": keepField, "SessionUpdate.Asks": keepField, "SessionUpdate.Uses": keepField,
-	"LastHandler.Peers": keepField, "Spec.AssumedEntries": keepField,
+	"LastHandler.Peers": keepField, "Spec.AssumedEntries": keepField, "Spec.Caller": keepField, "TaskVersions.Varying": keepField,
 	"OpenSession.Labels": keepField, "OpenSession.Resources": keepField,
 	"Session.Tasks": keepField, "Session.App": keepField, "Session.Labels": keepField, "Session.Resources": keepField,
 }

@@ -157,6 +157,8 @@ type Config struct {
 
 	registered  func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
 	inCluster   func(task string) *store.TaskDefaults // see [Reconciler.clusterDefaults]; set if follows is
+	releases    func(task string) runspec.Releases    // nil unless schedules record their placement
+	previous    *store.Schedule                       // the one that is being replaced, if any; see [Reconciler.settled]
 	follows     bool                                  // schedules may follow their tasks
 	tenant      string                                // of a definition that names none; see [Reconciler.defaultTenant]
 	adHoc       bool                                  // see [Config.forAdHoc]

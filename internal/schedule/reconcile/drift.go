@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/format"
@@ -15,27 +14,34 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ruleTaskOptions is the lint rule for schedules that keep a copy of their task's options.
+// ruleTaskOptions is the lint rule for schedules whose options have drifted from their task's.
 const ruleTaskOptions = "task-options"
 
-// A driftLinter finds the schedules that were set at run time but do not follow their task,
-// and differ from it.
+// A driftLinter finds the schedules that were set at run time and have outdated options of
+// their task, or no fixed placement.
 type driftLinter struct {
 	r      *Reconciler
 	byTask map[string]*taskDrift
 }
 
 type taskDrift struct {
-	defaults *store.TaskDefaults // nil if no process has registered any
+	releases runspec.Releases
 
+	copies   driftGroup // they do not follow the task
+	outdated driftGroup // see [runspec.Releases.Outdated]
+	unplaced driftGroup // see [runspec.Releases.Unplaced]
+}
+
+// A driftGroup counts the schedules of one finding.
+type driftGroup struct {
 	schedules int
-	example   string // a schedule's ID
-	last      string // the one counted last, which may have several steps of the task
-	options   map[string]bool
+	example   string   // a schedule's ID
+	last      string   // the one counted last, which may have several steps of the task
+	options   []string // sorted
 }
 
 // WatchDrift yields schedules, which come from p. Once they are consumed, findings returns
-// one for each task from whose options some of them have drifted.
+// those for each task from whose options some of them have drifted.
 func (p *Plan) WatchDrift(schedules iter.Seq[*forecast.Schedule]) (_ iter.Seq[*forecast.Schedule], findings func() []forecast.LintFinding) {
 	l := &driftLinter{r: p.stored, byTask: make(map[string]*taskDrift)}
 	if p.stored == nil || !p.stored.node.Replica.AtLevel(format.FollowingSchedules.Level()) { // there is no remedy yet
@@ -54,6 +60,12 @@ func (p *Plan) WatchDrift(schedules iter.Seq[*forecast.Schedule]) (_ iter.Seq[*f
 }
 
 func (l *driftLinter) check(sc *store.Schedule) {
+	for _, own := range ownForms(l.r.settled(sc)) {
+		task := l.task(own.Task)
+		task.outdated.add(sc.ID, task.releases.Outdated(own))
+		task.unplaced.add(sc.ID, task.releases.Unplaced(own))
+	}
+
 	if sc.Spec.Task != StepsTask {
 		l.compare(sc.ID, templateOf(sc))
 		return
@@ -68,7 +80,7 @@ func (l *driftLinter) check(sc *store.Schedule) {
 	}
 	for _, s := range def.All {
 		step := s.template()
-		if d := l.task(s.Spec.Task).defaults; d != nil {
+		if d := l.task(s.Spec.Task).releases.InForce(); d != nil {
 			if spec, err := runspec.Inherit(s.Spec, s.byName(), d); err == nil { // as when the step starts
 				step.Spec = spec
 			}
@@ -79,7 +91,7 @@ func (l *driftLinter) check(sc *store.Schedule) {
 
 func (l *driftLinter) task(name string) *taskDrift {
 	if l.byTask[name] == nil {
-		l.byTask[name] = &taskDrift{defaults: l.r.clusterDefaults(name), options: make(map[string]bool)}
+		l.byTask[name] = &taskDrift{releases: l.r.releases(name)}
 	}
 	return l.byTask[name]
 }
@@ -89,30 +101,39 @@ func (l *driftLinter) compare(id string, t runspec.RunTemplate) {
 		return
 	}
 	task := l.task(t.Task)
-	if task.defaults == nil {
-		return
+	if d := task.releases.InForce(); d != nil {
+		task.copies.add(id, t.Drift(runspec.TemplateOf(d)))
 	}
+}
 
-	options := t.Drift(runspec.TemplateOf(task.defaults))
+// add counts the schedule id, unless options is empty.
+func (g *driftGroup) add(id string, options []string) {
 	for _, name := range options {
-		task.options[name] = true
+		if at, found := slices.BinarySearch(g.options, name); !found {
+			g.options = slices.Insert(g.options, at, name)
+		}
 	}
-	if len(options) == 0 || task.last == id {
+	if len(options) == 0 || g.last == id {
 		return
 	}
-	if task.schedules == 0 {
-		task.example = id
+	if g.schedules == 0 {
+		g.example = id
 	}
-	task.schedules, task.last = task.schedules+1, id
+	g.schedules, g.last = g.schedules+1, id
 }
 
 func (l *driftLinter) findings() (found []forecast.LintFinding) {
 	for _, name := range slices.Sorted(maps.Keys(l.byTask)) {
-		if task := l.byTask[name]; task.schedules > 0 {
-			options := strings.Join(slices.Sorted(maps.Keys(task.options)), ", ")
-			text := fmt.Sprintf(message.LintTaskOptions, name, options, task.schedules, task.example)
-			found = append(found, forecast.LintFinding{Finding: cron.Finding{Severity: cron.Warning, Rule: ruleTaskOptions, Text: text}})
+		report := func(g driftGroup, layout string) {
+			if g.schedules > 0 {
+				text := fmt.Sprintf(layout, name, listOptions(g.options), g.schedules, g.example)
+				found = append(found, forecast.LintFinding{Finding: cron.Finding{Severity: cron.Warning, Rule: ruleTaskOptions, Text: text}})
+			}
 		}
+		task := l.byTask[name]
+		report(task.copies, message.LintTaskOptions)
+		report(task.outdated, message.LintKeptOptions)
+		report(task.unplaced, message.LintTaskVaries)
 	}
 	return found
 }

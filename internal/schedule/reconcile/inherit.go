@@ -23,6 +23,9 @@ func (r *Reconciler) adHocConfig(id string) *Config {
 	cfg.inCluster = r.clusterDefaults
 	r.node.Replica.View(func(st *store.State) {
 		cfg.follows = format.FollowingSchedules.Open(st) && !st.ScheduleDeclared(id)
+		if format.VaryingPlacement.Open(st) {
+			cfg.releases = r.releases
+		}
 	})
 	return cfg
 }
@@ -48,7 +51,7 @@ func (c *Config) mayFollow(spec *store.Spec, toSite bool) bool {
 // Set is like [Reconciler.Put] for a schedule that a Go caller sets at run time.
 func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 	cfg, old := r.adHocConfig(d.Schedule.ID), r.stored(d.Schedule.ID)
-	tenant := HandlerTenant(ctx)
+	tenant, byName := HandlerTenant(ctx), d.ByName != 0
 	cfg.tenant = r.defaultTenant(tenant, old)
 	d, err := r.redefine(cfg, old, func(cfg *Config) (*ScheduleDefinition, error) { return cfg.completeAdHoc(d) })
 	if err != nil {
@@ -58,6 +61,9 @@ func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 		return err
 	}
 	r.logTenantKept(tenant, old, d)
+	if byName {
+		r.logWarnings(d.Schedule.ID, r.placementWarnings(old, &d.Schedule))
+	}
 	return nil
 }
 
@@ -78,8 +84,12 @@ func (c *Config) completeAdHoc(d *ScheduleDefinition) (*ScheduleDefinition, erro
 	if d.ByName != 0 {
 		origin.Flags, origin.Explicit = d.ByName, slices.Concat(origin.Explicit, given.SetOptions(d.ByName))
 	}
-	defaults := c.inCluster(given.Task)
-	own := origin.OwnForm(given, defaults).Indexed(defaults)
+	var own runspec.RunTemplate
+	if d.ByName == 0 && c.releases != nil {
+		own = c.releases(given.Task).OwnForm(given, origin)
+	} else {
+		own = c.place(origin.OwnForm(given, c.inCluster(given.Task)), runspec.Replacement{Previous: c.previousOptions()})
+	}
 	if own.Sets("attempts") {
 		own.Retry.Attempts = done.Schedule.Spec.Retry.Attempts // 1 for an at-most-once task
 	}
@@ -127,7 +137,7 @@ func (c *Config) ownOptions(p *schedulePatch, kept *runspec.RunTemplate, run run
 		return run
 	}
 	own.Input = run.Input
-	return own.Indexed(c.inCluster(run.Task))
+	return c.place(own, runspec.Replacement{Previous: c.previousOptions(), Partial: p.old != nil, Options: p.Options})
 }
 
 // settled returns sc, which may be nil, as [store.State.OwnOptions] does.
@@ -171,11 +181,11 @@ type Options struct {
 func (r *Reconciler) OptionsOf(sc *store.Schedule) Options {
 	o := Options{Own: r.settled(sc), Defaults: r.DefaultsOf(sc)}
 	o.Resolved = r.Resolved(o.Own)
-	o.Inherited = templateOf(o.Own).DescribeInherited(defaultsOfTask(o.Defaults, sc.Spec.Task))
+	o.Inherited = templateOf(o.Own).DescribeInherited(r.node.Replica.TaskDefaults(sc.Spec.Task))
 	if sc.Spec.Task != StepsTask {
 		return o
 	}
-	if byStep := inheritedBySteps(sc.Input, o.Defaults); len(byStep) > 0 {
+	if byStep := inheritedBySteps(sc.Input, r.node.Replica.TaskDefaults); len(byStep) > 0 {
 		if o.Inherited == nil {
 			o.Inherited = make(map[string]any)
 		}

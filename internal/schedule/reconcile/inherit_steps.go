@@ -18,28 +18,38 @@ type followingSteps struct {
 	// Inherited lists, by step, which of the fields queue and tenant are not its own. They show
 	// the task's at the time of the edit, and decide who may read the step's input.
 	Inherited map[string][]string `json:"inherited"`
+
+	// Labels holds the [store.CallerOptions].Labels of each step. Level 8.
+	Labels map[string][]store.Pair `json:"task_labels,omitempty"`
 }
 
-// splitInherited returns the input of [StepsTask] as fields of a schedule, and its
-// [followingSteps].Inherited, which is nil unless the steps follow their tasks.
-func splitInherited(input []byte) (fields []byte, inherited map[string][]string) {
+// splitInherited returns the input of [StepsTask] as fields of a schedule, and in decoded
+// form, which is nil unless the steps follow their tasks.
+func splitInherited(input []byte) (fields []byte, inherited *followingSteps) {
 	var in followingSteps
 	if !bytes.Contains(input, []byte(`"inherited"`)) || json.Unmarshal(input, &in) != nil || in.Inherited == nil {
 		return input, nil
 	}
 	fields, _ = json.Marshal(in.workflowInput) // it was just decoded
-	return fields, in.Inherited
+	return fields, &in
 }
 
-// follow makes the steps of def follow their tasks, ignoring the options in inherited.
-func (def *WorkflowDefinition) follow(inherited map[string][]string) {
+// follow makes the steps of def follow their tasks, ignoring the options that stored lists as inherited.
+func (def *WorkflowDefinition) follow(stored *followingSteps) {
 	for i := range def.All {
 		s := &def.All[i]
 		options := maps.Clone(s.options)
-		for _, name := range inherited[s.Name] {
+		for _, name := range stored.Inherited[s.Name] {
 			delete(options, name)
 		}
 		s.own = options.ApplyOwn(runspec.NoOptions(s.Spec.Task))
+
+		if slices.Contains(stored.Inherited[s.Name], optionTenant) {
+			s.own.Tenant = s.Spec.Tenant
+		}
+		if labels := stored.Labels[s.Name]; len(labels) > 0 {
+			s.own.Caller = &store.CallerOptions{Labels: labels}
+		}
 	}
 }
 
@@ -66,10 +76,14 @@ func (c *Config) encodeSteps(def *WorkflowDefinition, old *store.Schedule) ([]by
 		return complete, nil
 	}
 
-	def.follow(nil)
-	in := followingSteps{Inherited: make(map[string][]string)}
+	in := followingSteps{Inherited: make(map[string][]string), Labels: make(map[string][]store.Pair)}
+	def.follow(&in)
+	previous := c.previousSteps()
 	in.workflowInput, err = def.encodeWith(func(s *WorkflowStep, input []byte) (json.RawMessage, error) {
-		own := s.own.Indexed(c.inCluster(s.Spec.Task))
+		own := c.place(s.own, runspec.Replacement{Previous: previous[s.Name], Options: s.options})
+		if own.Caller != nil {
+			in.Labels[s.Name] = own.Caller.Labels
+		}
 		if !own.Sets("queue") && own.Queue != runspec.DefaultQueue {
 			in.Inherited[s.Name] = append(in.Inherited[s.Name], "queue")
 		}
@@ -130,7 +144,7 @@ func sameOwnSteps(a, b []byte) bool {
 }
 
 // inheritedBySteps returns the inherited options of each step in the input of [StepsTask].
-func inheritedBySteps(input []byte, defaults []*store.TaskDefaults) map[string]any {
+func inheritedBySteps(input []byte, defaults func(task string) *store.TaskDefaults) map[string]any {
 	def := readFollowing(input)
 	if def == nil {
 		return nil
@@ -138,17 +152,9 @@ func inheritedBySteps(input []byte, defaults []*store.TaskDefaults) map[string]a
 
 	byStep := make(map[string]any)
 	for _, s := range def.All {
-		if options := s.own.DescribeInherited(defaultsOfTask(defaults, s.Spec.Task)); options != nil {
+		if options := s.own.DescribeInherited(defaults(s.Spec.Task)); options != nil {
 			byStep[s.Name] = options
 		}
 	}
 	return byStep
-}
-
-// defaultsOfTask returns nil if the task has no defaults.
-func defaultsOfTask(defaults []*store.TaskDefaults, task string) *store.TaskDefaults {
-	if i := slices.IndexFunc(defaults, func(d *store.TaskDefaults) bool { return d.Task == task }); i >= 0 {
-		return defaults[i]
-	}
-	return nil
 }

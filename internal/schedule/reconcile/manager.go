@@ -248,7 +248,11 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 
 // warnings returns all warnings about the edit e of old to d, given those about its ticks.
 func (m Manager) warnings(e *Edit, old *store.Schedule, d *ScheduleDefinition, ofTicks []Warning) []Warning {
-	return slices.Concat(m.r.tenantWarnings(e.HandlerTenant, old, d), ofTicks, m.r.checkCron(&d.Schedule).warnings)
+	var ofPlacement []Warning
+	if e.Definition == nil || e.Definition.ByName != 0 {
+		ofPlacement = m.r.placementWarnings(old, &d.Schedule)
+	}
+	return slices.Concat(m.r.tenantWarnings(e.HandlerTenant, old, d), ofPlacement, ofTicks, m.r.checkCron(&d.Schedule).warnings)
 }
 
 func (m Manager) put(ctx context.Context, d *ScheduleDefinition, guard *store.ScheduleGuard) ([]Warning, error) {

@@ -169,6 +169,9 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 
 		// Retry the read-modify-write on a conflict, unless the version is pinned.
 		err = r.Put(ctx, d)
+		if err == nil {
+			r.logWarnings(id, r.placementWarnings(old, &d.Schedule))
+		}
 		if err == nil && old != nil && losesCalendars(&old.Trigger, &d.Schedule.Trigger) {
 			r.log.Warn("schedule lost its calendars, which its new trigger does not support", keyScheduleID, id)
 		}

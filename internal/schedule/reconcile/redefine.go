@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
@@ -13,14 +14,15 @@ type definer func(*Config) (*ScheduleDefinition, error)
 // redefine returns the definition that replaces old, which may be nil, when a caller sets it at
 // run time. All such calls use it, so that they agree on what counts as an edit.
 func (r *Reconciler) redefine(cfg *Config, old *store.Schedule, define definer) (*ScheduleDefinition, error) {
+	cfg.previous = r.settled(old)
 	d, err := define(cfg)
 	if err != nil {
 		return nil, err
 	}
-	r.keepIfUnchanged(d, old)
+	onlyRecords := r.keepIfUnchanged(cfg, d, old)
 
 	switch {
-	case !onlyConverts(cfg, old, d, define):
+	case !onlyRecords && !onlyConverts(cfg, old, d, define):
 	case old.Canary != nil || d.Canary != nil: // a new version would end or start the rollout
 		d.Schedule.Spec, d.Schedule.Meta, d.Schedule.Input = old.Spec, old.Meta, old.Input
 	default:
@@ -61,10 +63,13 @@ func hasCopies(sc *store.Schedule) bool {
 
 // keepIfUnchanged gives d the stored form of old, which may be nil, if both have the same own
 // options. That form also records facts about the task, which a deploy may have changed.
-func (r *Reconciler) keepIfUnchanged(d *ScheduleDefinition, old *store.Schedule) {
+//
+// New [store.CallerOptions] must be stored. onlyRecords reports that they are the only change, and
+// have no effect on the next run.
+func (r *Reconciler) keepIfUnchanged(cfg *Config, d *ScheduleDefinition, old *store.Schedule) (onlyRecords bool) {
 	sc := &d.Schedule
 	if old == nil || !templateOf(old).Follows() || !templateOf(sc).Follows() || old.Spec.Task != sc.Spec.Task {
-		return
+		return false
 	}
 
 	render := func(sc *store.Schedule) []byte {
@@ -72,13 +77,20 @@ func (r *Reconciler) keepIfUnchanged(d *ScheduleDefinition, old *store.Schedule)
 		return text
 	}
 	same := *sc
-	if old.Spec.Zone == sc.Spec.Zone && bytes.Equal(render(r.settled(old)), render(sc)) {
+	if old.Spec.Zone == sc.Spec.Zone && bytes.Equal(render(cfg.previous), render(sc)) {
 		same.Spec, same.Meta = old.Spec, old.Meta
 	}
 	if d.steps != nil && sameOwnSteps(old.Input, sc.Input) {
 		same.Input = old.Input
 	}
-	if store.SameDefinition(old, &same) {
-		*sc = same
+	if !store.SameDefinition(old, &same) {
+		return false
 	}
+
+	before, after := ownForms(cfg.previous), ownForms(sc)
+	if cfg.releases == nil || slices.EqualFunc(before, after, runspec.RunTemplate.SameCaller) {
+		*sc = same
+		return false
+	}
+	return slices.EqualFunc(before, after, r.samePlacement)
 }

@@ -27,6 +27,7 @@ const (
 	warnTickDropped   = "tick_dropped"
 	warnTenantKept    = "tenant_kept"
 	warnTenantIgnored = "tenant_ignored"
+	warnTaskVaries    = "task_varies"
 )
 
 // WatchEdit is called before schedule id is edited other than by a [Manager]. Once the edit is
@@ -38,7 +39,7 @@ func (r *Reconciler) WatchEdit(id string) (warnings func() []Warning) {
 		if sc == nil {
 			return nil
 		}
-		return slices.Concat(r.tickWarnings(old, sc, nil), r.checkCron(sc).warnings)
+		return slices.Concat(r.placementWarnings(old, sc), r.tickWarnings(old, sc, nil), r.checkCron(sc).warnings)
 	}
 }
 

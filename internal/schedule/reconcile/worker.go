@@ -124,6 +124,7 @@ func settableCopy(sent *ScheduleDefinition) *ScheduleDefinition {
 	d.Schedule, d.Note = definitionOf(&sent.Schedule), sent.Note
 	d.Schedule.Spec = d.Schedule.Spec.Copy()
 	d.Schedule.Spec.Own, d.Schedule.Spec.Assumed, d.Schedule.Spec.AssumedEntries = 0, 0, nil // only the node derives them
+	d.Schedule.Spec.Caller = nil
 	if canary := sent.Canary; canary != nil {
 		d.Canary = &store.Canary{Share: canary.Share, Allowed: canary.Allowed, MaxTook: canary.MaxTook, Need: canary.Need}
 	}

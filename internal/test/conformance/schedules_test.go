@@ -21,3 +21,12 @@ func TestClient_ManagesSchedulesLikeItsFake(t *testing.T) {
 		f.startProcess([]string{python(f.T), "testdata/schedules.py", address, echo.Name()}).wantExit(0)
 	})
 }
+
+func TestClient_SchedulesStayInTheirRegion(t *testing.T) {
+	conformIn(t, []string{syncPython}, func(f *fixture) {
+		f.startNode()
+		address := harness.FreeAddress()
+		f.serve(f.s, address, grpc.NewServer(), remote.AllowSchedules())
+		f.startProcess([]string{python(f.T), "testdata/regions.py", address}).wantExit(0)
+	})
+}

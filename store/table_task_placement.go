@@ -1,0 +1,126 @@
+package store
+
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
+
+// A task's placement is its tenant and the labels that it requires. Processes may differ in it
+// on purpose, as when each requires its own region. This file detects that, and retains the
+// options of recent releases; see [TaskVersions].
+
+// maxRecentVersions limits [TaskVersions].Recent.
+const maxRecentVersions = 8
+
+// tenantOption and labelOption name the entries of [TaskVersions].Varying.
+const tenantOption = "tenant"
+
+func labelOption(l Pair) string { return "requires=" + l.Key }
+
+// placementDifferences lists the parts of the placement in which a and b differ, possibly
+// more than once.
+func placementDifferences(a, b *Spec) (options []string) {
+	if a.Tenant != b.Tenant {
+		options = append(options, tenantOption)
+	}
+	for _, l := range slices.Concat(a.Labels, b.Labels) {
+		if slices.Contains(a.Labels, l) != slices.Contains(b.Labels, l) {
+			options = append(options, labelOption(l))
+		}
+	}
+	return options
+}
+
+// varies reports whether d, which may be nil, lists option as varying by process.
+func (d *TaskDefaults) varies(option string) bool {
+	return d != nil && slices.Contains(d.Varying, option)
+}
+
+// inheritedLabels returns the labels that a schedule with the options own takes from d.
+func (d *TaskDefaults) inheritedLabels(own *Spec) []Pair {
+	if own.Caller == nil {
+		return d.options().Labels
+	}
+	kept := keepEntries(own.Caller.Labels, func(l Pair) bool { return d.varies(labelOption(l)) })
+	return mergeEntries(kept, d.options().Labels, pairKey)
+}
+
+// comparePlacements records in what the placements of the tasks of ses differ from those of
+// the other live processes. Another generation of the same application is a deploy, and
+// does not count.
+func (t *sessionTable) comparePlacements(ses *Session) {
+	if !format.VaryingPlacement.Open(t) || !ses.declaresPlacement() {
+		return
+	}
+	for _, id := range ses.Defaults {
+		task := t.defaults.taskOf[id]
+		all := t.defaults.byTask[task]
+		i := slices.IndexFunc(all, func(v TaskVersion) bool { return v.ID == id })
+		if i < 0 {
+			continue
+		}
+
+		own := &all[i].Defaults
+		for _, other := range all {
+			if other.App == ses.App && other.Gen != ses.Gen {
+				continue
+			}
+			options := slices.DeleteFunc(placementDifferences(own.options(), other.Defaults.options()), own.varies)
+			if len(options) > 0 && t.hasLiveHolder(other.ID) {
+				t.defaults.markVarying(task, options)
+			}
+		}
+	}
+}
+
+// compareAllPlacements covers the sessions that were opened at an earlier format level.
+func (t *sessionTable) compareAllPlacements() {
+	for _, ses := range t.byID { // order does not matter
+		t.comparePlacements(&ses.Session)
+	}
+}
+
+// declaresPlacement is false for a site, since the schedules of sites do not follow their tasks.
+// A lost session counts, since its region may only be disconnected.
+func (ses *Session) declaresPlacement() bool { return !ses.Ended && !ses.Stops && ses.Site == nil }
+
+func (t *sessionTable) hasLiveHolder(version uint64) bool {
+	for _, ses := range t.byID { // order does not matter
+		if _, holds := slices.BinarySearch(ses.Defaults, version); holds && ses.declaresPlacement() {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *taskDefaultsTable) markVarying(task string, options []string) {
+	options = slices.Concat(t.varying[task], options)
+	slices.Sort(options)
+	t.varying[task] = slices.Compact(options)
+	t.completed = nil
+	t.store(task, slices.Clone(t.byTask[task]))
+}
+
+// withRecent adds v to a [TaskVersions].Recent. It replaces a version with the same options, so
+// that neither regions nor releases that change nothing displace the others.
+func withRecent(recent []TaskVersion, v TaskVersion) []TaskVersion {
+	d := &v.Defaults
+	shared := func(of *TaskDefaults) *TaskDefaults {
+		spec := of.options().Copy()
+		spec.Task = d.Task
+		spec.Labels = keepEntries(spec.Labels, func(l Pair) bool { return !d.varies(labelOption(l)) })
+		if d.varies(tenantOption) {
+			spec.Tenant = ""
+		}
+		return &TaskDefaults{Spec: spec, Meta: of.Meta}
+	}
+
+	list := []TaskVersion{{Defaults: TaskDefaults{Task: d.Task, Spec: d.Spec, Meta: d.Meta}, App: v.App, Gen: v.Gen}}
+	for _, old := range recent {
+		if len(list) < maxRecentVersions && !sameEncoding(shared(d), shared(&old.Defaults)) {
+			list = append(list, old)
+		}
+	}
+	return list
+}
