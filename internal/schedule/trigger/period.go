@@ -40,6 +40,16 @@ func periodOf(p store.Period, day int32) (first, next int32) {
 	}
 }
 
+// periodsBetween returns how many periods after that of the date from the date to lies.
+func periodsBetween(p store.Period, from, to int32) int {
+	if p == store.PeriodMonth {
+		a, b := dateOf(from), dateOf(to)
+		return 12*(b.Year()-a.Year()) + int(b.Month()-a.Month())
+	}
+	first, next := periodOf(p, from)
+	return int((to - first) / (next - first))
+}
+
 func dateOf(day int32) time.Time { return time.Unix(int64(day)*86_400, 0).UTC() }
 
 // midnight returns the time at which a date begins in the trigger's zone.

@@ -85,7 +85,8 @@ func (c *PeriodChange) planNext(plan *store.PeriodPlan, oldRule *CompiledTrigger
 	// The period of the armed tick is owed one. Overdue ticks of another frequency are not,
 	// since the new trigger could have far more of them.
 	armed := c.armedTick()
-	plan.Carry = was.OncePer == period || was.Kind == rule.def.Kind && was.Expr == rule.def.Expr
+	sameExpr := was.Kind == rule.def.Kind && was.Expr == rule.def.Expr
+	plan.Carry = was.OncePer == period || sameExpr || sameFrequency(oldRule, rule, cmp.Or(armed, c.Wall))
 	if armed != 0 && (plan.Carry || armed > c.Wall) {
 		first, _ := periodOf(period, oldRule.tickDay(armed))
 		if owed := rule.firstTickFrom(first); owed != 0 && owed <= c.Wall {
@@ -120,6 +121,31 @@ func (c *PeriodChange) planNext(plan *store.PeriodPlan, oldRule *CompiledTrigger
 		plan.Next += tickShift
 	}
 	state.Through = min(state.Through, plan.Next-1)
+}
+
+// sameFrequency reports whether, from the given time, the closest ticks of old are as many of
+// rule's periods apart as those of rule. So "31" and "31L" are both monthly.
+func sameFrequency(old, rule *CompiledTrigger, from int64) bool {
+	gap := old.shortestGap(rule.def.OncePer, from)
+	return gap > 0 && gap == rule.shortestGap(rule.def.OncePer, from)
+}
+
+// shortestGap returns the smallest number of periods between consecutive ticks, in a sample
+// that begins at from. It returns 0 if two share a period, or if there are fewer than two.
+func (ct *CompiledTrigger) shortestGap(p store.Period, from int64) int {
+	const sample = 32
+	var gaps []int
+	for tick := ct.Next(from - 1); tick != 0 && len(gaps) < sample; {
+		next := ct.Next(tick)
+		if next != 0 {
+			gaps = append(gaps, periodsBetween(p, ct.tickDay(tick), ct.tickDay(next)))
+		}
+		tick = next
+	}
+	if len(gaps) == 0 {
+		return 0
+	}
+	return slices.Min(gaps)
 }
 
 // armedTick returns the old trigger's next tick in wall time, or 0 if none is owed.

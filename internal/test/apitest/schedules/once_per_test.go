@@ -354,3 +354,27 @@ func TestOncePer_IsEncodedAtLevel7(t *testing.T) {
 	apitest.NoError(t, err)
 	apitest.WantEqual(t, "level", batch.Level, store.Level7)
 }
+
+func TestOncePer_AddedDuringPauseKeepsTicksOfEqualFrequency(t *testing.T) {
+	for name, tc := range map[string]struct {
+		before, after, period string
+		want                  int
+	}{
+		"same days":         {"0 9 15 * *", "0 9 15L * *", "month", 3},
+		"short months too":  {"0 9 31 * *", "0 9 31L * *", "month", 3},
+		"quarterly":         {"0 9 15 */3 *", "0 8 15L */3 *", "month", 1},
+		"weekly":            {"0 9 * * FRI", "0 8 * * 5", "week", 13},
+		"yearly to monthly": {"0 9 15 1 *", "0 9 15L * *", "month", 0},
+		"daily to monthly":  {"0 9 * * *", "0 9 15L * *", "month", 0},
+		"monthly to daily":  {"0 9 15 * *", "0 9 * * *", "day", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBilling(t, func(b *billing) {
+				b.do(`{"catch_up": "all", "cron": "`+tc.before+`"}`, "pause", "at 04-02 00:00",
+					`{"cron": "`+tc.after+`", "once_per": "`+tc.period+`"}`, "resume")
+				time.Sleep(time.Minute)
+				apitest.WantEqual(b.T, "bills", len(b.runs.Take()), tc.want)
+			})
+		})
+	}
+}
