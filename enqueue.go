@@ -141,11 +141,17 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 	}
 	calls = slices.Clone(calls)
 	for i, c := range calls {
-		if c.settings != nil && c.settings.spec.Tenant == "" {
-			calls[i] = c.with([]RunOption{ForTenant(x.Run().Spec.Tenant)})
-		}
+		calls[i] = withHandlerTenant(c, x.Run().Spec.Tenant)
 	}
 	return calls
+}
+
+// withHandlerTenant gives c the tenant of the handler that enqueues it, unless c has its own.
+func withHandlerTenant(c Call, tenant string) Call {
+	if tenant == "" || c.settings == nil || c.settings.spec.Tenant != "" {
+		return c
+	}
+	return c.with([]RunOption{ForTenant(tenant)})
 }
 
 // newEnqueue builds the command that enqueues one run per [Call], after validating each.
@@ -181,7 +187,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHand
 		n := &e.Runs[i]
 		*n = store.NewRun{
 			ID: set.id, Spec: spec, Input: calls[i].input, Unique: set.unique, Key: cmp.Or(calls[i].key, set.spec.Key), Meta: set.meta,
-			Tried: set.tried, Trace: set.trace, ByName: set.byName(), Debounce: calls[i].storedDebounce(), InputSchedule: set.inputSchedule,
+			Tried: set.tried, Trace: set.trace, ByName: set.byName(), Debounce: calls[i].storedDebounce(), InputSchedule: set.inputSchedule, Tick: set.tick,
 		}
 		n.Clock, n.Due = set.due()
 	}

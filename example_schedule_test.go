@@ -367,3 +367,25 @@ func ExampleScheduler_PreviewSchedule() {
 	// every minute from 09:00 to 09:59 on weekdays
 	// star-minute
 }
+
+func ExampleExecution_TickTime() {
+	bill := scheduler.NewJob[string]("bill")
+	zones := make(chan string, 1)
+	s := begin(
+		scheduler.WithSchedule("bill-c42", scheduler.Cron("0 9 1 * *", scheduler.Zone("Australia/Sydney")), bill.With("c42")),
+		scheduler.WithFunc(bill, func(ctx context.Context, _ string) error {
+			if tick, ok := scheduler.Current(ctx).TickTime(); ok {
+				zones <- tick.Location().String() // tick.Month() is the month to bill
+			}
+			return nil
+		}),
+	)
+	ctx := context.Background()
+	defer s.Shutdown(ctx)
+
+	if _, err := s.RunNow(ctx, "bill-c42"); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(<-zones)
+	// Output: Australia/Sydney
+}

@@ -334,11 +334,31 @@ func (x *Execution) Schedule() string { return x.attempt.Schedule() }
 // which diverges from the wall clock if that is adjusted.
 //
 // With [OncePerMonth] and the like, a tick keeps its zone if the schedule moves before
-// its run starts, so the date identifies the period.
+// its run starts, so the date identifies the period. The run's steps get the same time.
 //
-// For other runs, it returns the attempt's due time in UTC.
+// For other runs and steps, it returns the attempt's due time in UTC; see [Execution.TickTime].
 func (x *Execution) ScheduledAt() time.Time {
-	return x.attempt.ScheduledAt().In(loadZoneOrUTC(x.attempt.Run().Spec.Zone))
+	r := x.attempt.Run()
+	zone := r.Spec.Zone
+	if tick, ok := r.Tick(); ok && r.More.OncePer {
+		zone = tick.Zone
+	}
+	return x.attempt.ScheduledAt().In(loadZoneOrUTC(zone))
+}
+
+// TickTime returns the time of the schedule's tick, or of the [Scheduler.RunNow] call, in
+// the trigger's zone. Use it to choose the day or month to process. It is the same in a
+// scheduled run, in its steps at any depth, and in a copy made by [Scheduler.RunAgain],
+// however late they execute.
+//
+// ok is false for other runs, including those that a handler enqueues. It is also false for
+// a step or copy that was created before all nodes ran release 0.9.0.
+func (x *Execution) TickTime() (at time.Time, ok bool) {
+	tick, ok := x.attempt.Run().Tick()
+	if !ok {
+		return time.Time{}, false
+	}
+	return time.Unix(0, tick.At).In(loadZoneOrUTC(tick.Zone)), true
 }
 
 // Since returns the start of the period that a scheduled run should process. The period

@@ -12,7 +12,8 @@ import "github.com/escapement-go/scheduler/store"
 //     policy applies to it.
 //   - A month in which the trigger has no tick gets none.
 //
-// A handler gets the month from [Execution.ScheduledAt].
+// A deleted schedule is remembered until its month ends, whatever the [Retention].
+// Handlers and steps get the month from [Execution.TickTime].
 //
 // Manual runs and backfills are not limited. The trigger must be [Cron] or [Times], and is
 // invalid if it can have several ticks in one month, ignoring [Except]. So is [DSTBoth].

@@ -46,7 +46,8 @@ type runSettings struct {
 	overrides []RunOption // applied after the task's; see [Call.origin]
 	removed   []string    // resources, as entries of a [runspec.Origin]
 
-	inputSchedule string // see [store.NewRun]
+	inputSchedule string         // see [store.NewRun]
+	tick          *store.RunTick // see [store.NewRun]
 
 	tenants *tenantRunOptionsCache // per-tenant cache; set only on a task's defaults
 }

@@ -242,7 +242,8 @@ func changeMany(
 // RunAgain enqueues a new run with the task, input and options of an existing run
 // in any state. opts override the copied options. The new run is due immediately
 // and has no unique key, debounce key or schedule. As for any unscheduled run,
-// [Execution.Since] is zero. To resume a failed run instead, use [Scheduler.RetryNow].
+// [Execution.Since] is zero, but it keeps [Execution.TickTime].
+// To resume a failed run instead, use [Scheduler.RetryNow].
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
 // steps; [ErrCorrupt] if the input was lost; those of [Scheduler.Enqueue].
@@ -279,6 +280,9 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 		componentsOf(s).node.Replica.View(func(st *store.State) {
 			if format.InputSchedule.Open(st) {
 				set.inputSchedule = cmp.Or(r.More.Schedule, r.More.InputSchedule)
+			}
+			if tick, ok := r.Tick(); ok && format.InheritedTicks.Open(st) {
+				set.tick = &tick
 			}
 		})
 	}

@@ -498,7 +498,9 @@ func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error
 //
 // The tick history remains until retention removes it. A later schedule with
 // the same ID continues the version and tick histories, so no tick is repeated.
-// Errors: [ErrNotFound].
+//
+// Errors: [ErrNotFound]. If a bulk deletion came first, the call still keeps
+// [Scheduler.UndoSchedules] from restoring the schedule.
 func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	defer annotate(&err, "delete schedule %q", id)
 	if err := s.check(); err != nil {

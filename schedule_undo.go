@@ -57,11 +57,12 @@ func joinOperation(ctx context.Context, s *Scheduler, c *store.Command) (_ conte
 // UndoSchedules reverts a bulk pause or deletion of schedules, made through any node and any
 // interface; see [AsOperation]. It changes only what the operation changed and nobody has
 // changed since. So a schedule stays paused if it was paused before the operation, or was
-// paused by ID or edited after it.
+// paused by ID or edited after it. It stays deleted if it was also deleted by ID.
 //
-// A deleted schedule returns with its version and its pause. That is possible for a day, unless
-// [Scheduler.PurgeSchedules] or a shorter retention has erased it. Queued runs that the deletion
-// canceled stay canceled. [CatchUp] applies to the ticks that were missed in the meantime.
+// A deleted schedule returns with its version, its pause, and the ticks that were postponed or
+// queued. That is possible for a day, unless [Scheduler.PurgeSchedules] or a shorter retention
+// has erased it. Queued runs that the deletion canceled stay canceled. [CatchUp] applies to the
+// ticks that were missed in the meantime.
 //
 // The changes are not atomic: after an error, the counts cover the work done, and calling again
 // continues it. A schedule that cannot return, as when its tenant's quota is full, does not

@@ -330,6 +330,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Await: func(ctx context.Context, s *Scheduler, id store.RunID) (Run, *store.Run, error) {
 		return s.await(ctx, RunID(id), true)
 	},
+	WithHandlerTenant: withHandlerTenant,
+	DefaultRetention:  func() Option { return WithRetention(defaultRetention) },
+
 	WithRawInput: withRawInput,
 	Task:         func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
 	Defaults:     func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },

@@ -207,7 +207,8 @@ func (h *scheduleWriteHTTPHandler) revert(q *apiRequest, in schedulePathParams) 
 	return h.reload(q, in.ID, h.sched.RevertSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleWriteHTTPHandler) delete(q *apiRequest, in schedulePathParams) (noContent, error) {
+// delete also reaches a deleted schedule, whose bulk deletion it makes final.
+func (h *scheduleWriteHTTPHandler) delete(q *apiRequest, in scheduleHistoryParams) (noContent, error) {
 	return noContent{}, h.sched.DeleteSchedule(q.ctx(), in.ID)
 }
 

@@ -92,3 +92,15 @@ func TestScheduleUndo_SelectsByInheritedQueue(t *testing.T) {
 		w.wantSchedules("queue=billing", "monthly")
 	})
 }
+
+func TestScheduleUndo_KeepsDeletionsByIDWithinScope(t *testing.T) {
+	scope := func(r *http.Request) console.Scope { return console.Scope{Tenants: r.Header.Values("Tenant")} }
+	withConsole(t, console.Config{Scope: scope}, func(w *fixture) {
+		w.addSchedules("acme", 2)
+		deletion := w.operate("POST schedules/delete?task=greet")
+		w.wantProblem(404, "DELETE schedules/acme-0", "", "Tenant: acme")
+		w.wantProblem(404, "DELETE schedules/acme-1", "", "Tenant: zeta")
+		w.operate("POST schedules/undo?operation=" + deletion.ID.String())
+		w.wantSchedules("tenant=acme", "acme-1")
+	})
+}

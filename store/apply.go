@@ -226,9 +226,7 @@ func (s *State) prune(p *Prune) Result {
 
 	for _, id := range p.Schedules {
 		if old := s.scheduleTable.DeletedSchedule(id); old != nil {
-			s.scheduleHandler.deleteVersions(old) // backends rely on this; see [Flush].Schedules
-			s.scheduleTable.forgetDeleted(id)
-			s.dirty.Schedules[id] = nil
+			s.scheduleHandler.expireTombstone(old)
 		}
 	}
 

@@ -105,7 +105,7 @@ func (h *enqueueCommandHandler) mergeDebounced(r *Run, call *NewRun, spec *Spec)
 	n := *r
 	n.Spec, n.Input, n.More = spec, nilIfEmpty(call.Input), r.cloneMore()
 	n.More.Meta, n.More.Trace, n.More.Rescheduled = call.Meta, call.Trace, h.meta.Wall
-	n.More.InputSchedule = call.InputSchedule
+	n.More.InputSchedule, n.More.Tick = call.InputSchedule, call.Tick
 	n.More.setStartDeadline(spec, h.meta.Elapsed)
 
 	// A run that stays due keeps its queue position, or steady calls would starve it.

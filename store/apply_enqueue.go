@@ -72,8 +72,8 @@ func (h *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
 		r.Due = h.after(n.Due)
 	}
 
-	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 || n.Debounce != nil || n.InputSchedule != "" {
-		r.More = &RunMore{Unique: n.Unique, Meta: n.Meta, Trace: n.Trace, InputSchedule: n.InputSchedule}
+	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 || n.Debounce != nil || n.InputSchedule != "" || n.Tick != nil {
+		r.More = &RunMore{Unique: n.Unique, Meta: n.Meta, Trace: n.Trace, InputSchedule: n.InputSchedule, Tick: n.Tick}
 		r.More.setStartDeadline(spec, h.meta.Elapsed)
 	}
 

@@ -454,10 +454,11 @@ func (h *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 // dropOverdueTicks gives up on the ticks of schedule n that are due but have not fired.
 // It is called when the schedule is deleted or its trigger is replaced. The tick history
 // shows those ticks as [TickMissed], or as [TickPaused] if the schedule was paused.
-func (h *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
+// It returns the rows that it wrote.
+func (h *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) (rows []Tick) {
 	now := h.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
-		return
+		return nil
 	}
 
 	t := Tick{Outcome: TickMissed, Reason: reason}
@@ -466,8 +467,9 @@ func (h *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
 	}
 	for _, d := range n.undecidedSpans(n.Next, now) {
 		t.From, t.To = d.From, d.To
-		h.tickRecorder.record(n, t)
+		rows = append(rows, h.tickRecorder.record(n, t)...)
 	}
+	return rows
 }
 
 // setFixedDelayTick sets the next tick of a fixed-delay schedule, or clears it while the

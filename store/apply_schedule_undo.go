@@ -1,6 +1,10 @@
 package store
 
-import "github.com/escapement-go/scheduler/internal/format"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // A bulk pause or deletion marks each schedule that it changes with its ID. A later resume,
 // pause, deletion or creation replaces the mark, and an edit outdates it. So the marks are
@@ -57,14 +61,70 @@ func (h *scheduleCommandHandler) takeOverPause(sc *Schedule, p *PauseSchedule, b
 	h.schedules.publish(&n)
 }
 
+// takeOverDeletion handles a deletion by ID of a schedule that a bulk operation has deleted, as
+// when a customer leaves during an incident. Undoing the operation then leaves it deleted.
+func (h *scheduleCommandHandler) takeOverDeletion(d *DeleteSchedule, operation RunID) {
+	byID := d.App == "" && operation.IsZero()
+	if tombstone := h.schedules.DeletedSchedule(d.ID); tombstone != nil && byID && format.DeletionEndsUndo.Open(h) {
+		h.forgetUndo(tombstone)
+	}
+}
+
 // recordDeletion completes the tombstone sc, which replaces old. operation may be zero.
-func (sc *Schedule) recordDeletion(old *Schedule, operation RunID) {
+func (sc *Schedule) recordDeletion(old *Schedule, operation RunID, owed *OwedTicks) {
 	if operation.IsZero() || sc.Pruned != nil {
 		sc.PausedBy = nil
 		return
 	}
 	sc.Succeeded = old.Succeeded
-	sc.DeletedBy = &BulkDeletion{operation, PrunedSchedule{Spec: old.Spec, Input: old.Input, Meta: old.Meta, Canary: old.Canary, Next: old.Next}}
+	sc.DeletedBy = &BulkDeletion{operation, PrunedSchedule{Spec: old.Spec, Input: old.Input, Meta: old.Meta, Canary: old.Canary, Next: old.Next}, owed}
+}
+
+// owedTicks returns the ticks that deleting sc drops, or nil. overdue are the rows that the
+// deletion wrote for its undecided ticks.
+func (h *scheduleCommandHandler) owedTicks(sc *Schedule, overdue []Tick) *OwedTicks {
+	owed := &OwedTicks{Decided: sc.Decided, Earlier: sc.Earlier}
+	for _, w := range sc.Waiting {
+		if !w.Kind.OfRun() {
+			owed.Waiting = append(owed.Waiting, w)
+		}
+	}
+	for _, row := range overdue {
+		if !row.LetGo() { // the others can still fire
+			owed.Paused = append(owed.Paused, Span{row.From, row.To})
+		}
+	}
+	if len(owed.Waiting)+len(owed.Paused) == 0 || !format.UndoRestoresTicks.Open(h) {
+		return nil
+	}
+	return owed
+}
+
+// restoreTicks returns the owed ticks to schedule n, and withdraws the outcomes that its
+// deletion recorded for them. owed may be nil.
+func (h *scheduleCommandHandler) restoreTicks(n *Schedule, owed *OwedTicks) {
+	if owed == nil {
+		return
+	}
+	if len(owed.Paused) > 0 {
+		n.Decided = owed.Decided
+	}
+	for _, ticks := range owed.Paused {
+		h.tickRecorder.withdraw(n, ticks)
+	}
+
+	n.Earlier = owed.Earlier
+	calendarIsGone := func(x Exclusion) bool { return x.Calendar != "" && h.calendars.byName[x.Calendar] == nil }
+	for _, w := range owed.Waiting {
+		if slices.ContainsFunc(n.TriggerOf(&w).Except, calendarIsGone) {
+			continue // the ticks of that earlier trigger cannot be computed, and stay missed
+		}
+		n.Waiting = append(n.Waiting, w)
+		if w.Kind.OfTrigger() {
+			h.tickRecorder.withdraw(n, Span{w.From, w.To})
+		}
+	}
+	n.dropUnusedTriggers()
 }
 
 // forgetUndo erases the definition that a bulk deletion saved in a tombstone.
@@ -93,8 +153,8 @@ func (h *scheduleCommandHandler) undo(u *UndoSchedule) Result {
 	return h.undelete(sc, u.Next)
 }
 
-// undelete restores a schedule with its version, pause and next tick, which may be overdue
-// as after downtime. next is as in [UndoSchedule].
+// undelete restores a schedule with its version, pause, owed ticks and next tick, which may
+// be overdue as after downtime. next is as in [UndoSchedule].
 func (h *scheduleCommandHandler) undelete(tombstone *Schedule, next int64) Result {
 	saved := *tombstone
 	saved.Pruned, saved.DeletedBy = &tombstone.DeletedBy.Saved, nil
@@ -118,6 +178,7 @@ func (h *scheduleCommandHandler) undelete(tombstone *Schedule, next int64) Resul
 		return res
 	}
 
+	h.restoreTicks(sc, tombstone.DeletedBy.Owed)
 	h.schedules.forgetDeleted(sc.ID)
 	h.schedules.publish(sc)
 	return Result{}

@@ -256,6 +256,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID,
 	old := s.schedules.Schedule(d.ID)
 	switch {
 	case old == nil:
+		s.scheduleHandler.takeOverDeletion(d, operation)
 		return Result{Code: CodeNotFound, Text: d.ID}
 	case d.App != "" && (d.App != old.App || d.Gen < old.Gen):
 		return Result{Code: CodeConflict, Text: "the schedule was declared by another application, or a later generation"}
@@ -263,7 +264,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID,
 
 	n := *old
 	s.scheduleHandler.dropQueuedTicks(&n, reason)
-	s.scheduleHandler.dropOverdueTicks(&n, reason)
+	overdue := s.scheduleHandler.dropOverdueTicks(&n, reason)
 	requested := n.Waiting
 
 	tombstone := n // tick events refer to n and need its spec
@@ -277,7 +278,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID,
 	if format.RemovalAuthors.Open(s) {
 		tombstone.Deletion = &ScheduleDeletion{Author: author, At: s.meta.Wall}
 	}
-	tombstone.recordDeletion(&n, operation)
+	tombstone.recordDeletion(&n, operation, s.scheduleHandler.owedTicks(old, overdue))
 
 	s.schedules.set(&tombstone)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})
@@ -323,6 +324,7 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, req RunNow) *Run {
 		ID: req.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
 		More: &RunMore{Meta: sc.Meta, Schedule: sc.ID, Version: sc.Version, Nominal: req.Nominal},
 	}
+	r.More.OncePer = sc.Trigger.OncePer != 0 && format.InheritedTicks.Open(s)
 
 	if c := sc.Canary; req.Nominal != 0 && sc.usesCanary(req.Nominal) {
 		r.Spec, r.Input, r.More.Meta, r.More.Version = c.Spec, c.Input, c.Meta, c.Version

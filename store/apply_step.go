@@ -74,8 +74,13 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	if len(n.More.Meta) > 0 {
 		more = &RunMore{Meta: n.More.Meta}
 	}
+	withTick := h.runs.withTickOf(r, more)
 	for i := range a.Steps {
-		h.addStep(&a.Steps[i], specs[a.Steps[i].Run.Spec], group, &nodes[i], added+uint32(i)+1, more)
+		inherited := more
+		if a.Steps[i].Step.Kind == StepTask { // the others have no handler
+			inherited = withTick
+		}
+		h.addStep(&a.Steps[i], specs[a.Steps[i].Run.Spec], group, &nodes[i], added+uint32(i)+1, inherited)
 	}
 	for i := 0; updatesWaits && i < len(a.Waits.ResumeAfter); i++ {
 		h.blockResumed(r.ID, &a.Waits.ResumeAfter[i])
@@ -187,7 +192,7 @@ func (h *workflowStepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	return waiting+group.blocked > maxBlocked
 }
 
-// addStep adds a validated step to a workflow. The step inherits the workflow's metadata.
+// addStep adds a validated step to a workflow. The step inherits the metadata and tick of more.
 func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStepSet, node *stepGraphNode, number uint32, more *RunMore) {
 	node.run = n.Run.ID
 	step := n.Step
@@ -202,6 +207,7 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 		r.More = &RunMore{Meta: n.Run.Meta, Trace: n.Run.Trace}
 		if more != nil {
 			r.More.Meta = InheritMeta(more.Meta, n.Run.Meta)
+			r.More.Tick, r.More.OncePer = more.Tick, more.OncePer
 		}
 	}
 	h.continueExecution(r, n)

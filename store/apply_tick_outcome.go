@@ -19,7 +19,8 @@ type tickOutcomeRecorder struct {
 // Normally it also marks those ticks so that they never fire again. Missed ticks are not
 // marked, because a wrong clock may have jumped over them. They can still fire if the
 // clock is set back. [Tick.LetGo] defines exactly which outcomes are left unmarked.
-func (r *tickOutcomeRecorder) record(n *Schedule, t Tick) {
+// It returns the rows that it wrote for t.
+func (r *tickOutcomeRecorder) record(n *Schedule, t Tick) []Tick {
 	r.emitTick(n, &t)
 
 	rows := r.splitProvisional(n, t)
@@ -29,9 +30,16 @@ func (r *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 
 	if t.LetGo() {
 		n.addProvisional(rows)
-		return
+	} else {
+		n.markDecided(t)
 	}
-	n.markDecided(t)
+	return rows
+}
+
+// withdraw replaces the row of schedule n that covers ticks with one that has no outcome.
+func (r *tickOutcomeRecorder) withdraw(n *Schedule, ticks Span) {
+	ledger, _ := n.Ledgers()
+	r.writeRow(Tick{Schedule: ledger, Version: n.Version, From: ticks.From, To: ticks.To, Decided: r.meta.Wall, Index: r.meta.Index})
 }
 
 // write adds the outcome of the tick range t to schedule n's history. The ticks must

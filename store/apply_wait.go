@@ -257,6 +257,7 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 	}
 	next.More.Steps.Waits.LowestID = lowest
 	next.More.Site = n.HubSource()
+	next.More.Tick, next.More.OncePer = n.More.Tick, n.More.OncePer
 	if n.Spec.SharedTrace {
 		next.More.Trace = n.More.Trace
 	}

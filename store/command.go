@@ -219,6 +219,9 @@ type NewRun struct {
 
 	// InputSchedule sets the field of [RunMore], except in a step. It requires format level 6.
 	InputSchedule string `msg:"is,omitempty"`
+
+	// Tick sets the field of [RunMore], except in a step. It requires format level 8.
+	Tick *RunTick `msg:"tk,omitempty" json:",omitempty"`
 }
 
 // ByName marks a run that takes the options it does not set from its task's
@@ -501,6 +504,9 @@ type PauseSchedule struct {
 // App is set, the command also cancels unstarted catch-up runs. It is then rejected
 // unless App equals [Schedule].App and Gen is at least [Schedule].Gen. From level 5,
 // a [PutSchedule] with that App within an hour restores the schedule and its next tick.
+//
+// From level 8, deleting a tombstone without App or an operation makes its bulk deletion
+// final. The result is still [CodeNotFound].
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`

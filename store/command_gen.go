@@ -4755,8 +4755,8 @@ func (z *MoveRun) Msgsize() (s int) {
 func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Spec == 0 {
 		zb0001Len--
@@ -4805,6 +4805,10 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.InputSchedule == "" {
 		zb0001Len--
 		zb0001Mask |= 0x2000
+	}
+	if z.Tick == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -4899,6 +4903,19 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "is"
 			o = append(o, 0xa2, 0x69, 0x73)
 			o = msgp.AppendString(o, z.InputSchedule)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "tk"
+			o = append(o, 0xa2, 0x74, 0x6b)
+			if z.Tick == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Tick.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Tick")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -5034,6 +5051,23 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "InputSchedule")
 				return
 			}
+		case "tk":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Tick = nil
+			} else {
+				if z.Tick == nil {
+					z.Tick = new(RunTick)
+				}
+				bts, err = z.Tick.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Tick")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5058,7 +5092,12 @@ func (z *NewRun) Msgsize() (s int) {
 	} else {
 		s += z.Debounce.Msgsize()
 	}
-	s += 3 + msgp.StringPrefixSize + len(z.InputSchedule)
+	s += 3 + msgp.StringPrefixSize + len(z.InputSchedule) + 3
+	if z.Tick == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Tick.Msgsize()
+	}
 	return
 }
 

@@ -86,6 +86,7 @@ var features = append([]versionGatedFeature{
 	{"recording the schedule of a copied input", format.InputSchedule.Level(), func(c *Command) bool {
 		return c.Enqueue != nil && slices.ContainsFunc(c.Enqueue.Runs, func(n NewRun) bool { return n.InputSchedule != "" })
 	}},
+	{"copying the tick of a run", format.InheritedTicks.Level(), copiesTick},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 	{"Queue.StrictRate", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.StrictRate }},

@@ -24,6 +24,15 @@ func format8Records() map[string]record {
 		Varying: []string{"requires=region", "tenant"},
 	}
 
+	tick := &store.RunTick{At: 1, Zone: "Australia/Sydney"}
+	records["inherited-tick"] = &store.RunMore{Tick: tick, OncePer: true}
+	records["copied-tick"] = &store.NewRun{Tick: tick}
+	records["period-tombstone"] = &store.Schedule{ID: "bill", Deleted: 1, KeepUntil: 2}
+	records["owed-ticks"] = &store.BulkDeletion{Owed: &store.OwedTicks{
+		Decided: []store.Span{{From: 1, To: 2}}, Waiting: []store.Wait{{Kind: store.WaitQueued, From: 2, To: 2, Since: 1}},
+		Earlier: []store.EarlierTrigger{{Since: 1}}, Paused: []store.Span{{From: 3, To: 4}},
+	}}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level8, store.Level8
 

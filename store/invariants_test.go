@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
@@ -131,6 +132,8 @@ func (ic *invariantChecker) checkEvent(e store.Event) {
 		}
 	case store.EventTick:
 		ic.ticked(e.Tick)
+	case store.EventScheduleGone:
+		ic.deleted(e.Schedule)
 	case store.EventQueueSet, store.EventTenantSet:
 		ic.queues[e.Queue.Name] = *e.Queue
 	}
@@ -295,6 +298,15 @@ func (ic *invariantChecker) ticked(t *store.Tick) {
 	if !t.LetGo() {
 		ic.ticks[t.Schedule] = append(ic.ticks[t.Schedule], store.Span{From: t.From, To: t.To})
 	}
+}
+
+// deleted forgets the outcomes that deleting sc gave its paused ticks, which an undo withdraws.
+func (ic *invariantChecker) deleted(sc *store.Schedule) {
+	ledger, _ := sc.Ledgers()
+	ic.ticks[ledger] = slices.DeleteFunc(ic.ticks[ledger], func(d store.Span) bool {
+		_, decidedBefore := sc.DecidedAt(d.From)
+		return !decidedBefore && sc.Next != 0 && d.From >= sc.Next
+	})
 }
 
 // checkState compares the state's queries with the model.

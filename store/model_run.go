@@ -136,6 +136,11 @@ type RunMore struct {
 	// does not belong to that schedule. Level 6.
 	InputSchedule string `msg:"is,omitempty"`
 
+	// Tick is set in the steps and copies of a scheduled run; see [Run.Tick]. OncePer is set in
+	// that run and in its steps if the schedule has a period. Level 8.
+	Tick    *RunTick `msg:"tk,omitempty" json:",omitempty"`
+	OncePer bool     `msg:"op,omitempty" json:",omitempty"`
+
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span; see also [TraceSeparator]
@@ -443,3 +448,9 @@ func (m *RunMore) setStartDeadline(spec *Spec, from int64) {
 }
 
 func (m *RunMore) expiredBy(elapsed int64) bool { return m.ExpireAt != 0 && m.ExpireAt <= elapsed }
+
+// A RunTick is the time for which a schedule started a run. It is immutable.
+type RunTick struct {
+	At   int64  `msg:"a"`           // [RunMore].Nominal, or the creation time after a manual start
+	Zone string `msg:"z,omitempty"` // IANA name; "" is UTC
+}

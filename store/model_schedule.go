@@ -234,6 +234,10 @@ type Schedule struct {
 
 	// Period is set when a trigger with OncePer replaces or is replaced by another. Level 7.
 	Period *PeriodState `msg:"pd,omitempty" json:",omitempty"`
+
+	// KeepUntil is set in a tombstone that has outlived retention, and remains only so that its
+	// period gets no second tick. It is the end of that period, in ns wall. Level 8.
+	KeepUntil int64 `msg:"ku,omitempty" json:",omitempty"`
 }
 
 // A ScheduleDeletion records who deleted a schedule, and when.
@@ -253,6 +257,17 @@ type PauseOrigin struct {
 type BulkDeletion struct {
 	Operation RunID          `msg:"o"`
 	Saved     PrunedSchedule `msg:"s"`
+	Owed      *OwedTicks     `msg:"w,omitempty" json:",omitempty"` // nil if there were none; level 8
+}
+
+// OwedTicks holds the paused and queued ticks that a [BulkDeletion] has dropped.
+type OwedTicks struct {
+	// These are the fields of the [Schedule] before the deletion. Waiting omits runs.
+	Decided []Span           `msg:"s,omitempty"`
+	Waiting []Wait           `msg:"w,omitempty"`
+	Earlier []EarlierTrigger `msg:"e,omitempty"`
+
+	Paused []Span `msg:"p,omitempty"` // the rows with [TickPaused] that the deletion wrote
 }
 
 // A PrunedSchedule holds the fields of a [Schedule] that its tombstone lacks, so that it
@@ -481,6 +496,7 @@ var tickOutcomeNames = [...]string{"", "ran", "skipped", "merged", "missed", "pa
 func (o TickOutcome) String() string { return enumName(tickOutcomeNames[:], o) }
 
 // A Tick records the outcome of one schedule tick, or of a range with the same outcome.
+// From level 8, a row without an outcome replaces one that an [UndoSchedule] has withdrawn.
 type Tick struct {
 	Schedule uint64      `msg:"s"` // ID of the tick history, usually the schedule's Number; see [Schedule.Ledgers]
 	Version  uint64      `msg:"v"`

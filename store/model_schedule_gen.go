@@ -9,20 +9,46 @@ import (
 // MarshalMsg implements msgp.Marshaler
 func (z *BulkDeletion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 2
-	// string "o"
-	o = append(o, 0x82, 0xa1, 0x6f)
-	o, err = z.Operation.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Operation")
-		return
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Owed == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
-	// string "s"
-	o = append(o, 0xa1, 0x73)
-	o, err = z.Saved.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Saved")
-		return
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o, err = z.Operation.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Operation")
+			return
+		}
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o, err = z.Saved.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Saved")
+			return
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			if z.Owed == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Owed.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Owed")
+					return
+				}
+			}
+		}
 	}
 	return
 }
@@ -57,6 +83,23 @@ func (z *BulkDeletion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Saved")
 				return
 			}
+		case "w":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Owed = nil
+			} else {
+				if z.Owed == nil {
+					z.Owed = new(OwedTicks)
+				}
+				bts, err = z.Owed.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Owed")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -71,7 +114,12 @@ func (z *BulkDeletion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *BulkDeletion) Msgsize() (s int) {
-	s = 1 + 2 + z.Operation.Msgsize() + 2 + z.Saved.Msgsize()
+	s = 1 + 2 + z.Operation.Msgsize() + 2 + z.Saved.Msgsize() + 2
+	if z.Owed == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Owed.Msgsize()
+	}
 	return
 }
 
@@ -1092,6 +1140,303 @@ func (z Overlap) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *OwedTicks) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Decided == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Waiting == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Earlier == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Paused == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Decided)))
+			for za0001 := range z.Decided {
+				// map header, size 2
+				// string "f"
+				o = append(o, 0x82, 0xa1, 0x66)
+				o = msgp.AppendInt64(o, z.Decided[za0001].From)
+				// string "t"
+				o = append(o, 0xa1, 0x74)
+				o = msgp.AppendInt64(o, z.Decided[za0001].To)
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Waiting)))
+			for za0002 := range z.Waiting {
+				o, err = z.Waiting[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Waiting", za0002)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Earlier)))
+			for za0003 := range z.Earlier {
+				// map header, size 2
+				// string "s"
+				o = append(o, 0x82, 0xa1, 0x73)
+				o = msgp.AppendUint64(o, z.Earlier[za0003].Since)
+				// string "t"
+				o = append(o, 0xa1, 0x74)
+				o, err = z.Earlier[za0003].Trigger.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Earlier", za0003, "Trigger")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Paused)))
+			for za0004 := range z.Paused {
+				// map header, size 2
+				// string "f"
+				o = append(o, 0x82, 0xa1, 0x66)
+				o = msgp.AppendInt64(o, z.Paused[za0004].From)
+				// string "t"
+				o = append(o, 0xa1, 0x74)
+				o = msgp.AppendInt64(o, z.Paused[za0004].To)
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *OwedTicks) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Decided")
+				return
+			}
+			if cap(z.Decided) >= int(zb0002) {
+				z.Decided = (z.Decided)[:zb0002]
+			} else {
+				z.Decided = make([]Span, zb0002)
+			}
+			for za0001 := range z.Decided {
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Decided", za0001)
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Decided", za0001)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "f":
+						z.Decided[za0001].From, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Decided", za0001, "From")
+							return
+						}
+					case "t":
+						z.Decided[za0001].To, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Decided", za0001, "To")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Decided", za0001)
+							return
+						}
+					}
+				}
+			}
+		case "w":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Waiting")
+				return
+			}
+			if cap(z.Waiting) >= int(zb0004) {
+				z.Waiting = (z.Waiting)[:zb0004]
+			} else {
+				z.Waiting = make([]Wait, zb0004)
+			}
+			for za0002 := range z.Waiting {
+				bts, err = z.Waiting[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Waiting", za0002)
+					return
+				}
+			}
+		case "e":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Earlier")
+				return
+			}
+			if cap(z.Earlier) >= int(zb0005) {
+				z.Earlier = (z.Earlier)[:zb0005]
+			} else {
+				z.Earlier = make([]EarlierTrigger, zb0005)
+			}
+			for za0003 := range z.Earlier {
+				var zb0006 uint32
+				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Earlier", za0003)
+					return
+				}
+				for zb0006 > 0 {
+					zb0006--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Earlier", za0003)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "s":
+						z.Earlier[za0003].Since, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Earlier", za0003, "Since")
+							return
+						}
+					case "t":
+						bts, err = z.Earlier[za0003].Trigger.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Earlier", za0003, "Trigger")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Earlier", za0003)
+							return
+						}
+					}
+				}
+			}
+		case "p":
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Paused")
+				return
+			}
+			if cap(z.Paused) >= int(zb0007) {
+				z.Paused = (z.Paused)[:zb0007]
+			} else {
+				z.Paused = make([]Span, zb0007)
+			}
+			for za0004 := range z.Paused {
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Paused", za0004)
+					return
+				}
+				for zb0008 > 0 {
+					zb0008--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Paused", za0004)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "f":
+						z.Paused[za0004].From, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Paused", za0004, "From")
+							return
+						}
+					case "t":
+						z.Paused[za0004].To, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Paused", za0004, "To")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Paused", za0004)
+							return
+						}
+					}
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *OwedTicks) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Decided) * (5 + msgp.Int64Size + msgp.Int64Size)) + 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Waiting {
+		s += z.Waiting[za0002].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.Earlier {
+		s += 1 + 2 + msgp.Uint64Size + 2 + z.Earlier[za0003].Trigger.Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize + (len(z.Paused) * (5 + msgp.Int64Size + msgp.Int64Size))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *PauseOrigin) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -1441,8 +1786,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(45)
-	var zb0001Mask uint64 /* 45 bits */
+	zb0001Len := uint32(46)
+	var zb0001Mask uint64 /* 46 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -1595,6 +1940,10 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Period == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
+	}
+	if z.KeepUntil == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x200000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1966,19 +2315,9 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.DeletedBy == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// map header, size 2
-				// string "o"
-				o = append(o, 0x82, 0xa1, 0x6f)
-				o, err = z.DeletedBy.Operation.MarshalMsg(o)
+				o, err = z.DeletedBy.MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "DeletedBy", "Operation")
-					return
-				}
-				// string "s"
-				o = append(o, 0xa1, 0x73)
-				o, err = z.DeletedBy.Saved.MarshalMsg(o)
-				if err != nil {
-					err = msgp.WrapError(err, "DeletedBy", "Saved")
+					err = msgp.WrapError(err, "DeletedBy")
 					return
 				}
 			}
@@ -1995,6 +2334,11 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
+			// string "ku"
+			o = append(o, 0xa2, 0x6b, 0x75)
+			o = msgp.AppendInt64(o, z.KeepUntil)
 		}
 	}
 	return
@@ -2603,39 +2947,10 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.DeletedBy == nil {
 					z.DeletedBy = new(BulkDeletion)
 				}
-				var zb0016 uint32
-				zb0016, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.DeletedBy.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "DeletedBy")
 					return
-				}
-				for zb0016 > 0 {
-					zb0016--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "DeletedBy")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "o":
-						bts, err = z.DeletedBy.Operation.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "DeletedBy", "Operation")
-							return
-						}
-					case "s":
-						bts, err = z.DeletedBy.Saved.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "DeletedBy", "Saved")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "DeletedBy")
-							return
-						}
-					}
 				}
 			}
 		case "pd":
@@ -2654,6 +2969,12 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Period")
 					return
 				}
+			}
+		case "ku":
+			z.KeepUntil, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "KeepUntil")
+				return
 			}
 		default:
 			bts, err = msgp.Skip(bts)
@@ -2733,7 +3054,7 @@ func (z *Schedule) Msgsize() (s int) {
 	if z.DeletedBy == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + z.DeletedBy.Operation.Msgsize() + 2 + z.DeletedBy.Saved.Msgsize()
+		s += z.DeletedBy.Msgsize()
 	}
 	s += 3
 	if z.Period == nil {
@@ -2741,6 +3062,7 @@ func (z *Schedule) Msgsize() (s int) {
 	} else {
 		s += z.Period.Msgsize()
 	}
+	s += 3 + msgp.Int64Size
 	return
 }
 

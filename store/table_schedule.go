@@ -25,6 +25,7 @@ type scheduleTable struct {
 	active      schedtable.Bits // see [State.ActiveSchedules]
 	index       scheduleIndex
 	byOperation operationIndex
+	byKeepUntil keepUntilIndex
 	graph       scheduleDependencyGraph
 	attention   *attention.Index
 
@@ -36,7 +37,7 @@ func newScheduleTable(shared *stateMachineContext, defaults *taskDefaultsTable) 
 	return &scheduleTable{
 		stateMachineContext: shared, defaults: defaults, slots: slots, decoded: make(map[schedtable.Ref]*Schedule),
 		index: newScheduleIndex(slots), byOperation: make(operationIndex), attention: attention.New(slots),
-		prunedDependents: make(map[string]struct{}),
+		prunedDependents: make(map[string]struct{}), byKeepUntil: make(keepUntilIndex),
 	}
 }
 
@@ -67,6 +68,8 @@ func (t *scheduleTable) set(sc *Schedule) {
 	t.update(ref, sc.CreatedAt, &schedtable.Slot{Next: sc.Next, Done: sc.Done, Failing: sc.Failing, Skips: sc.Skips}, sc.flags()|schedtable.Decoded)
 	t.index.update(ref, was, now)
 	t.byOperation.move(t.slots, ref, old.operation(), sc.operation())
+	t.byKeepUntil.set(ref, &old, false)
+	t.byKeepUntil.set(ref, &scheduleEntry{sc: sc, flags: t.slots.Flags(ref)}, true)
 	t.indexDependencies(sc)
 
 	if !now.exists {

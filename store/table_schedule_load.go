@@ -57,6 +57,7 @@ func (t *scheduleTable) buildIndexes() {
 	classes := make(map[scheduleClass]*classIndexes)
 	for ref := range t.slots.All() {
 		e := t.entry(ref)
+		t.byKeepUntil.set(ref, &e, true)
 		class := scheduleClass{keys: e.keys(), operation: e.operation()}
 		if class.keys.exists {
 			members[ref].tenant = t.index.byTenant.ensure(class.keys.Tenant)
@@ -134,7 +135,7 @@ func (l *scheduleLoader) add(rec *schedtable.Record, trusted bool) error {
 	if err != nil {
 		return fmt.Errorf("%w: schedule %q: %w", ErrFormat, rec.ID(), err)
 	}
-	template.operation = sc.operation()
+	template.operation, template.keepUntil = sc.operation(), sc.KeepUntil
 	if trusted && sc.plain(rec) {
 		template.plain, template.flags = true, sc.flags()&^schedtable.Live
 	}

@@ -23,6 +23,7 @@ type scheduleEntry struct {
 type scheduleTemplate struct {
 	spec      *Spec // nil for tombstones
 	operation RunID // see [Schedule.operation]
+	keepUntil int64
 
 	// These are known only while loading; see [Schedule.plain].
 	plain bool
@@ -38,7 +39,7 @@ func (t *scheduleTable) entry(ref schedtable.Ref) scheduleEntry {
 }
 
 // derive returns the derived form of rec's template, and creates it on first use. The caller
-// then sets its operation.
+// then sets its operation and keepUntil.
 func (t *scheduleTable) derive(template *schedtable.Template, rec *schedtable.Record) (_ *scheduleTemplate, err error) {
 	if derived, ok := template.Derived.(*scheduleTemplate); ok {
 		return derived, nil
@@ -216,7 +217,7 @@ func (t *scheduleTable) installPacked(f *Flush) {
 		if err != nil {
 			panic("store: pack schedule: " + err.Error()) // its options were decoded before
 		}
-		template.operation = sc.operation()
+		template.operation, template.keepUntil = sc.operation(), sc.KeepUntil
 		t.slots.Update(ref, rec.Created, &rec.Slot, t.slots.Flags(ref)&^schedtable.Decoded)
 		delete(t.decoded, ref)
 	}

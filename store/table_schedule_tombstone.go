@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
-var _ = storebridge.RegisterTombstones(func(st any, elapsed int64) iter.Seq[storebridge.Tombstone] {
-	return st.(*State).scheduleTable.describeTombstones(elapsed)
+var _ = storebridge.RegisterTombstones(func(st any, wall, elapsed int64) iter.Seq[storebridge.Tombstone] {
+	return st.(*State).scheduleTable.describeTombstones(wall, elapsed)
 })
 
 // DeletedSchedule returns a deleted schedule's tombstone, which retains its
@@ -40,11 +40,11 @@ func (t *scheduleTable) tombstoneOf(r *Run) *Schedule {
 	return t.DeletedSchedule(r.More.Schedule)
 }
 
-func (t *scheduleTable) describeTombstones(elapsed int64) iter.Seq[storebridge.Tombstone] {
+func (t *scheduleTable) describeTombstones(wall, elapsed int64) iter.Seq[storebridge.Tombstone] {
 	return func(yield func(storebridge.Tombstone) bool) {
-		for ref := range t.deleted.All() {
+		for ref := range t.byKeepUntil.due(wall) {
 			e := t.entry(ref)
-			d := storebridge.Tombstone{ID: string(e.rec.ID())}
+			d := storebridge.Tombstone{ID: string(e.rec.ID()), Expired: e.keepUntil() != 0}
 			if e.sc != nil {
 				d.Deleted = e.sc.Deleted
 			} else {
@@ -68,7 +68,51 @@ func (t *scheduleTable) forgetDeleted(id string) {
 	t.retainFlushedSchedule(e.rec.Number, &e)
 	t.byOperation.move(t.slots, ref, e.operation(), RunID{})
 	t.deleted.Set(ref, false)
+	t.byKeepUntil.set(ref, &e, false)
 	delete(t.prunedDependents, id)
 	delete(t.decoded, ref)
 	t.slots.Remove(ref)
+}
+
+// A keepUntilIndex holds the tombstones by [Schedule].KeepUntil, which has few values, so that
+// retention does not visit those that must stay.
+type keepUntilIndex map[int64]*schedtable.Bits
+
+// set adds or removes e, if it is a tombstone.
+func (x keepUntilIndex) set(ref schedtable.Ref, e *scheduleEntry, member bool) {
+	if e.flags&schedtable.Deleted == 0 {
+		return
+	}
+	until := e.keepUntil()
+	if x[until] == nil {
+		x[until] = new(schedtable.Bits)
+	}
+	x[until].Set(ref, member)
+	if x[until].Len() == 0 {
+		delete(x, until)
+	}
+}
+
+// due yields the tombstones that retention may drop at the given time, in no order.
+func (x keepUntilIndex) due(wall int64) iter.Seq[schedtable.Ref] {
+	return func(yield func(schedtable.Ref) bool) {
+		for until, refs := range x {
+			if until > wall {
+				continue
+			}
+			for ref := range refs.All() {
+				if !yield(ref) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// keepUntil returns [Schedule].KeepUntil, and decodes nothing.
+func (e *scheduleEntry) keepUntil() int64 {
+	if e.template != nil {
+		return e.template.keepUntil
+	}
+	return e.sc.KeepUntil
 }

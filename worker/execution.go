@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -208,13 +207,11 @@ func (x *Execution) Schedule() string {
 
 // ScheduledAt returns the time for which the run was scheduled. For a schedule's run,
 // this is the tick time, or the creation time if triggered manually, and is the same
-// in every attempt. For any other run, it is this attempt's due time.
+// in every attempt. The steps of a once-per-period schedule share that time. For any
+// other run, it is this attempt's due time.
 func (x *Execution) ScheduledAt() time.Time {
-	if src := x.run.HubSource(); src != nil && src.Schedule != "" {
-		return time.Unix(0, src.ScheduledAt).UTC()
-	}
-	if m := x.run.More; m != nil && m.Schedule != "" {
-		return time.Unix(0, cmp.Or(m.Nominal, x.run.Created)).UTC()
+	if tick, ok := x.run.Tick(); ok && (x.Schedule() != "" || x.run.More.OncePer) {
+		return time.Unix(0, tick.At).UTC()
 	}
 	return time.Unix(0, x.run.Due).UTC()
 }

@@ -41,6 +41,12 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// Task.With, it adds no escapes, so the input never grows.
 	WithRawInput func(c Call, input []byte) Call
 
+	// WithHandlerTenant gives a call that has no tenant that of the handler which enqueues it.
+	WithHandlerTenant func(c Call, tenant string) Call
+
+	// DefaultRetention returns an option that restores the retention of production.
+	DefaultRetention func() Option
+
 	// Get and Await also return the stored run, whose payloads have their trailers.
 	Get, Await func(ctx context.Context, s Scheduler, id store.RunID) (Run, *store.Run, error)
 

@@ -31,6 +31,7 @@ const (
 // maxDeleted are kept. Even so, each lasts at least keepDeleted (ns). A tick can fire
 // slightly early, and the tombstone stops a recreated schedule from firing it again.
 // maxDeleted also spares those of a bulk deletion that can still be undone.
+// Past these limits, the state keeps the tick state of a schedule until its period ends.
 const (
 	maxDeleted  = 10_000
 	keepDeleted = int64(time.Minute)
@@ -180,12 +181,18 @@ func (p *RetentionPolicy) maxAgeOf(s *store.Segment) int64 {
 func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 	const maxSample = 2 * maxDeleted
 	var gone []storebridge.Tombstone
-	for sc := range storebridge.Tombstones(e.st, e.elapsed) {
-		if len(gone) == maxSample {
+	for sc := range storebridge.Tombstones(e.st, e.wall, e.elapsed) {
+		if len(gone)+len(ids) == maxSample {
 			break
 		}
-		gone = append(gone, sc)
+		if sc.Expired {
+			ids = append(ids, sc.ID)
+		} else {
+			gone = append(gone, sc)
+		}
 	}
+	sampled := len(gone)+len(ids) == maxSample
+	slices.Sort(ids)
 	slices.SortFunc(gone, func(a, b storebridge.Tombstone) int {
 		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
 	})
@@ -204,7 +211,7 @@ func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 	}
 
 	// Tombstones that can be undone stay for a day, and must not keep an idle leader busy.
-	if len(gone) == maxSample && (len(ids) > 0 || recent) {
+	if sampled && (len(ids) > 0 || recent) {
 		if len(ids) > 0 {
 			h.next = e.elapsed + int64(time.Second)
 		}

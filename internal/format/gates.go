@@ -373,6 +373,22 @@ const CopyKeepsQueues Gate = 8
 // trigger. Before, a new time or zone could repeat or skip a period.
 const OncePerPeriod Gate = 7
 
+// InheritedTicks passes a scheduled run's tick on to its steps and copies. Before, they had
+// only their own due time.
+const InheritedTicks Gate = 8
+
+// PeriodTombstones keeps the tombstone of a once-per-period schedule until its period ends.
+// Before, retention could drop it, and setting the schedule again then repeated the period.
+const PeriodTombstones Gate = 8
+
+// UndoRestoresTicks saves a schedule's paused and queued ticks with its bulk deletion. Before,
+// an undo restored the schedule without them.
+const UndoRestoresTicks Gate = 8
+
+// DeletionEndsUndo lets a deletion by ID make a bulk deletion final. Before, it had no effect,
+// and an undo restored the schedule.
+const DeletionEndsUndo Gate = 8
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7

@@ -11,8 +11,8 @@ import (
 // A Splitter packs encoded schedules. The zero value is ready to use.
 //
 // Its choice of holes affects only how much is shared, with one exception: booleans, the
-// kind of a trigger, the ID of a bulk operation, and which fields are present must stay in the
-// template, because a state derives them once per template.
+// kind of a trigger, the ID of a bulk operation, the end of a tombstone's period, and which fields
+// are present must stay in the template, because a state derives them once per template.
 type Splitter struct {
 	literal []byte  // since the last hole
 	fields  []byte  // the literals and holes before that
@@ -210,6 +210,8 @@ func (s *Splitter) cut(key, b []byte, depth int) (rest []byte, err error) {
 func isShared(kind msgp.Type, key []byte) bool {
 	switch string(key) {
 	case "k", "d", "z", "y", "o", "c": // kinds, names of metadata, dialect, zone, application, policies and bulk operations
+		return true
+	case "ku": // the end of a tombstone's period
 		return true
 	case "x": // exclusions
 		return kind == msgp.ArrayType

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -186,5 +187,8 @@ func (c *connection) newCopy(a *assignment, checkpoint []byte) *store.Run {
 	spec.RetainFailed = max(spec.RetainFailed, spec.Retain)
 
 	more := &store.RunMore{Meta: r.More.Meta, Trace: r.More.Trace, Since: r.More.Since, Limit: r.More.Limit, Checkpoint: checkpoint}
+	if c.Node.Replica.AtLevel(format.InheritedTicks.Level()) {
+		more.Tick, more.OncePer = r.More.Tick, r.More.OncePer
+	}
 	return &store.Run{Spec: spec, Input: r.Input, Key: r.Key, Due: a.delay, More: more}
 }

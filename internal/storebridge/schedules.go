@@ -13,7 +13,7 @@ type ScheduleScan func(row func([]byte) error, packed func(*schedtable.Record) e
 var (
 	setScheduleScan    func(img any, scan ScheduleScan)
 	enableScheduleScan func(db any)
-	tombstones         func(st any, elapsed int64) iter.Seq[Tombstone]
+	tombstones         func(st any, wall, elapsed int64) iter.Seq[Tombstone]
 	flushedSchedule    func(st any, number uint64) (string, []byte)
 	repairSchedules    func(db any, cause error, index uint64, source ScheduleSource) (int, error)
 )
@@ -43,16 +43,20 @@ type Tombstone struct {
 	ID       string
 	Deleted  int64 // ns elapsed
 	Undoable bool
+	Expired  bool // it has outlived retention, and its period has ended
 }
 
 // RegisterTombstones is like [Register] for [Tombstones].
-func RegisterTombstones(list func(st any, elapsed int64) iter.Seq[Tombstone]) struct{} {
+func RegisterTombstones(list func(st any, wall, elapsed int64) iter.Seq[Tombstone]) struct{} {
 	tombstones = list
 	return struct{}{}
 }
 
 // Tombstones yields the deleted schedules as of the given time, in no order and without decoding them.
-func Tombstones(st any, elapsed int64) iter.Seq[Tombstone] { return tombstones(st, elapsed) }
+// It omits those that have outlived retention and remain until their period ends.
+func Tombstones(st any, wall, elapsed int64) iter.Seq[Tombstone] {
+	return tombstones(st, wall, elapsed)
+}
 
 // RegisterFlushedSchedules is like [Register] for [FlushedSchedule].
 func RegisterFlushedSchedules(get func(st any, number uint64) (id string, row []byte)) struct{} {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -37,7 +38,11 @@ func (w *scheduleWorkload) withBulkOperations(s *store.State, c *store.Command) 
 func describeWithOperations(t *testing.T, s *store.State) []string {
 	t.Helper()
 	lines, now := describeSchedules(s), s.Meta().Elapsed
-	for d := range storebridge.Tombstones(s, now) {
+	tombstones := slices.Collect(storebridge.Tombstones(s, math.MaxInt64, now))
+	if want := len(s.DeletedSchedules()); len(tombstones) != want {
+		t.Fatalf("retention sees %d tombstones, want %d", len(tombstones), want)
+	}
+	for _, d := range tombstones {
 		if sc := s.DeletedSchedule(d.ID); d.Deleted != sc.Deleted || d.Undoable != sc.Undoable(now) {
 			t.Fatalf("got %+v for the tombstone %+v", d, sc)
 		}

@@ -147,6 +147,9 @@ func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 	if format.InputSchedule.Open(s) && s.Meta().Index%4 == 0 {
 		c.Enqueue.Runs[0].InputSchedule = "copied"
 	}
+	if format.InheritedTicks.Open(s) && s.Meta().Index%3 == 0 {
+		c.Enqueue.Runs[0].Tick = &store.RunTick{At: 1, Zone: "Asia/Tokyo"}
+	}
 	spec := g.spec()
 	spec.Task, spec.Queue, spec.AtMostOnce = tasks[0], queues[0], g.oneIn(4) // few scopes, so that keys repeat
 	c.Enqueue.Specs[0], c.Enqueue.SkipDuplicates = spec.Encode(), g.oneIn(2)

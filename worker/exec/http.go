@@ -50,7 +50,8 @@ func HTTP(name string, defaults ...scheduler.RunOption) scheduler.Task[Request, 
 //
 // Requests carry the headers Idempotency-Key (see
 // [scheduler.Execution.IdempotencyKey]), Escapement-Fence, which increases with
-// each attempt, and traceparent and tracestate if the run is traced.
+// each attempt, and traceparent and tracestate if the run is traced. If the run has a
+// [scheduler.Execution.TickTime], Escapement-Tick-Time holds it in RFC 3339 format.
 type Endpoint struct {
 	Method string            // default: POST
 	URL    string            // such as https://billing.internal/v1/{customer}; no placeholders in scheme or host
@@ -240,6 +241,9 @@ func (c *httpRunner) request(ctx context.Context, in Request, secrets map[string
 	x := scheduler.Current(ctx)
 	r.Header.Set("Idempotency-Key", x.IdempotencyKey().String())
 	r.Header.Set("Escapement-Fence", strconv.FormatUint(x.Fence(), 10))
+	if tick, ok := x.TickTime(); ok {
+		r.Header.Set("Escapement-Tick-Time", tick.Format(time.RFC3339))
+	}
 	passTrace(ctx, r.Header.Set)
 	if len(body) > 0 {
 		r.Header.Set("Content-Type", "application/json")

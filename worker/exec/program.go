@@ -36,6 +36,7 @@ type Program struct {
 	//	ESCAPEMENT_RUN_ID, ESCAPEMENT_TASK, ESCAPEMENT_ATTEMPT, ESCAPEMENT_FENCE
 	//	ESCAPEMENT_IDEMPOTENCY_KEY see [scheduler.Execution.IdempotencyKey]
 	//	ESCAPEMENT_SCHEDULED_AT    scheduled time, such as 2026-01-02T03:04:05Z
+	//	ESCAPEMENT_TICK_TIME       if any, such as 2026-03-01T09:00:00+11:00; see [scheduler.Execution.TickTime]
 	//	ESCAPEMENT_PARAM_TARGET    value of the parameter "target"
 	//	ESCAPEMENT_UNITS_GPU       assigned units of the resource "gpu", such as 4,5; see [scheduler.Uses]
 	//	ESCAPEMENT_SHARD_INDEX     with ESCAPEMENT_SHARD_COUNT; see [scheduler.Execution.Shard]
@@ -283,6 +284,9 @@ func (p *Program) environment(ctx context.Context, in Args, secrets map[string]s
 	add("ESCAPEMENT_ATTEMPT", fmt.Sprint(x.Attempt()))
 	add("ESCAPEMENT_FENCE", fmt.Sprint(x.Fence()))
 	add("ESCAPEMENT_SCHEDULED_AT", x.ScheduledAt().Format(time.RFC3339))
+	if tick, ok := x.TickTime(); ok {
+		add("ESCAPEMENT_TICK_TIME", tick.Format(time.RFC3339))
+	}
 	index, count := x.Shard()
 	add("ESCAPEMENT_SHARD_INDEX", fmt.Sprint(index))
 	add("ESCAPEMENT_SHARD_COUNT", fmt.Sprint(count))

@@ -3,7 +3,9 @@ package remote
 import (
 	"cmp"
 	"strings"
+	"time"
 
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -166,7 +168,24 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 			a.IdempotencyKey = src.Key[:]
 		}
 	}
+	if tick, ok := r.Tick(); ok {
+		setTick(a, tick)
+		if r.More.OncePer {
+			a.ScheduledAt = tick.At
+		}
+	}
 	return a
+}
+
+// setTick includes the zone's offset, since a worker may have no zone database or another one.
+// If this node cannot load the zone, it sends no tick rather than a wrong date.
+func setTick(a *pb.Assignment, tick store.RunTick) {
+	zone, err := trigger.Location(&store.Trigger{Kind: store.TriggerTimes, Zone: tick.Zone}, "")
+	if err != nil {
+		return
+	}
+	_, offset := time.Unix(0, tick.At).In(zone).Zone()
+	a.TickTime, a.TickZone, a.TickOffset = tick.At, tick.Zone, int32(offset)
 }
 
 // A frameDecoder decodes the leader's messages for a Go worker.

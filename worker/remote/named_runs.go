@@ -35,7 +35,7 @@ func (r runsServer) enqueueNamed(ctx context.Context, q *pb.EnqueueRequest) (*pb
 	calls := make([]scheduler.Call, len(q.Runs))
 	for i, run := range q.Runs {
 		var err error
-		if calls[i], err = r.callOf(ctx, run); err != nil {
+		if calls[i], err = r.callOf(ctx, run, q.HandlerTenant); err != nil {
 			return nil, fmt.Errorf("enqueue %q: %w", run.Task, err)
 		}
 	}
@@ -44,7 +44,7 @@ func (r runsServer) enqueueNamed(ctx context.Context, q *pb.EnqueueRequest) (*pb
 		return nil, err
 	}
 
-	out := new(pb.EnqueueResponse)
+	out := &pb.EnqueueResponse{ReadHandlerTenant: q.HandlerTenant != ""}
 	for i, res := range results {
 		out.Runs = append(out.Runs, res.ID[:])
 		if res.Outcome != scheduler.EnqueueCreated {
@@ -54,7 +54,7 @@ func (r runsServer) enqueueNamed(ctx context.Context, q *pb.EnqueueRequest) (*pb
 	return out, nil
 }
 
-func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun) (scheduler.Call, error) {
+func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun, handlerTenant string) (scheduler.Call, error) {
 	opts, err := parseRunOptions(run.Options, runspec.OnRun)
 	switch {
 	case err != nil:
@@ -85,7 +85,7 @@ func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun) (scheduler.Cal
 	if len(run.Input) > 0 {
 		call = root.WithRawInput(call, run.Input)
 	}
-	return call, nil
+	return root.WithHandlerTenant(call, handlerTenant), nil
 }
 
 // parseRunOptions parses a JSON object of run options; see OpenRequest.defaults.

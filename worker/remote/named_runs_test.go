@@ -45,3 +45,22 @@ func TestNamedRun_InputKeepsItsSize(t *testing.T) {
 		}
 	})
 }
+
+func TestNamedRun_InheritsHandlerTenant(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		conn := w.rawConn()
+		open := &pb.OpenRequest{Name: "python", Process: 1, Tasks: []string{"remind", "audit"}, Defaults: map[string]string{"audit": `{"tenant": "ops"}`}}
+		apitest.NoError(t, apitest.ErrOf(pb.NewWorkersClient(conn).Open(t.Context(), open)))
+
+		res, err := pb.NewRunsClient(conn).Enqueue(t.Context(), &pb.EnqueueRequest{HandlerTenant: "oak", Runs: []*pb.NamedRun{
+			{Task: "remind"}, {Task: "remind", Options: `{"tenant": ""}`}, {Task: "remind", Options: `{"tenant": "elm"}`}, {Task: "audit"},
+		}})
+		apitest.NoError(t, err)
+		var tenants []string
+		for _, id := range res.Runs {
+			tenants = append(tenants, apitest.Get(t, w.s, scheduler.RunID(id)).Tenant)
+		}
+		apitest.WantLines(t, "tenants", tenants, "oak", "oak", "elm", "ops")
+		apitest.WantEqual(t, "confirmed", res.ReadHandlerTenant, true)
+	})
+}

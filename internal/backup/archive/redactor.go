@@ -50,7 +50,7 @@ var fieldRules = map[string]redactionRule{
 	"PauseSchedule.ID": keepField, "DeleteSchedule.ID": keepField, "UndoSchedule.ID": keepField, "DeleteSchedule.App": keepField, "EndCanary.Schedule": keepField,
 	"TickCommand.Schedule": keepField, "TickCommand.Reason": keepField, "DecidedSpan.Reason": keepField, "Tick.Reason": keepField,
 	"StartCommand.Schedule": keepField, "RunNow.Schedule": keepField, "Backfill.Schedule": keepField, "RearmTick.Schedule": keepField, "Prune.Schedules": keepField,
-	"ErasedVersions.Schedule": keepField, "RunMore.InputSchedule": keepField, "NewRun.InputSchedule": keepField,
+	"ErasedVersions.Schedule": keepField, "RunMore.InputSchedule": keepField, "NewRun.InputSchedule": keepField, "RunTick.Zone": keepField,
 	"RunMore.Schedule": keepField, "EndLease.Reason": keepField, "Signal.Name": keepField, // must match the waiting step's task name
 
 	"Queue.Name": keepPrefix, "Queue.Routing": keepField, "Queue.App": keepField, "Rated.Key": keepPrefix, "Unique.Key": keepPrefix,

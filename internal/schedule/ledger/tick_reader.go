@@ -110,7 +110,8 @@ func (r *TickReader) readHistory(number uint64, from, to int64) iter.Seq2[store.
 				yield(store.Tick{}, err)
 				return
 			}
-			if !r.withdrawn(row) && !expander.addRow(row) {
+			undone := row.Outcome == 0
+			if !undone && !r.withdrawn(row) && !expander.addRow(row) {
 				return
 			}
 		}

@@ -117,13 +117,18 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 		return nil, nil, err
 	}
 	var declared bool
-	m.r.node.Replica.View(func(st *store.State) { old, declared = st.Schedule(e.ID), st.ScheduleDeclared(e.ID) })
+	var tombstone *store.Schedule
+	m.r.node.Replica.View(func(st *store.State) {
+		old, tombstone, declared = st.Schedule(e.ID), st.DeletedSchedule(e.ID), st.ScheduleDeclared(e.ID)
+	})
 	if old != nil {
 		if err := m.authorizeSchedule(old, false); err != nil {
 			return nil, nil, err
 		}
 	}
 	switch {
+	case old == nil && action == Delete:
+		return nil, nil, m.authorizeFinalDeletion(tombstone)
 	case old == nil && action != Set:
 		return nil, nil, store.ErrNotFound
 	case declared:

@@ -128,3 +128,14 @@ func (u *Undo) Err() error {
 	}
 	return fmt.Errorf("%d of the schedules cannot be restored, including %w", u.refused, u.example)
 }
+
+// authorizeFinalDeletion authorizes deleting a schedule that a bulk operation has already
+// deleted, so that an undo does not restore it. It returns [store.ErrNotFound] for any other
+// tombstone, or nil.
+func (m Manager) authorizeFinalDeletion(tombstone *store.Schedule) error {
+	if tombstone == nil || tombstone.DeletedBy == nil {
+		return store.ErrNotFound
+	}
+	saved := &tombstone.DeletedBy.Saved
+	return m.authorizeSchedule(&store.Schedule{ID: tombstone.ID, Spec: saved.Spec, Input: saved.Input, Canary: saved.Canary}, false)
+}

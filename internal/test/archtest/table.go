@@ -168,7 +168,7 @@ var Escapement = ImportPolicy{
 		{Path: "worker/remote", May: []string{
 			".", "console", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/notify", "internal/site", "internal/site/forward", "internal/site/sitestatus", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
 			"internal/inputlimit",
-			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
+			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/schedule/trigger", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge"}},

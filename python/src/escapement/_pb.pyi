@@ -291,7 +291,10 @@ class Assignment(_Message):
     shared_trace: _b.bool
     tenant: _b.str
     tenant_known: _b.bool
-    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ..., input_schedule: _b.str = ..., shared_trace: _b.bool = ..., tenant: _b.str = ..., tenant_known: _b.bool = ...) -> None: ...
+    tick_time: _b.int
+    tick_zone: _b.str
+    tick_offset: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ..., input_schedule: _b.str = ..., shared_trace: _b.bool = ..., tenant: _b.str = ..., tenant_known: _b.bool = ..., tick_time: _b.int = ..., tick_zone: _b.str = ..., tick_offset: _b.int = ...) -> None: ...
 
 class Cancel(_Message):
     ended: _abc.MutableSequence[Ended]
@@ -444,7 +447,8 @@ class EnqueueRequest(_Message):
     traceparent: _b.str
     runs: _abc.MutableSequence[NamedRun]
     trace_context: _b.str
-    def __init__(self, *, calls: _b.bytes = ..., traceparent: _b.str = ..., runs: _abc.Iterable[NamedRun] = ..., trace_context: _b.str = ...) -> None: ...
+    handler_tenant: _b.str
+    def __init__(self, *, calls: _b.bytes = ..., traceparent: _b.str = ..., runs: _abc.Iterable[NamedRun] = ..., trace_context: _b.str = ..., handler_tenant: _b.str = ...) -> None: ...
 
 class NamedRun(_Message):
     id: _b.bytes
@@ -459,7 +463,8 @@ class NamedRun(_Message):
 class EnqueueResponse(_Message):
     existing: _abc.MutableSequence[ExistingRun]
     runs: _abc.MutableSequence[_b.bytes]
-    def __init__(self, *, existing: _abc.Iterable[ExistingRun] = ..., runs: _abc.Iterable[_b.bytes] = ...) -> None: ...
+    read_handler_tenant: _b.bool
+    def __init__(self, *, existing: _abc.Iterable[ExistingRun] = ..., runs: _abc.Iterable[_b.bytes] = ..., read_handler_tenant: _b.bool = ...) -> None: ...
 
 class RunRequest(_Message):
     run: _b.bytes

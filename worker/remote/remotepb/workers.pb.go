@@ -2942,8 +2942,13 @@ type Assignment struct {
 	// declared that input can restore its types.
 	InputSchedule string `protobuf:"bytes,25,opt,name=input_schedule,json=inputSchedule,proto3" json:"input_schedule,omitempty"`
 	SharedTrace   bool   `protobuf:"varint,26,opt,name=shared_trace,json=sharedTrace,proto3" json:"shared_trace,omitempty"` // the attempt's span is a child of traceparent, instead of linking to it
-	Tenant        string `protobuf:"bytes,27,opt,name=tenant,proto3" json:"tenant,omitempty"`                               // see ScheduleEdit.handler_tenant
+	Tenant        string `protobuf:"bytes,27,opt,name=tenant,proto3" json:"tenant,omitempty"`                               // see handler_tenant in EnqueueRequest and ScheduleEdit
 	TenantKnown   bool   `protobuf:"varint,28,opt,name=tenant_known,json=tenantKnown,proto3" json:"tenant_known,omitempty"` // false from a node before 0.8.0; read the tenant with Runs.Get
+	// The tick of a scheduled run, which its steps and copies share. Its local date is the day or
+	// month to process. Nodes before 0.9.0 send none.
+	TickTime      int64  `protobuf:"varint,29,opt,name=tick_time,json=tickTime,proto3" json:"tick_time,omitempty"`         // Unix time; 0: none
+	TickZone      string `protobuf:"bytes,30,opt,name=tick_zone,json=tickZone,proto3" json:"tick_zone,omitempty"`          // the schedule's IANA zone; empty: UTC
+	TickOffset    int32  `protobuf:"zigzag32,31,opt,name=tick_offset,json=tickOffset,proto3" json:"tick_offset,omitempty"` // seconds by which that zone was ahead of UTC at tick_time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3130,6 +3135,27 @@ func (x *Assignment) GetTenantKnown() bool {
 		return x.TenantKnown
 	}
 	return false
+}
+
+func (x *Assignment) GetTickTime() int64 {
+	if x != nil {
+		return x.TickTime
+	}
+	return 0
+}
+
+func (x *Assignment) GetTickZone() string {
+	if x != nil {
+		return x.TickZone
+	}
+	return ""
+}
+
+func (x *Assignment) GetTickOffset() int32 {
+	if x != nil {
+		return x.TickOffset
+	}
+	return 0
 }
 
 // Cancel revokes leases. Stop the handlers, and report every attempt that is not LOST.
@@ -4510,8 +4536,11 @@ type EnqueueRequest struct {
 	// Replaces calls. A run whose ID or unique key is in use is skipped and listed in
 	// EnqueueResponse.existing. Any error rejects them all; the Fault "unknown_task" means
 	// that no worker has ever registered the task. An older node answers "invalid".
-	Runs          []*NamedRun `protobuf:"bytes,3,rep,name=runs,proto3" json:"runs,omitempty"`
-	TraceContext  string      `protobuf:"bytes,30,opt,name=trace_context,json=traceContext,proto3" json:"trace_context,omitempty"` // with tracestate and baggage, for calls with shared_trace; Go clients only
+	Runs         []*NamedRun `protobuf:"bytes,3,rep,name=runs,proto3" json:"runs,omitempty"`
+	TraceContext string      `protobuf:"bytes,30,opt,name=trace_context,json=traceContext,proto3" json:"trace_context,omitempty"` // with tracestate and baggage, for calls with shared_trace; Go clients only
+	// Assignment.tenant of the calling handler. It applies to each of runs that gets no tenant
+	// from its options or its task.
+	HandlerTenant string `protobuf:"bytes,31,opt,name=handler_tenant,json=handlerTenant,proto3" json:"handler_tenant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4570,6 +4599,13 @@ func (x *EnqueueRequest) GetRuns() []*NamedRun {
 func (x *EnqueueRequest) GetTraceContext() string {
 	if x != nil {
 		return x.TraceContext
+	}
+	return ""
+}
+
+func (x *EnqueueRequest) GetHandlerTenant() string {
+	if x != nil {
+		return x.HandlerTenant
 	}
 	return ""
 }
@@ -4668,11 +4704,12 @@ func (x *NamedRun) GetUnique() string {
 }
 
 type EnqueueResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Existing      []*ExistingRun         `protobuf:"bytes,1,rep,name=existing,proto3" json:"existing,omitempty"` // the calls that created no run
-	Runs          [][]byte               `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"`         // for each of EnqueueRequest.runs, the ID of the new or existing run
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Existing          []*ExistingRun         `protobuf:"bytes,1,rep,name=existing,proto3" json:"existing,omitempty"`                                               // the calls that created no run
+	Runs              [][]byte               `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"`                                                       // for each of EnqueueRequest.runs, the ID of the new or existing run
+	ReadHandlerTenant bool                   `protobuf:"varint,3,opt,name=read_handler_tenant,json=readHandlerTenant,proto3" json:"read_handler_tenant,omitempty"` // if the request had one; nodes before 0.9.0 ignore it
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *EnqueueResponse) Reset() {
@@ -4717,6 +4754,13 @@ func (x *EnqueueResponse) GetRuns() [][]byte {
 		return x.Runs
 	}
 	return nil
+}
+
+func (x *EnqueueResponse) GetReadHandlerTenant() bool {
+	if x != nil {
+		return x.ReadHandlerTenant
+	}
+	return false
 }
 
 type RunRequest struct {
@@ -6832,7 +6876,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\xc3\x06\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\x9e\a\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -6861,7 +6905,11 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x0einput_schedule\x18\x19 \x01(\tR\rinputSchedule\x12!\n" +
 	"\fshared_trace\x18\x1a \x01(\bR\vsharedTrace\x12\x16\n" +
 	"\x06tenant\x18\x1b \x01(\tR\x06tenant\x12!\n" +
-	"\ftenant_known\x18\x1c \x01(\bR\vtenantKnown\x1a7\n" +
+	"\ftenant_known\x18\x1c \x01(\bR\vtenantKnown\x12\x1b\n" +
+	"\ttick_time\x18\x1d \x01(\x03R\btickTime\x12\x1b\n" +
+	"\ttick_zone\x18\x1e \x01(\tR\btickZone\x12\x1f\n" +
+	"\vtick_offset\x18\x1f \x01(\x11R\n" +
+	"tickOffset\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
@@ -6983,12 +7031,13 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x04next\x18\x18 \x01(\fR\x04next\"(\n" +
 	"\fCloseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x0f\n" +
-	"\rCloseResponse\"\x9a\x01\n" +
+	"\rCloseResponse\"\xc1\x01\n" +
 	"\x0eEnqueueRequest\x12\x14\n" +
 	"\x05calls\x18\x01 \x01(\fR\x05calls\x12 \n" +
 	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\x12+\n" +
 	"\x04runs\x18\x03 \x03(\v2\x17.escapement.v1.NamedRunR\x04runs\x12#\n" +
-	"\rtrace_context\x18\x1e \x01(\tR\ftraceContext\"\x9c\x01\n" +
+	"\rtrace_context\x18\x1e \x01(\tR\ftraceContext\x12%\n" +
+	"\x0ehandler_tenant\x18\x1f \x01(\tR\rhandlerTenant\"\x9c\x01\n" +
 	"\bNamedRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04task\x18\x02 \x01(\tR\x04task\x12\x14\n" +
@@ -6996,10 +7045,11 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\aoptions\x18\x04 \x01(\tR\aoptions\x12\x14\n" +
 	"\x05delay\x18\x05 \x01(\x03R\x05delay\x12\x0e\n" +
 	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06unique\x18\a \x01(\tR\x06unique\"]\n" +
+	"\x06unique\x18\a \x01(\tR\x06unique\"\x8d\x01\n" +
 	"\x0fEnqueueResponse\x126\n" +
 	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\x12\x12\n" +
-	"\x04runs\x18\x02 \x03(\fR\x04runs\"Y\n" +
+	"\x04runs\x18\x02 \x03(\fR\x04runs\x12.\n" +
+	"\x13read_handler_tenant\x18\x03 \x01(\bR\x11readHandlerTenant\"Y\n" +
 	"\n" +
 	"RunRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x16\n" +
