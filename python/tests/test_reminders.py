@@ -140,17 +140,16 @@ def test_find_defaults_to_the_tenant_of_a_handler() -> None:
 
 def test_handler_finds_the_reminder_that_it_has_set() -> None:
     client = FakeClient()
+    plain = client.enqueue("remind", unique="k")
     with FakeExecution(tenant="acme"):
-        own = client.enqueue("remind", unique="k", unique_per_tenant=True, tenant="acme")
-        plain = client.enqueue("remind", unique="k")
+        own = client.enqueue("remind", unique="k", unique_per_tenant=True)
         assert client.find("remind", "k") == own
         client.cancel(own)
         assert client.find("remind", "k") == plain
 
         other = client.enqueue("remind", unique="other")
         assert asyncio.run(client.find_async("remind", "other")) == other
-        with pytest.raises(escapement.Error, match="not found"):
-            client.find("remind", "other", tenant="acme")
+        assert client.find("remind", "other", tenant="acme") == other
 
 
 def test_older_node_ignores_the_tenant_of_a_handler(
@@ -184,3 +183,13 @@ def test_handler_reads_a_tenant_that_an_older_node_has_not_sent() -> None:
         with execution:
             call()
     assert [schedule.tenant for schedule in client.schedules.list()] == ["acme"] * 3
+
+
+def test_older_node_ignores_the_tenant_of_a_run(
+    node: Any, caplog: pytest.LogCaptureFixture
+) -> None:
+    with escapement.Client(node.address) as client, FakeExecution(tenant="acme"):
+        client.enqueue("remind", tenant="zeta")
+        assert not caplog.text
+        client.enqueue("remind")
+    assert "ignores the handler's tenant 'acme'" in caplog.text

@@ -17,7 +17,7 @@ from . import _pb as pb
 from ._blocking import Check, cancelable, now, until
 from ._connection import Call, Connection, M, logger
 from ._errors import DuplicateError, Error, OutcomeUnknownError, RunError
-from ._execution import CURRENT, check_handler, handler_tenant, waiting
+from ._execution import CURRENT, assigned_tenant, check_handler, handler_tenant, waiting
 from ._options import Duration
 from ._run import Run
 from ._run_options import EnqueueOptions
@@ -97,7 +97,8 @@ class Client:
     ) -> str:
         """Durably enqueue a run with value as its JSON input, and return its ID.
 
-        Retries after a node failure do not create duplicates.
+        Retries after a node failure do not create duplicates. In a tenant's handler, the run
+        belongs to that tenant, unless its options or its task name another.
 
         Args:
             run_id: A version 7 UUID. If that run exists, nothing is enqueued.
@@ -191,7 +192,7 @@ class Client:
         Args:
             tenant: Only this tenant's runs match. With "", any tenant's runs match, unless they
                 have unique_per_tenant. By default, a tenant's handler finds that tenant's runs
-                and those without a tenant, which is what enqueue creates unless it is given one.
+                and those without a tenant.
 
         Raises:
             Error: No such run is retained ("not_found"), or as for get.
@@ -399,14 +400,14 @@ class Client:
             run.input = _payload.seal(self._codec, plain)
         execution = CURRENT.get(None)
         parent = _tracing.current_traceparent() or (execution.traceparent if execution else "")
-        request = pb.EnqueueRequest(runs=runs, traceparent=parent)
+        request = pb.EnqueueRequest(runs=runs, traceparent=parent, handler_tenant=assigned_tenant())
         if len(runs) > 1 and (size := request.ByteSize()) > _MAX_BATCH:
             message = f"{len(runs)} runs take {size} bytes, but a call is limited to {_MAX_BATCH}"
             raise Error(f"{message}: enqueue fewer at a time", "payload_too_large")
 
         call = Call(self._connection, "Runs/Enqueue", request, pb.EnqueueResponse)
         try:
-            return self._send(call, check)
+            response = self._send(call, check)
         except Error as error:
             if not call.uncertain:
                 if error.code == "invalid" and self._predates_named_runs(check):
@@ -417,6 +418,16 @@ class Client:
             what = f"run {ids[0]}" if len(ids) == 1 else f"{len(ids)} runs"
             message = f"{what} of {runs[0].task!r} may or may not be enqueued: {error}"
             raise OutcomeUnknownError(message, ids[0], ids) from None
+
+        ignored = request.handler_tenant and not response.read_handler_tenant
+        if ignored and not _options.tenant_of(runs[0].options):
+            logger.warning(
+                "the node's release ignores the handler's tenant %r: upgrade it, or enqueue %r "
+                "with tenant=",
+                request.handler_tenant,
+                runs[0].task,
+            )
+        return response
 
     def _predates_named_runs(self, check: Check) -> bool:
         """Such a node takes any run for invalid. It also lacks SetDefaults, added with them."""

@@ -7,6 +7,7 @@ import contextvars
 import functools
 import logging
 import uuid
+import zoneinfo
 from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta, timezone
 from typing import Any, Protocol
@@ -71,9 +72,33 @@ class Execution:
 
     @functools.cached_property
     def scheduled_at(self) -> datetime:
-        """The time of the schedule's tick, or else when the attempt was due, in UTC."""
+        """The time of the schedule's tick, or else when the attempt was due, in UTC.
+
+        Its date can differ from the schedule's, so take a day or month from tick_time.
+        """
         epoch = datetime.fromtimestamp(0, timezone.utc)
         return epoch + timedelta(microseconds=self._assignment.scheduled_at // 1000)
+
+    @functools.cached_property
+    def tick_time(self) -> datetime | None:
+        """The time of the schedule's tick or manual start, in the schedule's zone.
+
+        It is the same in a scheduled run, in its steps and in a copy that is run again. It is
+        None for other runs, and with nodes before 0.9.0.
+
+        Its tzinfo is a fixed offset if this machine's zone database lacks the zone or
+        disagrees with the node's.
+        """
+        a = self._assignment
+        if not a.tick_time:
+            return None
+        utc = datetime.fromtimestamp(0, timezone.utc) + timedelta(microseconds=a.tick_time // 1000)
+        fixed = utc.astimezone(timezone(timedelta(seconds=a.tick_offset)))
+        try:
+            named = utc.astimezone(zoneinfo.ZoneInfo(a.tick_zone)) if a.tick_zone else fixed
+        except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+            return fixed
+        return named if named.utcoffset() == fixed.utcoffset() else fixed
 
     @functools.cached_property
     def meta(self) -> Mapping[str, str]:
@@ -141,6 +166,12 @@ def check_handler() -> None:
             asyncio.get_running_loop()
         except RuntimeError:
             execution.check()
+
+
+def assigned_tenant() -> str:
+    """Like handler_tenant, but without a call to an older node."""
+    execution = CURRENT.get(None)
+    return execution._assignment.tenant if execution else ""
 
 
 def handler_tenant(read: Callable[[str], str]) -> str:

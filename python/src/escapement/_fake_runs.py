@@ -8,7 +8,7 @@ import uuid
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
-from . import _payload
+from . import _options, _payload
 from . import _pb as pb
 from ._errors import Error
 from ._run import Run
@@ -41,10 +41,10 @@ class FakeRuns:
         self._runs: dict[bytes, _Run] = {}
         self._holders: dict[tuple[str, str, str | None], _Run] = {}
 
-    def add(self, named: pb.NamedRun) -> bytes:
+    def add(self, named: pb.NamedRun, handler_tenant: str = "") -> bytes:
         """Return the ID of the new run, or of the one whose unique key refuses it."""
         options = _payload.loads(named.options.encode()) or {}
-        tenant = "" if options.get("tenant") is None else str(options["tenant"])
+        tenant = _options.tenant_of(named.options) or handler_tenant
         run = _Run(
             named.id, named.task, named.unique, tenant, bool(options.get("unique_per_tenant"))
         )

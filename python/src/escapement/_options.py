@@ -65,6 +65,12 @@ def encode(options: Mapping[str, Any], declared: type = EnqueueOptions) -> str:
     return json.dumps(fields("run", declared, options), allow_nan=False)
 
 
+def tenant_of(encoded: str) -> str:
+    """Return the tenant in the result of encode, or an empty string."""
+    tenant = json.loads(encoded or "{}").get("tenant")
+    return "" if tenant is None else str(tenant)
+
+
 def fields(what: str, declared: type, options: Mapping[str, Any]) -> dict[str, Any]:
     """Convert the options of a TypedDict to the values of a schedule file or the HTTP API."""
     if not isinstance(options, Mapping):

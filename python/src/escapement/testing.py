@@ -19,7 +19,7 @@ from ._blocking import Check
 from ._client import Client, new_run_id, parse_run_id
 from ._connection import Call, M
 from ._errors import Error
-from ._execution import CURRENT, Execution
+from ._execution import CURRENT, Execution, assigned_tenant
 from ._fake_runs import FakeRuns
 from ._fake_schedules import FakeSchedules
 from ._invoker import encode_result
@@ -54,7 +54,8 @@ class FakeExecution(Execution):
     Args:
         checkpoint: What resume returns until the handler saves another, unless it is None.
         units: The units of each resource, such as {"gpu": [0]}.
-        tenant: The run's tenant, to which the schedules that the handler creates belong.
+        scheduled_at: It is also the tick_time, which keeps its zone.
+        tenant: The run's tenant, to which the runs and schedules that the handler creates belong.
     """
 
     logs: list[str]
@@ -96,6 +97,8 @@ class FakeExecution(Execution):
         state.units = {resource: list(numbers) for resource, numbers in (units or {}).items()}
         recorder = _Recorder(b"" if checkpoint is None else _payload.dumps(checkpoint))
         super().__init__(state, recorder, recorder)
+        if scheduled_at or schedule:
+            self.tick_time = scheduled_at or self.scheduled_at
 
         self.logs, self.checkpoints, self.reported = recorder.lines, recorder.states, []
         self._stop: Reason | None = None
@@ -194,10 +197,11 @@ class FakeClient(Client):
         self, runs: list[pb.NamedRun], inputs: list[bytes], check: Check
     ) -> pb.EnqueueResponse:
         pairs = zip(runs, map(_payload.loads, inputs), strict=True)
-        return pb.EnqueueResponse(runs=[self._add_run(run, value) for run, value in pairs])
+        tenant = assigned_tenant()
+        return pb.EnqueueResponse(runs=[self._add_run(run, value, tenant) for run, value in pairs])
 
-    def _add_run(self, run: pb.NamedRun, value: object) -> bytes:
-        holder = self._runs.add(run)
+    def _add_run(self, run: pb.NamedRun, value: object, handler_tenant: str = "") -> bytes:
+        holder = self._runs.add(run, handler_tenant)
         if holder == run.id:
             self._record(self.enqueued, run.id, (run.task, value))
         return holder

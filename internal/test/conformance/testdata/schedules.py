@@ -96,9 +96,26 @@ def in_handler_of_oak(schedules):
     assert tenants == {"t/new": "oak", "t/none": "", "t/elm": "elm", "t/named": "elm"}
 
 
+def enqueue_in_handler_of_oak(client):
+    ids = [
+        client.enqueue(TASK, "a", unique="0", delay=3600),
+        asyncio.run(client.enqueue_async(TASK, "a", unique="1", delay=3600)),
+        *client.enqueue_many(TASK, ["a"], unique=["2"], delay=3600),
+        *asyncio.run(client.enqueue_many_async(TASK, ["a"], unique=["3"], delay=3600)),
+    ]
+    assert [client.find(TASK, key, tenant="oak") for key in "0123"] == ids
+    named = client.enqueue(TASK, "a", unique="4", delay=3600, tenant="elm")
+    assert client.find(TASK, "4", tenant="elm") == named
+
+
 def node_handler(client):
     worker = escapement.Worker(ADDRESS)
-    worker.task("sign_up")(lambda _: in_handler_of_oak(client.schedules))
+
+    @worker.task("sign_up")
+    def sign_up(_):
+        in_handler_of_oak(client.schedules)
+        enqueue_in_handler_of_oak(client)
+
     with concurrent.futures.ThreadPoolExecutor() as threads:
         running = threads.submit(worker.run)
         try:
@@ -154,6 +171,7 @@ with escapement.Client(ADDRESS) as real:
     node_handler(real)
 with FakeExecution(tenant="oak"):
     in_handler_of_oak(fake.schedules)
+    enqueue_in_handler_of_oak(FakeClient())
 assert fake.enqueued == [(TASK, "two"), (TASK, None)]
 
 with socket.socket() as refusing:  # a node that is down cannot have deleted the schedule
