@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -91,5 +92,5 @@ func TestBilling(t *testing.T) {
 		}
 		s.Advance(time.Minute)
 		s.WantRuns(t, "invoice", 3*3)
-	}, scheduler.WithHandler(Invoice, invoice), scheduler.WithCron("billing", "0 2 * * *", twice))
+	}, apitest.ProductionRetention, scheduler.WithHandler(Invoice, invoice), scheduler.WithCron("billing", "0 2 * * *", twice))
 }

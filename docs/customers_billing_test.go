@@ -31,8 +31,11 @@ func saveBilling(ctx context.Context, client scheduler.Client, c subscriber) err
 }
 
 func billCustomer(ctx context.Context, customerID string) error {
-	month := scheduler.Current(ctx).ScheduledAt().Format("2006-01")
-	return paymentProvider.Charge(ctx, customerID, customerID+"/"+month)
+	tick, ok := scheduler.Current(ctx).TickTime()
+	if !ok {
+		return scheduler.Permanent(errors.New("a bill must come from its schedule"))
+	}
+	return paymentProvider.Charge(ctx, customerID, customerID+"/"+tick.Format("2006-01"))
 }
 
 func stopBilling(ctx context.Context, client scheduler.Client, c subscriber) error {
@@ -65,7 +68,14 @@ const (
 	kiritimati = "Pacific/Kiritimati"
 	newYork    = "America/New_York"
 	pagoPago   = "Pacific/Pago_Pago"
+	sydney     = "Australia/Sydney"
 	tokyo      = "Asia/Tokyo"
+)
+
+// The year ends between December's last bill, in Pago Pago, and January's first, in Sydney.
+var (
+	billingBegins = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	billingEnds   = time.Date(2027, 12, 31, 21, 0, 0, 0, time.UTC)
 )
 
 var daysOf2027 = [...]int{time.January: 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}
@@ -73,7 +83,7 @@ var daysOf2027 = [...]int{time.January: 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 
 // A billingYear is a script for 2027, and the bills that it should cause.
 type billingYear struct {
 	t      *testing.T
-	s      *schedulertest.Scheduler
+	client func() scheduler.Client // an outage replaces it
 	events []billingEvent
 	want   map[string][]string // like [recordingProvider].charges
 }
@@ -91,7 +101,7 @@ func (y *billingYear) at(zone string, month time.Month, day, hour int) time.Time
 }
 
 func (y *billingYear) on(at time.Time, do func(context.Context, scheduler.Client, subscriber) error, c subscriber) {
-	y.events = append(y.events, billingEvent{at, func() error { return do(y.t.Context(), y.s.Scheduler, c) }})
+	y.events = append(y.events, billingEvent{at, func() error { return do(y.t.Context(), y.client(), c) }})
 }
 
 // signUp adds a customer on the afternoon of a day in December, who should pay for all
@@ -154,15 +164,26 @@ func (y *billingYear) addAbsences(day int) {
 	y.on(y.at(newYork, time.November, 15, 12), stopBilling, c)
 }
 
+// addSydney adds customers whose bills are due while it is the previous month in UTC. One of
+// them leaves after paying, and signs up again when retention has deleted that bill.
+func (y *billingYear) addSydney() {
+	y.signUp("sydney", sydney, 1)
+
+	c := y.signUp("back-weeks-later", sydney, 1)
+	y.on(y.at(sydney, time.December, 2, 12), stopBilling, c)
+	c.Day = 20
+	y.on(y.at(sydney, time.December, 20, 8), saveBilling, c)
+}
+
 // addOutage stops the node over two billing days. When it returns, the payment provider is
 // down, so August's bills wait for July's. Some customers cross the date line meanwhile.
-func (y *billingYear) addOutage() {
+func (y *billingYear) addOutage(s *schedulertest.Scheduler) {
 	end := y.at("UTC", time.September, 5, 0)
 	y.events = append(y.events, billingEvent{y.at("UTC", time.July, 20, 0), func() error {
 		paymentProvider.mu.Lock()
 		paymentProvider.downUntil = end.Add(3 * time.Hour)
 		paymentProvider.mu.Unlock()
-		y.s.Outage(time.Until(end))
+		s.Outage(time.Until(end))
 		return nil
 	}})
 	for day := 29; day <= 31; day++ {
@@ -174,28 +195,29 @@ func (y *billingYear) addOutage() {
 
 func TestLongCustomers_AreBilledOnceEachMonth(t *testing.T) {
 	paymentProvider = &recordingProvider{charges: make(map[string][]string)}
-	schedulertest.RunAt(t, time.Date(2026, 12, 28, 0, 0, 0, 0, time.UTC), func(t *testing.T, s *schedulertest.Scheduler) {
-		y := &billingYear{t: t, s: s, want: make(map[string][]string)}
+	schedulertest.RunAt(t, billingBegins, func(t *testing.T, s *schedulertest.Scheduler) {
+		y := &billingYear{t: t, client: func() scheduler.Client { return s.Scheduler }, want: make(map[string][]string)}
 		for day := 29; day <= 31; day++ {
 			y.signUp("settled", berlin, day)
 			y.addMovers(day)
 			y.addAbsences(day)
 		}
-		y.addOutage()
+		y.addSydney()
+		y.addOutage(s)
 
 		slices.SortStableFunc(y.events, func(a, b billingEvent) int { return a.at.Compare(b.at) })
 		for _, e := range y.events {
 			s.Advance(time.Until(e.at))
 			apitest.NoError(t, e.do())
 		}
-		s.Advance(time.Until(time.Date(2028, 1, 2, 0, 0, 0, 0, time.UTC)))
+		s.Advance(time.Until(billingEnds))
 
 		paymentProvider.mu.Lock()
 		defer paymentProvider.mu.Unlock()
 		apitest.WantEqual(t, "bills", paymentProvider.charges, y.want)
 	},
 		scheduler.WithFunc(monthlyBill, billCustomer), scheduler.WithDataDir("data"),
-		scheduler.WithRetention(scheduler.Retention{MaxAge: 7 * 24 * time.Hour}), scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+		apitest.ProductionRetention, scheduler.WithLogger(slog.New(slog.DiscardHandler)),
 	)
 }
 
@@ -226,7 +248,7 @@ func TestCustomers_MoveWarnsOnlyWithoutOncePerMonth(t *testing.T) {
 				move("UTC")
 				s.Advance(tc.wait)
 				apitest.WantLines(t, "warnings without it", move(tc.zone), tc.warning)
-			}, scheduler.WithFunc(monthlyBill, func(context.Context, string) error { return nil }))
+			}, apitest.ProductionRetention, scheduler.WithFunc(monthlyBill, func(context.Context, string) error { return nil }))
 		})
 	}
 }

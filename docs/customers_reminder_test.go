@@ -49,5 +49,5 @@ func TestCustomers_ReminderMoves(t *testing.T) {
 		apitest.NoError(t, addReminder(ctx, s.Scheduler, "kept", midnight.Add(13*time.Hour)))
 		s.Advance(2 * time.Hour)
 		apitest.WantLines(t, "the next reminder", sent.Take(), "kept 13:00")
-	}, scheduler.WithFunc(renewalReminder, remind))
+	}, apitest.ProductionRetention, scheduler.WithFunc(renewalReminder, remind))
 }

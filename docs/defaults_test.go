@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/icalendar"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -97,7 +98,7 @@ func TestDefaults_MatchStats(t *testing.T) {
 			"`Breaker.Within`": stats.Queues[1].Breaker.Within,
 			"`Tenant.Weight`":  stats.Tenants[0].Weight,
 		})
-	}, scheduler.WithQueue("a", scheduler.Queue{Breaker: scheduler.Breaker{Min: 1}}),
+	}, apitest.ProductionRetention, scheduler.WithQueue("a", scheduler.Queue{Breaker: scheduler.Breaker{Min: 1}}),
 		scheduler.WithQueue("b", scheduler.Queue{Breaker: scheduler.Breaker{Share: 1}}),
 		scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1}))
 }

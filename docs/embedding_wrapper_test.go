@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -29,5 +30,5 @@ func TestWrappedClient(t *testing.T) {
 		if _, err := job.Find(t.Context(), c, "k", scheduler.ForTenant("acme")); err != nil {
 			t.Error(err)
 		}
-	}, scheduler.WithTasks("sync"))
+	}, apitest.ProductionRetention, scheduler.WithTasks("sync"))
 }

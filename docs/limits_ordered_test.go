@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -59,5 +60,5 @@ func TestDeliver_KeepsOrderThroughOutage(t *testing.T) {
 		if got, want := strings.Join(delivered, ", "), "zeta created, acme created, acme paid"; got != want {
 			t.Errorf("delivered %q, want %q", got, want)
 		}
-	}, opts...)
+	}, append(opts, apitest.ProductionRetention)...)
 }

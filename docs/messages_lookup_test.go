@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -38,7 +39,7 @@ func TestMessages_FindAndWatch(t *testing.T) {
 		if want := []string{"packed", "shipped"}; err != nil || !slices.Equal(stages, want) {
 			t.Errorf("got %q and error %v, want %q", stages, err, want)
 		}
-	}, scheduler.WithFunc(Delivery, func(ctx context.Context, _ string) error {
+	}, apitest.ProductionRetention, scheduler.WithFunc(Delivery, func(ctx context.Context, _ string) error {
 		if err := scheduler.Publish(ctx, DeliveryStatus{"packed"}); err != nil {
 			return err
 		}

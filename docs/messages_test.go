@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -69,7 +70,7 @@ func TestCart_RepliesToUpdates(t *testing.T) {
 		if _, err := AddItem.Call(ctx, s, id, item); !errors.Is(err, scheduler.ErrRunEnded) {
 			t.Errorf("got error %v, want ErrRunEnded", err)
 		}
-	}, scheduler.WithHandler(Shopping, fillCart))
+	}, apitest.ProductionRetention, scheduler.WithHandler(Shopping, fillCart))
 }
 
 var (
@@ -135,5 +136,5 @@ func TestLongCart_HandlesMessagesInArrivalOrder(t *testing.T) {
 		if cart, err := run.Wait(ctx); len(cart.Items) != 2 || cart.Items[1].Quantity != 104 || err != nil {
 			t.Errorf("result = %v, %v; want the last two items", cart, err)
 		}
-	}, scheduler.WithHandler(Shopping, serveCart), schedulertest.CheckInputs(t))
+	}, apitest.ProductionRetention, scheduler.WithHandler(Shopping, serveCart), schedulertest.CheckInputs(t))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -57,7 +58,7 @@ func TestAuditLog(t *testing.T) {
 		if !strings.HasSuffix(out.String(), " ann pause queue payments the bank is down\n") {
 			t.Errorf("got %q, want the queue pause with its author and note", out.String())
 		}
-	}, scheduler.WithQueue("payments", scheduler.Queue{}))
+	}, apitest.ProductionRetention, scheduler.WithQueue("payments", scheduler.Queue{}))
 }
 
 func printEvents(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error {
@@ -82,7 +83,7 @@ func TestFollow(t *testing.T) {
 		if _, err := sent.Wait(t.Context()); err != nil { // otherwise shutdown may release the run before it starts
 			t.Fatal(err)
 		}
-	}, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
+	}, apitest.ProductionRetention, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
 		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return printEvents(ctx, s, &out) }))
 	if got := out.String(); !strings.Contains(got, " mail.send ") || !strings.HasSuffix(got, " succeeded succeeded\n") {
 		t.Errorf("got %q, want a succeeded event for mail.send", got)

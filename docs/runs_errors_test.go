@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -50,7 +51,7 @@ func TestOutcomeOf_ControlsRetries(t *testing.T) {
 				if finished := !run.Finished.IsZero(); err != nil || finished != c.finished || run.Failures != c.failures {
 					t.Errorf("got finished %v, %d failures and error %v; want %v and %d", finished, run.Failures, err, c.finished, c.failures)
 				}
-			}, scheduler.WithFunc(fetch, func(_ context.Context, status int) error {
+			}, apitest.ProductionRetention, scheduler.WithFunc(fetch, func(_ context.Context, status int) error {
 				return outcomeOf(&http.Response{StatusCode: status, Status: http.StatusText(status)})
 			}))
 		})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -21,5 +22,5 @@ func TestResolveByHand(t *testing.T) {
 		if got, _ := run.Wait(ctx); got != "TX-4711" || err != nil {
 			t.Errorf("got %q, %v; want the resolved result", got, err)
 		}
-	}, scheduler.WithHandler(transfer, func(context.Context, int) (string, error) { return "", errors.New("no answer") }))
+	}, apitest.ProductionRetention, scheduler.WithHandler(transfer, func(context.Context, int) (string, error) { return "", errors.New("no answer") }))
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -203,6 +204,6 @@ func TestBill_OnlyCompletedDays(t *testing.T) {
 		if !paid["ny 2026-03-07"] || paid["ny 2026-03-08"] {
 			t.Errorf("billed %v on the 8th, want the days before it", paid)
 		}
-	}, scheduler.WithFunc(Bill, bill), scheduler.WithSchedule("bill",
+	}, apitest.ProductionRetention, scheduler.WithFunc(Bill, bill), scheduler.WithSchedule("bill",
 		scheduler.Cron("30 2 * * *", scheduler.Zone("America/New_York")), Bill.With(Customer{ID: "ny"})))
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -76,5 +77,5 @@ func TestStreams_ReaderDiscardsFailedAttempt(t *testing.T) {
 		if err := printTokens(ctx, s, run); err != nil || string(text) != "it depends\n" {
 			t.Errorf("read %q, %v; want the second attempt's answer", text, err)
 		}
-	}, scheduler.WithHandler(AnswerQuestion, flaky))
+	}, apitest.ProductionRetention, scheduler.WithHandler(AnswerQuestion, flaky))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -40,7 +41,7 @@ func record(t *testing.T) (night string) {
 		if err := errors.Join(err, f.Close()); err != nil {
 			t.Fatal(err)
 		}
-	}, scheduler.WithCron("invoices", "0 6 * * *", sendInvoices), scheduler.WithDataDir("data"), scheduler.WithBackups(t.TempDir(), time.Hour, 72))
+	}, apitest.ProductionRetention, scheduler.WithCron("invoices", "0 6 * * *", sendInvoices), scheduler.WithDataDir("data"), scheduler.WithBackups(t.TempDir(), time.Hour, 72))
 	return night
 }
 
@@ -93,5 +94,5 @@ func TestWelcome(t *testing.T) {
 		}
 		s.Advance(time.Minute)
 		s.WantRuns(t, "email.send", 1)
-	}, scheduler.WithFunc(newcomer, welcome), scheduler.WithHandler(SendEmail, send))
+	}, apitest.ProductionRetention, scheduler.WithFunc(newcomer, welcome), scheduler.WithHandler(SendEmail, send))
 }

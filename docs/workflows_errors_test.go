@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -37,5 +38,5 @@ func TestWorkflows_BranchOnAnError(t *testing.T) {
 		if got, err := run.Wait(t.Context()); got != "invoice sent: expired_card" || err != nil {
 			t.Errorf("Wait = %q, %v, want an invoice", got, err)
 		}
-	}, scheduler.WithHandler(task, payOrInvoice), scheduler.WithHandler(Pay, authorize), schedulertest.ForceReplay(t))
+	}, apitest.ProductionRetention, scheduler.WithHandler(task, payOrInvoice), scheduler.WithHandler(Pay, authorize), schedulertest.ForceReplay(t))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -36,5 +37,5 @@ func TestWorkflows_ReplayHelpers(t *testing.T) {
 		if got, _ := s.Get(t.Context(), order.ID()); err != nil || len(got.UnreadSignals) != 1 {
 			t.Errorf("got %d signals and error %v, want one signal", len(got.UnreadSignals), err)
 		}
-	}, scheduler.WithFunc(task, announce), scheduler.WithFunc(ImportLarge, importFile), schedulertest.ForceReplay(t))
+	}, apitest.ProductionRetention, scheduler.WithFunc(task, announce), scheduler.WithFunc(ImportLarge, importFile), schedulertest.ForceReplay(t))
 }

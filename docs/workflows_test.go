@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -229,7 +230,7 @@ func TestPayment_RefundsAfterRestart(t *testing.T) {
 		if err != nil || len(keys) != 3 || len(slices.Compact(slices.Clone(keys))) != 1 {
 			t.Errorf("got keys %q and error %v, want two debits and a refund with one key", keys, err)
 		}
-	},
+	}, apitest.ProductionRetention,
 		scheduler.WithHandler(Purchase, func(ctx context.Context, o Order) (string, error) {
 			locked := scheduler.Needs(Load.Step(ctx, "lock", ""))
 			Load.Step(ctx, "unlock", "", locked, scheduler.Finally())
@@ -332,7 +333,7 @@ func runShop(t *testing.T, test func(*testing.T, *fakeShop), opts ...scheduler.O
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		shop.s = s
 		test(t, shop)
-	}, append(slices.Concat(shop.options(), opts), schedulertest.ForceReplay(t))...)
+	}, append(slices.Concat(shop.options(), opts), apitest.ProductionRetention, schedulertest.ForceReplay(t))...)
 }
 
 func (f *fakeShop) options() []scheduler.Option {

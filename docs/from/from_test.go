@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
@@ -33,7 +34,7 @@ func TestCrons(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(10 * time.Minute)
 		s.WantRuns(t, "poll", 6)
-	}, crons()...)
+	}, append(crons(), apitest.ProductionRetention)...)
 }
 
 func optionalCrons(digest bool, release uint64) []scheduler.Option {
@@ -87,7 +88,7 @@ func TestRefreshSoon(t *testing.T) {
 		}
 		s.Advance(2 * time.Minute)
 		s.WantRuns(t, "totals.refresh", 1)
-	}, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
+	}, apitest.ProductionRetention, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
 }
 
 var Backup = exec.Command("backup", scheduler.Timeout(2*time.Hour))
@@ -107,7 +108,7 @@ func TestCrontab(t *testing.T) {
 		s.Advance(24 * time.Hour)
 		s.WantRuns(t, "backup", 1)
 		s.WantRuns(t, "reports", 144)
-	}, append(crontab()[1:], scheduler.WithHandler(Backup, // replaces the script, which does not exist in tests
+	}, append(crontab()[1:], apitest.ProductionRetention, scheduler.WithHandler(Backup, // replaces the script, which does not exist in tests
 		func(context.Context, exec.Args) (exec.Exit, error) { return exec.Exit{}, nil }))...)
 }
 
@@ -129,7 +130,7 @@ func TestReports(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(time.Hour)
 		s.WantRuns(t, "report.send", 6)
-	}, reports()...)
+	}, append(reports(), apitest.ProductionRetention)...)
 }
 
 type Email struct {
@@ -164,7 +165,7 @@ func TestWelcome(t *testing.T) {
 		}
 		s.Advance(time.Hour)
 		s.WantRuns(t, "email.send", 1)
-	}, scheduler.WithFunc(SendEmail, sendEmail), scheduler.WithQueue("critical", scheduler.Queue{Limit: 20}))
+	}, apitest.ProductionRetention, scheduler.WithFunc(SendEmail, sendEmail), scheduler.WithQueue("critical", scheduler.Queue{Limit: 20}))
 }
 
 type Order struct{ Card, Address string }
@@ -207,7 +208,7 @@ func TestFulfill(t *testing.T) {
 		if parcel, err := order.Wait(t.Context()); parcel != "to Main Street" || err != nil {
 			t.Errorf("got %q, %v; want %q", parcel, err, "to Main Street")
 		}
-	},
+	}, apitest.ProductionRetention,
 		scheduler.WithHandler(Fulfill, fulfill),
 		scheduler.WithHandler(Charge, func(_ context.Context, card string) (string, error) { return "paid by " + card, nil }),
 		scheduler.WithFunc(Refund, func(context.Context, string) error { return nil }),
