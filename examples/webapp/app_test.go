@@ -1,0 +1,74 @@
+package main
+
+import (
+	"errors"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/schedulertest"
+)
+
+const day = 24 * time.Hour
+
+func TestTrial_RemindsOnlyUnpaidAccounts(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		s.Advance(time.Hour)
+		f.post(t, "/signups", "bob@example.com", http.StatusCreated)
+		s.Advance(day)
+		f.post(t, "/upgrades", "bob@example.com", http.StatusOK)
+		s.Advance(2 * day)
+
+		s.WantRuns(t, "trial", 2)
+		f.mail.want(t, "ann@example.com: Welcome", "bob@example.com: Welcome", "ann@example.com: Your trial ends soon")
+	})
+}
+
+func TestTrial_RetriesMailAndSendsItOnce(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		f.mail.down.Store(true)
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		s.Advance(time.Minute)
+		f.mail.want(t)
+
+		f.mail.down.Store(false)
+		s.FailNext("trial.reminder", errors.New("crashed after sending"))
+		s.Advance(3 * day)
+		s.WantRuns(t, "trial.reminder", 1)
+		f.mail.want(t, "ann@example.com: Welcome", "ann@example.com: Your trial ends soon")
+	})
+}
+
+func TestSignUp_RejectedRequestStartsNoTrial(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		f.post(t, "/signups", "ann@example.com", http.StatusConflict)
+		f.post(t, "/signups", "ann", http.StatusBadRequest)
+		s.Advance(time.Minute)
+		s.WantRuns(t, "trial.welcome", 1)
+	})
+}
+
+func TestReport_CatchesUpAfterOutage(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		s.Advance(day)
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		s.Outage(3 * day)
+		s.Advance(time.Hour)
+
+		s.WantRuns(t, "report", 4)
+		s.WantRuns(t, "trial.welcome", 1)
+		var got string
+		err := f.app.db.QueryRow("SELECT day FROM reports WHERE signups = 1").Scan(&got)
+		if want := "2000-01-02"; err != nil || got != want {
+			t.Errorf("got the sign-up on %q and error %v, want %s", got, err, want)
+		}
+	})
+}
+
+func TestConsole_RequiresPassword(t *testing.T) {
+	runApp(t, func(t *testing.T, _ *schedulertest.Scheduler, f *fixture) {
+		f.post(t, "/admin/jobs/api/v1/schedules/report/pause", "", http.StatusUnauthorized)
+	})
+}
