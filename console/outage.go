@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 )
 
 // maxOutage limits how far back the start of an outage is traced.
@@ -56,7 +57,7 @@ func hasRecovered(ctx context.Context, sched *scheduler.Scheduler, f scheduler.R
 		return false, err
 	}
 
-	outage := failing.Outage{Failures: c.Failed, Lasted: min(last.Sub(c.First), overviewWindow), Ago: time.Since(last)}
+	outage := failing.Outage{Failures: c.Failed, Lasted: min(last.Sub(c.First), overviewWindow), Ago: timeskip.From(ctx).Since(last)}
 	f.States = []scheduler.RunState{scheduler.Succeeded}
 	after, during := f, f
 	after.FinishedSince, after.Limit = last.Add(time.Nanosecond), failing.MinSuccesses

@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 )
 
 // An alertEvaluator evaluates the console's alert rules outside of a request.
@@ -41,7 +42,7 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 	// would resolve alerts by mistake.
 	budget := &cacheRefreshBudget{log: internals.Node(s).Logger()}
 	return &alertEvaluator{
-		sched: s, overview: newView(s, config, time.Now).overview,
+		sched: s, overview: newView(s, config, timeskip.Of(internals.Node(s).Replica.Clock()).Now).overview,
 		admission: &authAndLimitsMiddleware{sched: s, config: config, budget: budget},
 	}
 }
@@ -82,12 +83,15 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
 func (e *alertEvaluator) observeCluster(ctx context.Context) (notify.ActiveProblems[Need], error) {
+	if timeskip.From(ctx) != nil { // e's caches expire in real time
+		return newAlertEvaluator(e.sched).observeInto(ctx, new(alertRuleInput))
+	}
 	return e.observeInto(ctx, new(alertRuleInput))
 }
 
 // observeInto is [alertEvaluator.observeCluster], and leaves the rules' input in in.
 func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (active notify.ActiveProblems[Need], err error) {
-	in.now, in.sitesGrouped = time.Now(), true
+	in.now, in.sitesGrouped = timeskip.From(ctx).Now(), true
 	unavailable := make(map[string]bool)
 	active.Problems = make(map[string]Need)
 	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {

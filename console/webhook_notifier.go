@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -41,6 +42,7 @@ const (
 // An alertNotifier sends alerts from this node to one webhook, or by mail.
 type alertNotifier struct {
 	sched      *scheduler.Scheduler
+	testClock  *timeskip.Clock    // nil outside of schedulertest.RealIO
 	id         string             // distinguishes receivers without revealing their URLs
 	failing    *health.Definition // reports a failed delivery
 	newSender  func() notificationSender
@@ -71,6 +73,7 @@ type alertSource struct {
 // run sends alerts until ctx is done. Cluster alerts and this node's own alerts use
 // separate goroutines, because recording a cluster alert blocks without a quorum.
 func (n *alertNotifier) run(ctx context.Context) {
+	n.testClock = timeskip.From(ctx)
 	evaluator := newAlertEvaluator(n.sched)
 	space := "console.webhook." + n.id
 	cluster := alertSource{store: records.Open[notify.Incident[Need]](n.sched, space), observe: evaluator.observeCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
@@ -90,7 +93,7 @@ func (n *alertNotifier) leadership(ctx context.Context) (leads, settled bool) {
 	h := n.sched.Health(ctx)
 	leads = h.OK && h.Role == "leader"
 	// Abs tolerates a clock that was set back since the election.
-	return leads, leads && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
+	return leads, leads && !h.LeaderSince.IsZero() && n.testClock.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
 func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
@@ -114,13 +117,16 @@ func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 	removeCheck := internals.Node(n.sched).AddHealthCheck(func() []health.Problem { return *problems.Load() })
 	defer removeCheck()
 
+	poller := n.testClock.NewPoller("a webhook")
+	defer poller.Stop()
+
 	var lastWarning time.Time
-	started := time.Now()
-	for nextCheck := started.Add(minCheckInterval); clock.Sleep(ctx, source.pause(started, nextCheck)); {
-		checkDue := !time.Now().Before(nextCheck)
+	started := n.testClock.Now()
+	for nextCheck := started.Add(minCheckInterval); poller.Sleep(ctx, source.pause(n.testClock.Now(), started, nextCheck)); {
+		checkDue := !n.testClock.Now().Before(nextCheck)
 		responsible, settled := source.tenure(ctx)
 		if checkDue {
-			nextCheck = time.Now().Add(minCheckInterval)
+			nextCheck = n.testClock.Now().Add(minCheckInterval)
 		}
 		if !responsible {
 			tracker.Reset()
@@ -137,32 +143,32 @@ func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 		case checkDue && settled:
 			pause, checkErr := n.check(ctx, source, tracker)
 			err = errors.Join(err, checkErr, tracker.Deliver(deliveryCtx))
-			nextCheck = time.Now().Add(pause)
+			nextCheck = n.testClock.Now().Add(pause)
 		case len(urgent) > 0 && (checkDue || len(tracker.Failures()) == 0): // failures are retried at the usual pace
 			err = errors.Join(err, tracker.Deliver(deliveryCtx))
 		}
 
 		problems.Store(new(n.describeFailures(tracker.Failures())))
-		if err != nil && ctx.Err() == nil && time.Since(lastWarning) >= 5*time.Minute {
-			lastWarning = time.Now()
+		if err != nil && ctx.Err() == nil && n.testClock.Since(lastWarning) >= 5*time.Minute {
+			lastWarning = n.testClock.Now()
 			internals.Node(n.sched).Logger().WarnContext(ctx, "notification failed; retrying", slog.Any(keyError, err))
 		}
 	}
 }
 
 // pause returns how long a watcher that began at started should sleep.
-func (s *alertSource) pause(started, nextCheck time.Time) time.Duration {
-	if s.urgent != nil && time.Since(started) < startupPeriod {
-		return min(time.Until(nextCheck), startupInterval)
+func (s *alertSource) pause(now, started, nextCheck time.Time) time.Duration {
+	if s.urgent != nil && now.Sub(started) < startupPeriod {
+		return min(nextCheck.Sub(now), startupInterval)
 	}
-	return time.Until(nextCheck)
+	return nextCheck.Sub(now)
 }
 
 // check passes all alerts of source to tracker, and returns the pause until the next check.
 func (n *alertNotifier) check(ctx context.Context, source alertSource, tracker *notify.IncidentTracker[Need]) (pause time.Duration, err error) {
-	started := time.Now()
+	started := n.testClock.Now()
 	active, err := source.observe(ctx)
-	pause = min(max(10*time.Since(started), minCheckInterval), maxCheckInterval)
+	pause = min(max(10*n.testClock.Since(started), minCheckInterval), maxCheckInterval)
 	if err != nil {
 		return pause, err
 	}

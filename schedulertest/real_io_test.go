@@ -3,13 +3,17 @@ package schedulertest_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -53,6 +57,26 @@ func ExampleRealIO() {
 func TestRealIO_RejectedByNew(t *testing.T) {
 	if _, err := scheduler.New(schedulertest.RealIO()); !errors.Is(err, scheduler.ErrInvalid) {
 		t.Errorf("New() = %v, want ErrInvalid", err)
+	}
+}
+
+func TestRealIO_HooksDoNotAllocateWithoutIt(t *testing.T) {
+	ctx := t.Context()
+	want := testing.AllocsPerRun(100, func() { time.NewTimer(time.Hour).Stop() })
+	got := testing.AllocsPerRun(100, func() {
+		clock := timeskip.From(ctx)
+		clock.NoteChange()
+		clock.Hold("")()
+		clock.NewPoller("").Stop()
+		working, endWork := clock.Work(ctx, "")
+		_, endWait := clock.BeginWait(working, false)
+		endWait()
+		endWork()
+		timer := clock.NewTimer(time.Hour)
+		timer.Stop()
+	})
+	if got != want {
+		t.Errorf("got %v allocations, want only the timer's %v", got, want)
 	}
 }
 
@@ -126,4 +150,20 @@ func TestRealIO_AdvanceAfterShutdown(t *testing.T) {
 			t.Errorf("Shutdown() = %v, and %v passed; want 1h", err, s.Now().Sub(begin))
 		}
 	}, schedulertest.RealIO())
+}
+
+func TestRealIO_PollsScheduleFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "schedules.yaml")
+	write := func(hour int) {
+		if err := os.WriteFile(file, fmt.Appendf(nil, "schedules:\n  - id: daily\n    cron: 0 %d * * *\n    task: subject\n    input: 0\n", hour), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write(3)
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		s.Advance(time.Hour)
+		write(2)
+		s.Advance(3 * time.Hour)
+		s.WantTicks(t, "daily", "Sat 2000-01-01 02:00 ran")
+	}, schedulertest.RealIO(), scheduler.WithScheduleFile(file), withSubject(succeed))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -47,9 +48,9 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 	}
 
 	var failed error
-	started := time.Now()
+	started := timeskip.From(ctx).Now()
 	for _, r := range pending {
-		if time.Since(started) >= deliveryBudget {
+		if timeskip.From(ctx).Since(started) >= deliveryBudget {
 			break
 		}
 		sendErr, err := t.deliver(ctx, &r)
@@ -62,11 +63,11 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 		}
 
 		failed = sendErr
-		t.failures[r.Key] = Failure[T]{r.Value.Problem, time.Now(), sendErr}
+		t.failures[r.Key] = Failure[T]{r.Value.Problem, timeskip.From(ctx).Now(), sendErr}
 		if err := t.dropIfExpired(ctx, r, sendErr); err != nil {
 			return err
 		}
-		if errors.Is(sendErr, ErrPaused) || ctx.Err() != nil || time.Since(started) >= retryBudget {
+		if errors.Is(sendErr, ErrPaused) || ctx.Err() != nil || timeskip.From(ctx).Since(started) >= retryBudget {
 			break
 		}
 	}
@@ -91,7 +92,7 @@ func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records
 		}
 		if f, ok := t.failures[r.Key]; ok {
 			failures[r.Key] = f
-		} else if r.Value.awaitsEarlierSender() {
+		} else if r.Value.awaitsEarlierSender(timeskip.From(ctx).Now()) {
 			continue
 		}
 		pending = append(pending, r)
@@ -107,9 +108,9 @@ func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records
 // send too recently to repeat it. Its request may still be in flight. It may also have
 // died after sending, so the pause doubles, or a crash loop would repeat the message
 // at every restart.
-func (i *Incident[T]) awaitsEarlierSender() bool {
+func (i *Incident[T]) awaitsEarlierSender(now time.Time) bool {
 	// Abs tolerates a clock that was set back.
-	return i.Senders > 0 && time.Since(i.SendingSince).Abs() < min(SendTimeout<<min(i.Senders-1, 10), maxRepeatPause)
+	return i.Senders > 0 && now.Sub(i.SendingSince).Abs() < min(SendTimeout<<min(i.Senders-1, 10), maxRepeatPause)
 }
 
 // deliver sends an incident's opening and resolution notifications, if pending. It
@@ -127,7 +128,7 @@ func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Inci
 	r.Value.To = to
 
 	if _, retrying := t.failures[r.Key]; !retrying {
-		r.Value.Senders, r.Value.SendingSince = r.Value.Senders+1, time.Now().UTC()
+		r.Value.Senders, r.Value.SendingSince = r.Value.Senders+1, timeskip.From(ctx).Now().UTC()
 		if r.Version, storeErr = t.Store.Put(ctx, r.Key, r.Value, r.Version); storeErr != nil {
 			return nil, storeErr
 		}
@@ -163,7 +164,7 @@ func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record
 	if errors.Is(sendErr, ErrRejected) {
 		timeout = rejectionTimeout
 	}
-	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < timeout {
+	if r.Value.Resolved.IsZero() || timeskip.From(ctx).Since(r.Value.Resolved) < timeout {
 		return nil
 	}
 	delete(t.failures, r.Key)

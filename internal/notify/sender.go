@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 )
 
 var (
@@ -45,11 +46,11 @@ type WebhookSender struct {
 // Post sends body once. It fails immediately during a Retry-After period. Errors
 // omit the URL, which often contains a secret.
 func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body any) error {
-	wait := time.Until(s.notBefore)
+	wait := timeskip.From(ctx).Until(s.notBefore)
 	if wait > minSpacing {
 		return fmt.Errorf("webhook sent Retry-After, so %w", ErrPaused)
 	}
-	if wait > 0 && !clock.Sleep(ctx, wait) {
+	if wait > 0 && timeskip.From(ctx) == nil && !clock.Sleep(ctx, wait) {
 		return context.Cause(ctx)
 	}
 
@@ -74,13 +75,13 @@ func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body an
 	}
 	res, err := client.Do(req)
 	if err != nil {
-		s.notBefore = time.Now().Add(minSpacing)
+		s.notBefore = timeskip.From(ctx).Now().Add(minSpacing)
 		return withoutURL(err)
 	}
 	_ = res.Body.Close() // only the status matters
 
 	seconds, _ := strconv.ParseInt(res.Header.Get("Retry-After"), 10, 32) // 0 if absent
-	s.notBefore = time.Now().Add(min(max(time.Duration(seconds)*time.Second, minSpacing), maxRetryAfter))
+	s.notBefore = timeskip.From(ctx).Now().Add(min(max(time.Duration(seconds)*time.Second, minSpacing), maxRetryAfter))
 
 	switch code := res.StatusCode; {
 	case code/100 == 2:

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -96,7 +97,7 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 		return err
 	}
 
-	now, previous := time.Now(), t.changedSince
+	now, previous := timeskip.From(ctx).Now(), t.changedSince
 	t.changedSince = make(map[string]time.Time)
 	delayElapsed := func(key string) bool {
 		since, ok := previous[key]
@@ -153,7 +154,7 @@ func (t *IncidentTracker[T]) open(ctx context.Context, problems map[string]T, du
 		return err
 	}
 	for _, key := range slices.Sorted(maps.Keys(problems)) {
-		incident := Incident[T]{ID: rand.Text(), Problem: problems[key], Opened: time.Now().UTC()}
+		incident := Incident[T]{ID: rand.Text(), Problem: problems[key], Opened: timeskip.From(ctx).Now().UTC()}
 		if err := t.create(ctx, stored, key, incident, due); err != nil {
 			return err
 		}

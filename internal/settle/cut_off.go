@@ -16,7 +16,7 @@ const (
 
 // reasonToWaitLocked returns "" if v may replace old, which is zero for a new file.
 func (r *Reader) reasonToWaitLocked(old, v version) string {
-	starting, age := r.accepted == nil, time.Since(v.since)
+	starting, age := r.accepted == nil, r.TestClock.Since(v.since)
 	switch {
 	case v.err != nil, v.trusted, len(old.text) > 0 && bytes.Equal(old.text, v.text):
 		return ""

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/textparse"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 )
 
 // PollInterval is how often to check watched files. Polling is cheap and, unlike file
@@ -32,6 +33,8 @@ type Reader struct {
 	ReadFile func(path string) ([]byte, error)
 	// StateFile, if set, is where the wait for a truncated file is kept across restarts.
 	StateFile string
+	// TestClock is nil outside of schedulertest.RealIO.
+	TestClock *timeskip.Clock
 
 	mu        sync.Mutex
 	cutOff    cutOffRecord
@@ -85,7 +88,7 @@ func (r *Reader) read(paths []string, confirmed bool) *Reading {
 		r.loadCutOffLocked()
 	}
 
-	start := time.Now()
+	start := r.TestClock.Now()
 	changed := r.latest == nil || len(paths) != len(r.latest)
 	files := make(map[string]version, len(paths))
 	for _, path := range paths {
@@ -107,7 +110,7 @@ func (r *Reader) read(paths []string, confirmed bool) *Reading {
 
 func (r *Reader) readFileLocked(path string, confirmed bool) version {
 	stamp := Stamp(path)
-	v := version{id: identify(path), since: time.Now()}
+	v := version{id: identify(path), since: r.TestClock.Now()}
 	v.data, v.err = r.ReadFile(path)
 	v.text, _ = textparse.UTF8(v.data)               // the parser reports an invalid encoding
 	v.open = hasWriter(path) || stamp != Stamp(path) // a writer may have finished meanwhile

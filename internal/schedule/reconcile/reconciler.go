@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/settle"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -67,7 +68,7 @@ type Reconciler struct {
 // New returns a Reconciler for the schedules and calendars declared in cfg.
 func New(cfg *Config, n *node.Node) *Reconciler {
 	cfg.registered = n.Replica.TaskDefaults
-	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources), reader: &settle.Reader{ReadFile: schedfile.ReadFile}}
+	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources), reader: &settle.Reader{ReadFile: schedfile.ReadFile, TestClock: timeskip.Of(n.Replica.Clock())}}
 }
 
 const (

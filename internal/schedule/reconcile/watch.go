@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/settle"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -39,18 +40,14 @@ func (r *Reconciler) applyInitialFiles(ctx context.Context) (handled string) {
 func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 	r.node.OnFilesConfirmed(func() { r.reader.Confirm(listFiles(r.cfg.File).names...) })
 
-	previousInputs, idle := fingerprint(r.sources, r.icsPaths), 0
-	lastRetry, retryDelay := time.Now(), minRetryDelay // for deferred definitions
-	ticker := time.NewTicker(settle.PollInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	testClock := timeskip.From(ctx)
+	poller := testClock.NewPoller("a schedule file or source")
+	defer poller.Stop()
 
-		if time.Since(r.polledAt) >= sourcePollInterval {
+	previousInputs, idle := fingerprint(r.sources, r.icsPaths), 0
+	lastRetry, retryDelay := testClock.Now(), minRetryDelay // for deferred definitions
+	for interval := settle.PollInterval; poller.Sleep(ctx, interval); {
+		if testClock.Since(r.polledAt) >= sourcePollInterval {
 			r.pollSources(ctx)
 		}
 		if r.reload.Swap(false) || r.taskArrived() {
@@ -62,24 +59,24 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 		idle++
 		if changed || len(r.deferred) > 0 {
 			idle = 0
-			ticker.Reset(settle.PollInterval)
+			interval = settle.PollInterval
 		} else if idle == idlePolls && clock.Virtual() {
-			ticker.Reset(idlePollInterval)
+			interval = idlePollInterval
 		}
 
 		if changed {
 			reading := r.reader.Read(files.names...)
 			if reading.Settled && inputs == previousInputs {
 				applied = r.applyFiles(ctx, files, version, reading)
-				lastRetry, retryDelay = time.Now(), minRetryDelay
+				lastRetry, retryDelay = testClock.Now(), minRetryDelay
 				inputs = fingerprint(r.sources, r.icsPaths) // the files may refer to other calendars now
 			}
 		}
 		previousInputs = inputs
 		r.cancelStranded(ctx)
 
-		if len(r.deferred) > 0 && time.Since(lastRetry) >= retryDelay {
-			lastRetry, retryDelay = time.Now(), min(2*retryDelay, maxRetryDelay)
+		if len(r.deferred) > 0 && testClock.Since(lastRetry) >= retryDelay {
+			lastRetry, retryDelay = testClock.Now(), min(2*retryDelay, maxRetryDelay)
 			if remaining, err := r.declareAll(ctx, r.withoutOutdated(r.deferred), &r.filesDeferred); err == nil {
 				r.deferred = remaining
 			} else if ctx.Err() == nil {
@@ -91,7 +88,7 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 
 func (r *Reconciler) pollSources(ctx context.Context) {
 	err := refreshSources(ctx, r.sources)
-	r.polledAt = time.Now()
+	r.polledAt = timeskip.From(ctx).Now()
 	if swapError(&r.sourcesErr, err) && err != nil && ctx.Err() == nil {
 		r.log.Warn("schedule source failed; keeping the schedules that it last returned", keyError, err)
 	}
