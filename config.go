@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/inputfields"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -31,6 +32,7 @@ type schedulerConfig struct {
 	taskDefaults map[string]*runSettings // run defaults of locally handled tasks
 	inputs       map[string]inputChecker // of those tasks
 	stubs        map[string]handlerStub  // by task; see schedulertest.Stub
+	sandbox      *sandbox.Sandbox        // nil outside of schedulertest.Run
 
 	codec          Codec // Config.Codec is its internal adapter
 	calendars      map[string][]store.Exclusion
@@ -250,9 +252,6 @@ func withOverrides(p bridge.TestOverrides) Option {
 		}
 		if p.Load != nil {
 			c.Load = p.Load
-		}
-		if p.SingleNode {
-			c.Cluster = nil
 		}
 	})
 }

@@ -355,6 +355,8 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	CommandInfo:   describeCommand,
 	InvalidOption: errorOption,
 	Stub:          withStub,
+	InSandbox:     inSandbox,
+	Sandboxed:     sandboxed,
 	EnqueueOnly:   enqueueOnly,
 	ScrapedMeters: withScrapedMeters,
 	Offsite: func(create func() backup.OffsiteUploader) Option {

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/sandbox"
 )
 
 // A Webhook receives the console's alerts; see [WithWebhook].
@@ -82,7 +83,8 @@ type Notification struct {
 // A node that stops being ready, for example without a quorum, posts its own alert.
 // That alert cannot be persisted, so if the node restarts, no message clears it.
 func WithWebhook(w Webhook) scheduler.Option {
-	if u, err := url.Parse(w.URL); err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+	u, err := url.Parse(w.URL)
+	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return internals.InvalidOption(fmt.Errorf("WithWebhook: URL must be an absolute http or https URL: %w", scheduler.ErrInvalid))
 	}
 	if w.Delay < 0 {
@@ -90,6 +92,14 @@ func WithWebhook(w Webhook) scheduler.Option {
 	}
 	w.Header = w.Header.Clone()
 
+	return internals.Sandboxed(withNotifier(w), func(box *sandbox.Sandbox) scheduler.Option {
+		confined := w
+		confined.Transport = box.NotificationTransport("console.WithWebhook", u.Host, w.Transport)
+		return withNotifier(confined)
+	})
+}
+
+func withNotifier(w Webhook) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 		n := &alertNotifier{
 			sched: s, id: fmt.Sprintf("%.8x", sha256.Sum256([]byte(w.URL))), failing: health.WebhookFailing, newSender: w.newSender,

@@ -21,7 +21,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/objstore"
 	"github.com/escapement-go/scheduler/internal/backup/s3"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/sandbox"
 )
+
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // Config configures [WithBackups]. Only URL is required.
 type Config struct {
@@ -64,7 +67,24 @@ type Config struct {
 // and reported by the leader's [scheduler.Health]. Shutdown uploads the remaining
 // changes until its deadline, but allows at least 5 seconds and at most a minute.
 func WithBackups(cfg Config) scheduler.Option {
-	root := bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
+	usual := withUploader(cfg)
+	host := s3.Host(cfg.URL)
+	if _, err := cfg.policy(); err != nil || host == "" { // a test reports these errors too
+		return usual
+	}
+
+	return root.Sandboxed(usual, func(box *sandbox.Sandbox) scheduler.Option {
+		transport, ok := box.Transport("offsite.WithBackups", host, cfg.Transport)
+		if !ok {
+			return nil
+		}
+		confined := cfg
+		confined.Transport = transport
+		return withUploader(confined)
+	})
+}
+
+func withUploader(cfg Config) scheduler.Option {
 	policy, policyErr := cfg.policy()
 	bucket, err := s3.New(cfg.URL, cfg.Credentials, cfg.Transport)
 	if err := cmp.Or(err, policyErr); err != nil {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/schedulertest"
@@ -78,7 +80,8 @@ func (r *trial) run(test func(ctx context.Context), opts ...scheduler.Option) {
 		}
 		return errFlaky
 	}))
-	schedulertest.Run(r.t, func(t *testing.T, s *schedulertest.Scheduler) {
+	outer := r.t
+	schedulertest.Run(outer, func(t *testing.T, s *schedulertest.Scheduler) {
 		r.t, r.s = t, s
 		test(t.Context())
 		s.Advance(0)
@@ -86,6 +89,7 @@ func (r *trial) run(test func(ctx context.Context), opts ...scheduler.Option) {
 			r.note(run.Task, run.State, run.Attempt, r.format(run.Created), r.format(run.Finished), err)
 		}
 	}, append(opts, r.mode...)...)
+	r.t = outer
 	slices.Sort(r.history)
 }
 
@@ -304,6 +308,31 @@ var scripts = map[string]func(r *trial){
 			}
 			wg.Wait()
 		})
+	},
+	"webhook": func(r *trial) {
+		r.precision = 10 * time.Minute // checks become rarer with RealIO
+		receiver := inProcess(func(_ http.ResponseWriter, req *http.Request) {
+			var n console.Notification
+			err := json.NewDecoder(req.Body).Decode(&n)
+			r.note(n.Status, n.Alert.Kind, r.format(n.FiredAt), err, r.io(context.Background()))
+		})
+		r.run(func(context.Context) {
+			r.s.FailNext("flaky", scheduler.Permanent(errFlaky))
+			r.s.Advance(25 * time.Minute)
+		}, console.WithWebhook(console.Webhook{URL: "http://alerts.invalid", Transport: receiver}),
+			scheduler.WithSchedule("often", scheduler.Cron("*/10 * * * *"), flaky.With(0)))
+		if !slices.ContainsFunc(r.history, func(line string) bool { return strings.Contains(line, "firing") }) {
+			r.t.Error("no alert was sent")
+		}
+	},
+	"deadlock": func(r *trial) {
+		r.run(func(ctx context.Context) {
+			r.note(valueOf(subject.Enqueue(ctx, r.s, 0, scheduler.InQueue("single"))).Wait(ctx))
+		}, scheduler.WithQueue("single", scheduler.Queue{MaxActive: 1}), withSubject(func(ctx context.Context) error {
+			_, err := r.s.Await(ctx, valueOf(flaky.Enqueue(ctx, r.s, 0, scheduler.InQueue("single"))).ID())
+			r.note(errors.Is(err, scheduler.ErrInvalid), r.io(ctx))
+			return nil
+		}))
 	},
 	"health": func(r *trial) {
 		r.run(func(ctx context.Context) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/sandbox"
 )
 
 // internals provides access to unexported parts of the scheduler.
@@ -23,7 +24,7 @@ type Scheduler struct {
 	mode        timeMode
 	opts        []scheduler.Option
 	beforeStart []func(*scheduler.Scheduler) error
-	usesTempDir bool      // the data directory was replaced with a temporary one
+	sandbox     *sandbox.Sandbox
 	startTime   time.Time // in virtual time
 
 	mu              sync.Mutex // guards pendingFailures
@@ -47,9 +48,11 @@ type timeMode interface {
 // f runs in a testing/synctest bubble. Pass [RealIO] if the test uses sockets, subtests
 // or shared fixtures.
 //
-// [scheduler.WithDataDir] is redirected to a temporary directory,
-// [scheduler.WithCluster] is ignored, and retention is unlimited by default. Omit
-// [scheduler.WithBackups], which would write to the real directory.
+// opts may be production's. The data directory is replaced with a temporary one,
+// [scheduler.WithCluster] is dropped, and retention is unlimited by default. Backups,
+// restores, webhooks and hubs are redirected or dropped, unless they use the test's
+// temporary directory, a loopback address or an in-process transport. The test's log
+// lists these changes. Handlers and other functions of the application run unchanged.
 func Run(t *testing.T, f func(t *testing.T, s *Scheduler), opts ...scheduler.Option) {
 	t.Helper()
 	RunAt(t, time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), f, opts...)
@@ -70,7 +73,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 
 func run(t *testing.T, mode timeMode, f func(*testing.T, *Scheduler), opts []scheduler.Option) {
 	t.Helper()
-	s := &Scheduler{t: t, mode: mode, startTime: mode.now(), pendingFailures: make(map[string][]error)}
+	s := &Scheduler{t: t, mode: mode, sandbox: sandbox.New(t), startTime: mode.now(), pendingFailures: make(map[string][]error)}
 	s.opts = []scheduler.Option{
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 		scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
@@ -84,7 +87,6 @@ func run(t *testing.T, mode timeMode, f func(*testing.T, *Scheduler), opts []sch
 			s.opts = append(s.opts, o)
 		}
 	}
-	s.opts = append(s.opts, internals.Override(bridge.TestOverrides{SingleNode: true})) // networking does not work in virtual time
 
 	s.start()
 	t.Cleanup(s.stop)
@@ -131,12 +133,7 @@ func (s *Scheduler) Outage(d time.Duration) {
 
 func (s *Scheduler) start() {
 	s.t.Helper()
-	inner, err := scheduler.New(append(s.mode.options(), s.opts...)...)
-	if err == nil && !s.usesTempDir && internals.Node(inner).Dir() != "" {
-		s.usesTempDir = true
-		s.opts = append(s.opts, scheduler.WithDataDir(s.t.TempDir()))
-		inner, err = scheduler.New(append(s.mode.options(), s.opts...)...)
-	}
+	inner, err := scheduler.New(internals.InSandbox(s.sandbox, append(s.mode.options(), s.opts...))...)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/store"
@@ -79,6 +80,11 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	InvalidOption func(error) Option             // makes New fail with the error
 	Stub          func(handler Option) Option    // see schedulertest.Stub
 	EnqueueOnly   func() Option                  // as the last option, makes a scheduler for schedulertest.Client
+
+	// InSandbox adapts all options of a scheduler to a test. Sandboxed returns an option
+	// that there applies the result of confined, if not nil, in place of usual.
+	InSandbox func(*sandbox.Sandbox, []Option) []Option
+	Sandboxed func(usual Option, confined func(*sandbox.Sandbox) Option) Option
 
 	// ScrapedMeters adds a provider that WithMeterProvider does not replace.
 	ScrapedMeters func(metric.MeterProvider) Option
@@ -148,7 +154,6 @@ type TestOverrides struct {
 	OpenLog       func() (cluster.LogStore, error) // with Storage, replaces the data directory; called on every open
 	Storage       func() (replica.Storage, error)
 	TrailingBytes int64  // log bytes retained for lagging followers
-	SingleNode    bool   // ignore WithCluster
 	MaxLevel      uint16 // highest format level the node agrees to
 
 	Dispatch func(*dispatch.Config) // adjusts the dispatcher's configuration

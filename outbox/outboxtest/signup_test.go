@@ -27,7 +27,6 @@ func (p *fixture) signUp(ctx context.Context, db *sql.DB, address string) (id sc
 	return id, tx.Commit()
 }
 
-// This test is shown in docs/testing.md.
 func TestEnqueue_InRealTime(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		db, signUp := p.db, p.signUp

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/site"
 	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
@@ -60,7 +61,16 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		return root.InvalidOption(fmt.Errorf("remote.WithHub: %w", err))
 	}
 
-	return root.Site(cfg.Name, opts, func(ctx context.Context, s *scheduler.Scheduler, labels []store.Pair, capacity int) error {
+	return root.Sandboxed(root.Site(cfg.Name, opts, hubLink(cfg)), func(box *sandbox.Sandbox) scheduler.Option {
+		return root.Site(cfg.Name, opts, sandboxedHubLink(box, cfg))
+	})
+}
+
+// A siteLink keeps a site attached to its hub until ctx is done.
+type siteLink = func(ctx context.Context, s *scheduler.Scheduler, labels []store.Pair, capacity int) error
+
+func hubLink(cfg Config) siteLink {
+	return func(ctx context.Context, s *scheduler.Scheduler, labels []store.Pair, capacity int) error {
 		nodes, err := newFailoverConn(cfg)
 		if err != nil {
 			return err
@@ -77,7 +87,7 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		link.NewAlertSource = func() sitestatus.AlertSource { return rules.NewAlertSource(s) }
 		link.Run(ctx)
 		return nil
-	})
+	}
 }
 
 type sitesServer struct {

@@ -174,6 +174,15 @@ func CheckURL(rawURL string) error {
 	return nil
 }
 
+// Host returns the host and port of a URL's endpoint, or "" if the URL is malformed.
+func Host(rawURL string) string {
+	loc, err := parseLocation(rawURL)
+	if err != nil {
+		return ""
+	}
+	return loc.host
+}
+
 func invalidURL(cause error) error {
 	return fmt.Errorf("URL must have the form s3://BUCKET/PREFIX?endpoint=https://HOST: %v: %w", cause, store.ErrInvalid)
 }

@@ -155,6 +155,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/load", May: []string{"internal/memlimit"}},
 		{Path: "internal/clock"},
 		{Path: "internal/timeskip"},
+		{Path: "internal/sandbox"},
 		{Path: "internal/closed", Pure: true},
 		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
@@ -260,7 +261,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/timeskip", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
