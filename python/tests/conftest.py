@@ -55,6 +55,7 @@ class Node(grpc.GenericRpcHandler):
         self.term = 1
         self.cluster = ""
         self.runs = {}
+        self.holders = {}  # run IDs by unique key
         """The JSON of runs, by ID."""
         self.pending = []
         """Why the next declarations must wait."""
@@ -113,7 +114,7 @@ class Node(grpc.GenericRpcHandler):
                 session=self._sessions, cluster=self.cluster, max_payload=1000, defaults_stored=True
             )
         if method == "Enqueue":
-            return pb.EnqueueResponse(runs=[run.id for run in request.runs])
+            return pb.EnqueueResponse(runs=[self.holders.get(r.unique, r.id) for r in request.runs])
         if method in ("Get", "Await"):
             return pb.RunResponse(run=self.runs.get(request.run, b""))
         if method == "Find":

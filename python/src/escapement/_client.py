@@ -419,6 +419,13 @@ class Client:
             message = f"{what} of {runs[0].task!r} may or may not be enqueued: {error}"
             raise OutcomeUnknownError(message, ids[0], ids) from None
 
+        # Callers treat a duplicate as success, so a job that repeats itself would stop silently.
+        if execution and any(run.unique for run in runs) and execution.id in _run_ids(response):
+            execution.log.warning(
+                "no run was enqueued, because the enqueuing run holds the unique key; "
+                "to repeat a run, snooze it or use a schedule"
+            )
+
         ignored = request.handler_tenant and not response.read_handler_tenant
         if ignored and not _options.tenant_of(runs[0].options):
             logger.warning(
