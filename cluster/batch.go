@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -197,6 +198,10 @@ func estimateSize(cmd *store.Command) (int, error) {
 		return size, nil
 	}
 
+	if least := metadataBytes(cmd); least > maxRestoringBytes {
+		return 0, &TooLargeError{least, MaxEntryBytes}
+	}
+
 	// Msgsize is only an upper bound, so encode before rejecting.
 	data, err := store.EncodeBatch(nil, &store.Batch{Commands: []store.Command{*cmd}})
 	if err != nil {
@@ -210,6 +215,29 @@ func estimateSize(cmd *store.Command) (int, error) {
 		return 0, &TooLargeError{size, limit}
 	}
 	return size, nil
+}
+
+// metadataBytes returns the size of the metadata and trace contexts of cmd's new runs. They
+// may share these in memory, so a small request can encode to gigabytes.
+func metadataBytes(cmd *store.Command) int {
+	var total int64
+	add := func(n *store.NewRun) {
+		total += int64(len(n.Trace))
+		for _, p := range n.Meta {
+			total += int64(len(p.Key) + len(p.Value))
+		}
+	}
+	if e := cmd.Enqueue; e != nil {
+		for i := range e.Runs {
+			add(&e.Runs[i])
+		}
+	}
+	if s := cmd.Steps; s != nil {
+		for i := range s.Steps {
+			add(&s.Steps[i].Run)
+		}
+	}
+	return int(min(total, math.MaxInt))
 }
 
 // restoresRecords reports whether cmd brings a finished run or its signals back from

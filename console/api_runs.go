@@ -100,8 +100,8 @@ type enqueueRequest struct {
 
 	typedOptions
 
-	fields Fields                                           // the whole JSON object, for the other run options
-	task   scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
+	rawOptions []rawOption                                      // for the other run options
+	task       scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 
 type enqueueManyRequest struct {

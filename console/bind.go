@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"reflect"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -25,7 +24,7 @@ func bind(r *http.Request, in any) error {
 			return invalid("header %w", err)
 		}
 	}
-	if err := checkBodyLimits(r, reflect.TypeOf(in).Elem()); err != nil {
+	if err := checkBodyLimits(r, in); err != nil {
 		return err
 	}
 

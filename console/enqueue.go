@@ -28,14 +28,34 @@ func (in *enqueueInput) target(v *apiHandlers, q *apiRequest) (Target, error) {
 // applyDefaults reads the task's defaults once, so that the run gets the queue and tenant
 // that the request is authorized for.
 func (req *enqueueRequest) applyDefaults(ctx context.Context, sched *scheduler.Scheduler) error {
+	return make(taskCache).applyDefaults(ctx, sched, req)
+}
+
+// A taskCache lets the runs of a batch share the settings of their tasks, by name.
+type taskCache map[string]cachedTask
+
+type cachedTask struct {
+	task          scheduler.Task[json.RawMessage, json.RawMessage]
+	queue, tenant string // its defaults
+}
+
+func (c taskCache) applyDefaults(ctx context.Context, sched *scheduler.Scheduler, req *enqueueRequest) error {
 	name := cmp.Or(req.Task, req.Name)
-	defaults, err := internals.Node(sched).Replica.CurrentTaskDefaults(ctx, name)
-	req.task = internals.Task(name, defaults).(scheduler.Task[json.RawMessage, json.RawMessage])
-	if defaults != nil {
-		spec := runspec.TemplateOf(defaults)
-		req.Queue, req.Tenant = cmp.Or(req.Queue, spec.Queue), cmp.Or(req.Tenant, spec.Tenant)
+	t, ok := c[name]
+	if !ok {
+		defaults, err := internals.Node(sched).Replica.CurrentTaskDefaults(ctx, name)
+		if err != nil {
+			return internals.Error(err, "enqueue %q", name)
+		}
+		t.task = internals.Task(name, defaults).(scheduler.Task[json.RawMessage, json.RawMessage])
+		if defaults != nil {
+			spec := runspec.TemplateOf(defaults)
+			t.queue, t.tenant = spec.Queue, spec.Tenant
+		}
+		c[name] = t
 	}
-	return internals.Error(err, "enqueue %q", name)
+	req.task, req.Queue, req.Tenant = t.task, cmp.Or(req.Queue, t.queue), cmp.Or(req.Tenant, t.tenant)
+	return nil
 }
 
 func (req *enqueueRequest) asTarget() Target {

@@ -22,9 +22,10 @@ func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (ou
 	}
 
 	calls := make([]scheduler.Call, len(in.Body.Runs))
+	tasks := make(taskCache)
 	for i := range in.Body.Runs {
 		req := &in.Body.Runs[i]
-		if err := req.applyDefaults(q.ctx(), h.sched); err != nil {
+		if err := tasks.applyDefaults(q.ctx(), h.sched, req); err != nil {
 			return Runs{}, err
 		}
 		if hasKey && req.ID.IsZero() {
@@ -123,7 +124,7 @@ func (h *enqueueHTTPHandler) enqueueEach(q *apiRequest, key scheduler.RunID, bat
 		return Runs{}, err
 	}
 
-	out := Runs{Runs: []Run{}, Results: results}
+	out := Runs{Runs: make([]Run, 0, len(results)), Results: results}
 	for i, res := range results {
 		var run Run
 		switch {

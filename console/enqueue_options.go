@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,21 +35,34 @@ type typedOptions struct {
 	DebounceMaxDelay string            `json:"debounce_max_delay,omitempty"`
 }
 
-// encode returns every option of o by name, with nil for an empty one.
+// typedOptionNames holds the JSON name of each field of typedOptions, in order.
+var typedOptionNames = func() (names []string) {
+	for f := range reflect.TypeFor[typedOptions]().Fields() {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		names = append(names, name)
+	}
+	return names
+}()
+
+// encode returns the options of o that are not empty, by name.
 func (o typedOptions) encode() Fields {
 	if n, err := strconv.ParseUint(string(o.Attempts), 10, 32); err == nil && n > math.MaxInt32 {
 		o.Attempts = json.RawMessage(`"unlimited"`)
 	}
 
-	all := make(Fields)
-	for f, value := range reflect.ValueOf(o).Fields() {
-		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		all[name] = nil
-		if !value.IsZero() {
+	all, fields := make(Fields), reflect.ValueOf(o)
+	for i, name := range typedOptionNames {
+		if value := fields.Field(i); !value.IsZero() {
 			all[name], _ = json.Marshal(value.Interface()) // it was decoded from JSON
 		}
 	}
 	return all
+}
+
+// A rawOption is an untyped run option as it was sent. A map per run would double a batch's memory.
+type rawOption struct {
+	name  string
+	value json.RawMessage
 }
 
 // AcceptsField implements httpbind.ExtraFieldsUnmarshaler.
@@ -60,7 +74,14 @@ func (*enqueueRequest) AcceptsField(name string) bool {
 // UnmarshalJSON implements [json.Unmarshaler].
 func (req *enqueueRequest) UnmarshalJSON(data []byte) error {
 	type enqueueRequestFields enqueueRequest // without this method
-	return errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(req)), json.Unmarshal(data, &req.fields))
+	var all Fields
+	err := errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(req)), json.Unmarshal(data, &all))
+	for name, value := range all {
+		if _, isOption := runspec.Lookup(name); isOption && !slices.Contains(typedOptionNames, name) {
+			req.rawOptions = append(req.rawOptions, rawOption{name, value})
+		}
+	}
+	return err
 }
 
 // parseOptions parses the request's run options. A JSON null or false keeps the task's
@@ -70,8 +91,9 @@ func (req *enqueueRequest) parseOptions(prefix string) (runspec.OptionValues, er
 	values, typed := runspec.OptionValues{}, req.encode()
 	for _, f := range runspec.AllFields {
 		data, isTyped := typed[f.Name]
-		if !isTyped {
-			data = req.fields[f.Name]
+		i := slices.IndexFunc(req.rawOptions, func(o rawOption) bool { return o.name == f.Name })
+		if i >= 0 {
+			data = req.rawOptions[i].value
 		}
 		if data == nil || string(data) == "null" {
 			continue

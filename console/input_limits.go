@@ -71,7 +71,7 @@ func checkParameter(name string, values []string) error {
 	return limit.CheckItems(name, len(values))
 }
 
-// bodiesCheckedLater lists the request bodies that checkBodyLimits leaves out. A raw
+// bodiesCheckedLater lists the request bodies of which checkBodyLimits checks only a count. A raw
 // message is a payload. The others replace a stored value, which may be above a limit, so
 // their handlers check them against it.
 var bodiesCheckedLater = []reflect.Type{
@@ -79,24 +79,29 @@ var bodiesCheckedLater = []reflect.Type{
 }
 
 // checkBodyLimits rejects a body with a string or list above its limit, before it is
-// decoded into a value of type in. The body stays readable.
-func checkBodyLimits(r *http.Request, in reflect.Type) error {
-	isSmall := r.ContentLength >= 0 && r.ContentLength <= inputlimit.Smallest
-	isCheckedLater := func(f reflect.StructField) bool {
-		_, isBody := f.Tag.Lookup("body")
-		return isBody && slices.Contains(bodiesCheckedLater, f.Type)
-	}
-	if isSmall || slices.ContainsFunc(reflect.VisibleFields(in), isCheckedLater) {
+// decoded into in. The body stays readable.
+func checkBodyLimits(r *http.Request, in any) error {
+	if r.ContentLength >= 0 && r.ContentLength <= inputlimit.Smallest {
 		return nil
 	}
-
 	data, err := io.ReadAll(r.Body)
 	if err != nil {
 		return bodyError(err)
 	}
 	r.Body = io.NopCloser(bytes.NewReader(data))
 	text, _ := textparse.UTF8(data) // the decoder reports a malformed body
-	return limitError(inputlimit.CheckJSON(text, nil))
+
+	isCheckedLater := func(f reflect.StructField) bool {
+		_, isBody := f.Tag.Lookup("body")
+		return isBody && slices.Contains(bodiesCheckedLater, f.Type)
+	}
+	if !slices.ContainsFunc(reflect.VisibleFields(reflect.TypeOf(in).Elem()), isCheckedLater) {
+		err = inputlimit.CheckJSON(text, nil)
+	}
+	if input, ok := in.(countChecker); ok && err == nil {
+		err = input.checkCount(countLists(text))
+	}
+	return limitError(err)
 }
 
 // checkReplacementLimits is like checkBodyLimits for a decoded body that replaces a stored

@@ -189,6 +189,25 @@ func TestLongLimits_RefuseMoreThanStated(t *testing.T) {
 	})
 }
 
+func TestLongLimits_RefuseImpossibleCountsBeforeDecoding(t *testing.T) {
+	const items = 230_000
+	withConsole(t, console.Config{}, func(w *fixture) {
+		for _, c := range []struct {
+			route, field string
+			status       int
+		}{{"POST runs/many", "Runs", 413}, {"POST schedules", "steps", 400}, {"PUT calendars/c", "except", 400}} {
+			body := fmt.Sprintf(`{%q: [%s{}]}`, c.field, strings.Repeat("{},", items))
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			w.wantProblem(c.status, c.route, body)
+			runtime.ReadMemStats(&after)
+			if each := (after.TotalAlloc - before.TotalAlloc) / items; each > 100 {
+				w.Errorf("%s allocated %d bytes per item", c.route, each)
+			}
+		}
+	})
+}
+
 func TestLimits_ExemptPayloads(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		long := strings.Repeat("x", 20_000)

@@ -10,9 +10,6 @@ import (
 )
 
 func (h *scheduleWriteHTTPHandler) setEach(q *apiRequest, in scheduleBatchInput) (scheduleBatchResults, error) {
-	if n := len(in.Body.Schedules); n > reconcile.MaxEdits {
-		return scheduleBatchResults{}, invalidField("schedules", "must have at most %d items, got %d", reconcile.MaxEdits, n)
-	}
 	warnings := warningCollector{q: q, sched: h.sched}
 	edits := make([]reconcile.Edit, len(in.Body.Schedules))
 	for i, fields := range in.Body.Schedules {

@@ -291,6 +291,9 @@ func (s *Spec) UnmarshalMsg(b []byte) ([]byte, error) {
 }
 
 func (s *Spec) decode(raw []byte) error {
+	if _, err := msgp.Skip(raw); err != nil { // a false length must not cause a huge allocation
+		return err
+	}
 	var body encodedRunSpec
 	if _, err := body.UnmarshalMsg(raw); err != nil {
 		return err

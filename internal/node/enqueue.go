@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/cluster"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -55,6 +56,9 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 	if err := r.replica.ApplyDefaults(ctx, e); err != nil {
 		return store.Result{}, err
 	}
+	if err := checkSpecsFit(e); err != nil {
+		return store.Result{}, err
+	}
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	r.setTraces(ctx, e)
 	if e.AsOf == 0 {
@@ -71,6 +75,19 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 	res, err := r.enqueueOnce(ctx, e)
 	span.End(err)
 	return res, err
+}
+
+// checkSpecsFit rejects run options that exceed a log entry, before the check of quotas decodes
+// them. They repeat a label's name for each value, so they can be far larger than their request.
+func checkSpecsFit(e *store.Enqueue) error {
+	size := 0
+	for _, spec := range e.Specs {
+		size += len(spec)
+	}
+	if size > cluster.MaxEntryBytes {
+		return nodeerr.CallError(&cluster.TooLargeError{Bytes: size, Limit: cluster.MaxEntryBytes})
+	}
+	return nil
 }
 
 // enqueueOnce enqueues e's runs unless one of their IDs is in use.

@@ -48,7 +48,7 @@ func replaceRequirements(spec *store.Spec, requires map[string][]string) (err er
 		if err == nil {
 			err = CheckLabel(label)
 		}
-		for _, value := range requires[label] {
+		for _, value := range slices.Compact(slices.Sorted(slices.Values(requires[label]))) {
 			if err == nil {
 				err = CheckName("value of label "+label, value)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
@@ -206,7 +207,7 @@ func encodeSchedule(d *reconcile.ScheduleDefinition) (*pb.ScheduleRecord, error)
 }
 
 func readSchedule(record *pb.ScheduleRecord) (*reconcile.ScheduleDefinition, error) {
-	entry, err := store.DecodeBatch(record.Command)
+	entry, err := inputlimit.DecodeBatch(record.Command)
 	if err != nil {
 		return nil, err
 	}

@@ -106,7 +106,11 @@ func (w workersServer) Say(ctx context.Context, q *pb.SayRequest) (*pb.SayRespon
 
 	var chunks []runlog.Chunk
 	for _, s := range q.Speeches {
+		if len(s.Lines) == 0 {
+			continue
+		}
 		c := runlog.Chunk{Run: runID(s.Run), Fence: s.Fence, Attempt: int(s.Attempt), Offset: max(s.Offset, 0)}
+		c.Lines = slices.Grow(c.Lines, len(s.Lines))
 		for _, l := range s.Lines {
 			line := lineFromProto(l)
 			line.Text = strings.ToValidUTF8(line.Text[:min(len(line.Text), maxLogLine)], "")

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -51,7 +52,7 @@ func (r rescheduleServer) Reschedule(ctx context.Context, q *pb.RescheduleReques
 	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}
-	entry, err := store.DecodeBatch(q.Command)
+	entry, err := inputlimit.DecodeBatch(q.Command)
 	if err != nil || len(entry.Commands) != 1 || entry.Commands[0].Reschedule == nil {
 		return nil, statusOf(fmt.Errorf("request must contain exactly one reschedule command: %w", scheduler.ErrInvalid))
 	}

@@ -9,6 +9,7 @@ import (
 	"iter"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/telemetry"
@@ -28,6 +29,9 @@ const traceparent = "traceparent"
 
 func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueResponse, error) {
 	if err := r.checkConn(ctx); err != nil { // MaxPayload is unknown until the node starts
+		return nil, statusOf(err)
+	}
+	if err := inputlimit.CheckBatch("runs", len(q.Runs)); err != nil {
 		return nil, statusOf(err)
 	}
 	if len(q.Runs) > 0 {
@@ -69,7 +73,7 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	invalid := func(err error) (*store.Enqueue, []string, error) {
 		return nil, nil, fmt.Errorf("decode enqueue request: %w: %w", scheduler.ErrInvalid, err)
 	}
-	entry, err := store.DecodeBatch(data)
+	entry, err := inputlimit.DecodeBatch(data)
 	if err != nil {
 		return invalid(err)
 	}

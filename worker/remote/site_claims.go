@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -69,6 +70,7 @@ func encodeHubLeases(leases []store.HubLease) (out []*pb.Lease) {
 }
 
 func decodeHubLeases(leases []*pb.Lease) (out []store.HubLease) {
+	out = slices.Grow(out, len(leases))
 	for _, l := range leases {
 		out = append(out, store.HubLease{Run: runID(l.Run), Fence: l.Fence})
 	}

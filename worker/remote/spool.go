@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -73,7 +74,7 @@ func encodeReports(session uint64, reports []store.Report) ([]byte, error) {
 }
 
 func decodeReports(data []byte) (*store.Complete, error) {
-	entry, err := store.DecodeBatch(data)
+	entry, err := inputlimit.DecodeBatch(data)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -268,7 +269,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	invalid := func(err error) (*store.AddSteps, error) {
 		return nil, fmt.Errorf("steps of run %v: %w: %w", runID(q.Run), scheduler.ErrInvalid, err)
 	}
-	entry, err := store.DecodeBatch(data)
+	entry, err := inputlimit.DecodeBatch(data)
 	if err != nil {
 		return invalid(err)
 	}

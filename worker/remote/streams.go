@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -108,7 +109,7 @@ const maxDigestBytes = 1 << 10
 
 // readAppends decodes and validates a worker's items before they enter the Raft log.
 func readAppends(data []byte, maxPayload int) ([]store.Append, error) {
-	entry, err := store.DecodeBatch(data)
+	entry, err := inputlimit.DecodeBatch(data)
 	if err != nil || len(entry.Commands) != 1 || entry.Commands[0].Append == nil {
 		return nil, fmt.Errorf("request must contain exactly one command that appends items: %w", scheduler.ErrInvalid)
 	}

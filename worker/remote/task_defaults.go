@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
@@ -30,7 +31,7 @@ func decodeDefaults(records []byte) (*store.SetDefaults, error) {
 	if len(records) == 0 {
 		return new(store.SetDefaults), nil
 	}
-	entry, err := store.DecodeBatch(records)
+	entry, err := inputlimit.DecodeBatch(records)
 	if err == nil && (len(entry.Commands) != 1 || entry.Commands[0].Defaults == nil) {
 		err = errors.New("want exactly one command that sets defaults")
 	}
@@ -137,6 +138,7 @@ func (s *service) readDefaults(asJSON map[string]string, records []byte, handled
 		return nil, err
 	}
 	set := &store.SetDefaults{Tasks: sent.Tasks}
+	size := 0 // of the options so far, which can be far larger than their JSON
 	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
 		opts, err := parseRunOptions(asJSON[task], runspec.OnTask)
 		var d *store.TaskDefaults
@@ -145,6 +147,12 @@ func (s *service) readDefaults(asJSON map[string]string, records []byte, handled
 		}
 		if err != nil {
 			return nil, fmt.Errorf("defaults of task %q: %w", task, err)
+		}
+		if d.Spec != nil {
+			size += len(d.Spec.Encode())
+		}
+		if size > inputlimit.EntryBytes {
+			return nil, fmt.Errorf("%w: task defaults exceed %d bytes", scheduler.ErrPayloadTooLarge, inputlimit.EntryBytes)
 		}
 		set.Tasks = append(set.Tasks, *d)
 	}

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/site"
@@ -176,6 +177,9 @@ func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.Rep
 	if err != nil && !unknown {
 		return nil, statusOf(err)
 	}
+	if err := inputlimit.CheckBatch("reports", len(q.Reports)); err != nil && !unknown { // late reports share no entry
+		return nil, statusOf(err)
+	}
 	reports, err := w.reports(q)
 	if err != nil {
 		return nil, statusOf(err)
@@ -221,6 +225,7 @@ func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
 		}
 		reports = all.Reports
 	}
+	reports = slices.Grow(reports, len(q.Reports))
 	for _, r := range q.Reports {
 		reports = append(reports, reportOf(r))
 	}

@@ -76,6 +76,9 @@ func (c *Config) parseFiles(files fileList, read func(name string) ([]byte, erro
 		r.add(f, err, r.resolveICS)
 	}
 	for _, source := range sources {
+		if len(r.errs) > schedfile.MaxReported { // a worker may send a million invalid files
+			break
+		}
 		if source.changes > 0 {
 			f, err := schedfile.Parse(source.Name, source.data)
 			r.add(f, err, inlineICS)

@@ -76,6 +76,9 @@ func (c *Config) buildWorkflow(e *schedfile.Schedule) (*WorkflowDefinition, erro
 	if len(e.Steps) == 0 {
 		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("at least one step is required: %w", store.ErrInvalid)}
 	}
+	if least := len(e.Steps) * schedfile.MinStepBytes; c.MaxPayload > 0 && least > c.MaxPayload { // building them is costly
+		return nil, e.FieldError("steps", runspec.PayloadTooLarge("input", least, c.MaxPayload))
+	}
 	out := new(WorkflowDefinition)
 	known := make(map[string]*WorkflowStep, len(e.Steps))
 	graph := dag.New() // preserves file order where possible

@@ -144,8 +144,9 @@ func (c *Config) readSent(sent *ScheduleDefinition) (*ScheduleDefinition, error)
 
 func (q *WorkerRequest) readFiles(ctx context.Context) (err error) {
 	cfg := q.r.cfg
-	if err := refreshSources(ctx, q.r.sources); err != nil {
-		return err
+	for _, source := range q.r.sources { // they are in memory, so they need no goroutine or timeout
+		source.data, _ = source.Read(ctx)
+		source.changes = 1
 	}
 	if q.files, err = cfg.ReadFiles("", q.r.sources...); err != nil {
 		return err

@@ -203,7 +203,7 @@ func (p *parser) parseSchedule(n *yaml.Node, required ...string) *Schedule {
 		"times":        func(n *yaml.Node) { s.Times = parseList(p, n, p.parseTime) },
 		"except":       func(n *yaml.Node) { s.Except = parseList(p, n, p.parseExclusion) },
 		"working_days": func(n *yaml.Node) { s.WorkingDays = parseList(p, n, p.parseExclusion) },
-		"steps":        func(n *yaml.Node) { s.Steps = parseList(p, n, p.parseStep) },
+		"steps":        func(n *yaml.Node) { s.Steps = p.parseSteps(n) },
 	})
 	for _, name := range required {
 		if !s.Has(name) && n.Kind == yaml.MappingNode && !(name == "task" && s.Has("steps")) {

@@ -59,17 +59,22 @@ type jsonToYAMLConverter struct {
 	rest   []byte // the part of data that is not converted yet
 	isFile bool   // data is a file rather than a single schedule
 
+	option *optionCompactor // nil unless data is one run option
+
 	at, line, lineStart int  // last value's offset, 0-based line, and line start
 	tooDeep             bool // conversion stopped at MaxDepth
 }
 
 // parseJSON returns the root node of data, which must be valid JSON.
 func (p *parser) parseJSON(data []byte, isFile bool) (*yaml.Node, error) {
+	return p.convert(&jsonToYAMLConverter{data: data, rest: data, isFile: isFile})
+}
+
+func (p *parser) convert(b *jsonToYAMLConverter) (*yaml.Node, error) {
 	p.isJSON = true
-	b := &jsonToYAMLConverter{data: data, rest: data, isFile: isFile}
 	root := b.nextNode("", 1)
 	if b.tooDeep {
-		return nil, p.errorAfter(data[:b.at], yamllimit.ErrTooDeep)
+		return nil, p.errorAfter(b.data[:b.at], yamllimit.ErrTooDeep)
 	}
 	return root, nil
 }
@@ -137,6 +142,9 @@ func (b *jsonToYAMLConverter) nextNode(path string, depth int) *yaml.Node {
 	default: // numbers are the only untagged scalars
 		n.Value = b.takeLiteral()
 	}
+	if b.option != nil {
+		return b.option.compact(n, depth)
+	}
 	return n
 }
 
@@ -184,7 +192,7 @@ func ParseOption(f runspec.RunOptionField, data []byte) (any, error) {
 	if !json.Valid(data) {
 		return nil, p.jsonSyntaxError(data)
 	}
-	root, err := p.parseJSON(data, false)
+	root, err := p.convert(&jsonToYAMLConverter{data: data, rest: data, option: new(optionCompactor)})
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
@@ -134,6 +135,28 @@ func (p *parser) warnIfMisleading(field string, n *yaml.Node, option any) {
 	}
 }
 
+// MinStepBytes is the least that a step adds to the payload in which a schedule stores it.
+const MinStepBytes = len(`{"name":"a","task":"t"},`)
+
+// maxSteps is the number of steps that fit in the largest payload.
+const maxSteps = 1 << 20 / MinStepBytes
+
+// CheckStepCount returns an error if no schedule can hold n steps.
+func CheckStepCount(n int) error {
+	if n > maxSteps {
+		return fmt.Errorf("%d steps exceed the largest payload, which holds at most %d", n, maxSteps)
+	}
+	return nil
+}
+
+func (p *parser) parseSteps(n *yaml.Node) []*WorkflowStep {
+	if err := CheckStepCount(len(resolveAlias(n).Content)); err != nil {
+		p.fail(n, err)
+		return nil
+	}
+	return parseList(p, n, p.parseStep)
+}
+
 func (p *parser) parseStep(n *yaml.Node) *WorkflowStep {
 	s := new(WorkflowStep)
 	p.parseRunFields(n, &s.RunOptionFields, map[string]func(*yaml.Node){
@@ -180,5 +203,19 @@ func (d yamlNodeDecoder) ListMap() map[string][]string {
 			lists[e.key.Value] = []string{d.p.parseString(e.value)}
 		}
 	}
+	if d.p.field != "steps" && !fitsEntry(lists) { // steps are stored as JSON
+		d.p.fail(d.n, fmt.Errorf("the labels exceed %d bytes, counting a name once for each of its values", inputlimit.EntryBytes))
+	}
 	return lists
+}
+
+// fitsEntry reports whether labels may fit in a log entry. Encoding them to find out can take
+// sixty times the memory of their text.
+func fitsEntry(labels map[string][]string) bool {
+	var size int64
+	for name, values := range labels {
+		distinct := slices.Compact(slices.Sorted(slices.Values(values)))
+		size += int64(len(name)) * int64(len(distinct))
+	}
+	return size <= inputlimit.EntryBytes
 }

@@ -136,7 +136,7 @@ var Escapement = ImportPolicy{
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/schedfile", May: []string{"internal/schedule/yamlblank", "internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
+		{Path: "internal/schedule/schedfile", May: []string{"internal/inputlimit", "internal/schedule/yamlblank", "internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
