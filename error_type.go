@@ -29,7 +29,7 @@ type ErrorType[T any] struct{ name string }
 
 // NewError declares an error type. The name identifies it in stored runs, so keep it
 // stable and unique. Names that start with "$" are reserved.
-func NewError[T any](name string) ErrorType[T] { return ErrorType[T]{name} }
+func NewError[T any](name string) ErrorType[T] { return ErrorType[T]{strings.Clone(name)} }
 
 // Name returns the name that was passed to [NewError].
 func (t ErrorType[T]) Name() string { return t.name }

@@ -143,7 +143,7 @@ func sealRawResult(ctx context.Context, x *worker.Execution, result json.RawMess
 	if len(result) > 0 && !json.Valid(result) { // invalid JSON would break listings, and nodes reject it from remote workers
 		return nil, worker.Permanent(errors.New("encode result: RawMessage is not JSON"))
 	}
-	return x.Seal(ctx, result)
+	return x.Seal(ctx, bytes.Clone(result))
 }
 
 // handlerError prepares the error that a handler returned for storage. It ensures

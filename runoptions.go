@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -196,7 +197,7 @@ func (t *tenantRunOptionsCache) get(s *runSettings, name tenantOption) *runSetti
 	if set := at.Load(); set != nil && set.spec.Tenant == string(name) {
 		return set
 	}
-	set := s.with([]RunOption{name})
+	set := s.with([]RunOption{tenantOption(strings.Clone(string(name)))}) // the cache outlives the call
 	if set.err == nil {
 		at.Store(set)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -46,7 +47,7 @@ type signalSpec struct {
 
 func newSignalSpec(name string, valueType reflect.Type) signalSpec {
 	shape, exact := workflow.ShapeOf(valueType)
-	return signalSpec{name: name, valueType: valueType, shape: shape, exact: exact}
+	return signalSpec{name: strings.Clone(name), valueType: valueType, shape: shape, exact: exact}
 }
 
 // NewSignal declares a named type of message that can be sent to a run.

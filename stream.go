@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -24,7 +25,7 @@ import (
 type Stream[T any] struct{ name string }
 
 // NewStream declares a stream.
-func NewStream[T any](name string) Stream[T] { return Stream[T]{name} }
+func NewStream[T any](name string) Stream[T] { return Stream[T]{strings.Clone(name)} }
 
 // A StreamItem is an item of a [Stream].
 //

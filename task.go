@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -40,7 +41,7 @@ func NewTask[In, Out any](name string, defaults ...RunOption) Task[In, Out] {
 }
 
 func newTaskSettings(name string, in, out reflect.Type, defaults []RunOption) *runSettings {
-	base := newSettings(name)
+	base := newSettings(strings.Clone(name))
 	base.check(checkJSON("input", in))
 	base.check(checkJSON("result", out))
 	if base.apply(defaults); len(defaults) == 0 {

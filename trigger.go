@@ -53,7 +53,7 @@ func newTrigger(data store.Trigger, err error, opts []TriggerOption) Trigger {
 // fixed time skipped by daylight saving time fires once after the gap, and a
 // repeated one fires at its first occurrence; see [DST].
 func Cron(expr string, opts ...TriggerOption) Trigger {
-	data, err := reconcile.Cron(expr)
+	data, err := reconcile.Cron(strings.Clone(expr)) // it becomes a cache key
 	return newTrigger(data, err, opts)
 }
 
@@ -148,7 +148,7 @@ func (t Trigger) With(opts ...TriggerOption) Trigger {
 // unknown zone is an error. For a [Custom] trigger, Zone sets the zone in which firing
 // times are shown. The default from [WithZone] does not apply to custom triggers.
 func Zone(name string) TriggerOption {
-	return triggerOption(func(t *Trigger) { t.data.Zone = name })
+	return triggerOption(func(t *Trigger) { t.data.Zone = strings.Clone(name) })
 }
 
 // Dialect sets the cron syntax, which is stored with the trigger. For example,

@@ -21,7 +21,7 @@ import (
 // the application ([WithApp]). Calls return [ErrInvalid] if author exceeds 255
 // bytes or contains control characters, or if note exceeds 1 KiB.
 func By(ctx context.Context, author, note string) context.Context {
-	return cluster.By(ctx, &store.Author{Name: author, Note: note})
+	return cluster.By(ctx, &store.Author{Name: strings.Clone(author), Note: strings.Clone(note)})
 }
 
 func authorFromContext(ctx context.Context) (store.Author, error) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -220,7 +221,7 @@ func runInlineStep(ctx context.Context, name string, out any, call func(context.
 	}
 
 	result := reflect.ValueOf(out).Elem()
-	outcome, err := fl.Inline(ctx, name, func(ctx context.Context) (_ []byte, failed error) {
+	outcome, err := fl.Inline(ctx, strings.Clone(name), func(ctx context.Context) (_ []byte, failed error) {
 		if failed = call(ctx); failed != nil && result.IsZero() {
 			return nil, failed
 		}
@@ -377,7 +378,7 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 	if latest < 1 {
 		return 0, fmt.Errorf("latest version must be at least 1, got %d: %w", latest, ErrInvalid)
 	}
-	return f.Version(ctx, change, latest)
+	return f.Version(ctx, strings.Clone(change), latest)
 }
 
 // ContinueAsNew restarts a workflow with the given input and an empty history. The

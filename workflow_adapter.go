@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/chainid"
+	"github.com/escapement-go/scheduler/internal/detach"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -198,6 +200,8 @@ func declareStep(ctx context.Context, noun, name string, call Call, o *stepSetti
 
 // newStep builds a step, and leaves its input in call as it is before the codec.
 func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+	name = strings.Clone(name) // the step is buffered; see package detach
+
 	// An existing step keeps its options and input. An option that is computed from a
 	// deadline may have become invalid since, and the input may predate the nesting limit.
 	if call.settings != nil && call.err != nil && (errors.Is(call.err, call.settings.err) || errors.Is(call.err, runspec.ErrInputTooDeep)) {
@@ -233,7 +237,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, 
 	if !set.at.IsZero() {
 		o.step.At = set.at.UnixNano()
 	}
-	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: set.byName()}, Step: o.step}
+	n = store.NewStep{Run: detach.Run(store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: set.byName()}), Step: o.step}
 	if n.Run.ByName != 0 && f.client.Codec() != nil {
 		n.Run.ByName |= store.OwnIdentity
 	}
@@ -252,7 +256,11 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, 
 	if err == nil && min(plainSize, len(n.Run.Input)) > f.maxPayload {
 		return n, nil, runspec.PayloadTooLarge("input", len(n.Run.Input), f.maxPayload)
 	}
-	return n, &set.spec, f.Check(ctx, err)
+	spec := &set.spec
+	if len(o.run) > 0 {
+		spec = detach.Spec(spec)
+	}
+	return n, spec, f.Check(ctx, err)
 }
 
 // encodeInput encodes the input of a workflow step with the client's [Codec]. An

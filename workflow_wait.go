@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
@@ -266,7 +267,7 @@ func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int
 		return -1, fmt.Errorf("number of futures must be between 1 and %d, got %d: %w", store.MaxNeeds, len(futures), ErrInvalid)
 	}
 
-	winner = -1
+	name, winner = strings.Clone(name), -1
 	ids := make([]store.RunID, len(futures))
 	for i, future := range slices.Backward(futures) {
 		if future == nil {

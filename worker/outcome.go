@@ -198,7 +198,7 @@ func cutText(text string, limit int) string {
 		}
 		return strings.ToValidUTF8(text[:end], "?") + mark
 	}
-	return strings.ToValidUTF8(text, "?")
+	return strings.Clone(strings.ToValidUTF8(text, "?")) // the handler may reuse its memory
 }
 
 // panicStack removes the recovery frames from the top of a stack trace.

@@ -166,6 +166,7 @@ func loadZone(name string, pos int) (*zoneOffsetTable, error) {
 		return nil, &ZoneError{Zone: name, Pos: pos, Msg: msg, Hint: hint}
 	}
 
+	name = strings.Clone(name) // the cache outlives the caller's buffer
 	loc, err := time.LoadLocation(name)
 	if err != nil {
 		return nil, &ZoneError{Zone: name, Pos: pos, Msg: message.ZoneUnknown, Hint: zoneHint(name)}

@@ -1,2 +1,2 @@
-// Package routers tests the console under echo, gin and chi.
+// Package routers tests the console under echo, gin and chi, and calls from Fiber's handlers.
 package routers

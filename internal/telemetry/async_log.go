@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -105,8 +106,20 @@ type logHandler struct {
 func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return h.lines.enabled(level) }
 
 func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
-	h.lines.put(logEntry{h, r.Clone(), trace.SpanContextFromContext(ctx)})
+	h.lines.put(logEntry{h, copyRecord(r), trace.SpanContextFromContext(ctx)})
 	return nil
+}
+
+// copyRecord also copies r's strings, which may point into the buffer of a finished request.
+func copyRecord(r slog.Record) slog.Record {
+	copied := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
+	for a := range r.Attrs {
+		if a.Value.Kind() == slog.KindString {
+			a.Value = slog.StringValue(strings.Clone(a.Value.String()))
+		}
+		copied.AddAttrs(a)
+	}
+	return copied
 }
 
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {

@@ -7,12 +7,14 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/detach"
 	"github.com/escapement-go/scheduler/internal/format"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/suggest"
@@ -216,12 +218,17 @@ func (r *Replica) AwaitAllWrites(ctx context.Context) error {
 }
 
 // Propose commits a command and returns its result. The audit log attributes it to
-// ctx's author ([cluster.By]), or else to the application.
+// ctx's author ([cluster.By]), or else to the application. c may refer to the arguments
+// of a public call, since the log gets a copy.
 func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, error) {
 	if c.By = r.author(ctx); c.By == nil && c.Kind != store.KindEnqueue && c.Kind != store.KindPutRecord {
 		c.By = &store.Author{Name: r.cfg.App}
 	}
 	if err := c.By.Check(); err != nil {
+		return store.Result{}, err
+	}
+	c, err := detach.Command(c)
+	if err != nil {
 		return store.Result{}, err
 	}
 	res, err := r.raft.Call(ctx, c)
@@ -313,6 +320,7 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 	if cluster.AuthorOf(ctx) == nil {
 		ctx = cluster.By(ctx, &store.Author{Name: r.cfg.App})
 	}
+	id = strings.Clone(id) // Raft may use it after a canceled call
 	err := r.raft.Remove(ctx, id)
 	if errors.Is(err, cluster.ErrNotMember) { // the answer may have come from a deposed leader
 		if _, err := r.CatchUp(ctx); err != nil {

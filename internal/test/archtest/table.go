@@ -40,7 +40,7 @@ var Escapement = ImportPolicy{
 		{Path: ".", May: []string{
 			"internal/backup", "internal/backup/crypt", "internal/erasure", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/jsonerr", "internal/trailer", "internal/runlog", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
-			"internal/breakage", "internal/inputfields", "internal/workflowcheck",
+			"internal/breakage", "internal/inputfields", "internal/workflowcheck", "internal/detach",
 		}},
 
 		// The node wires the components together.
@@ -53,7 +53,7 @@ var Escapement = ImportPolicy{
 		// Its parts never import it, and the two kinds of operations do not import each other.
 		{Path: "internal/node/nodeerr", May: []string{"cluster", "dag", "store", "store/boltstore"}},
 		{Path: "internal/node/replica", May: []string{
-			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/dispatch", "internal/runspec", "internal/suggest",
+			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/detach", "internal/dispatch", "internal/runspec", "internal/suggest",
 		}},
 		{Path: "internal/node/failing", May: []string{"cluster", "store", "internal/node/replica"}},
 		{Path: "internal/node/upcoming", May: []string{"store", "internal/dispatch"}},
@@ -146,6 +146,7 @@ var Escapement = ImportPolicy{
 
 		// Shared utilities.
 		{Path: "internal/disk"},
+		{Path: "internal/detach", Pure: true, May: []string{"store"}},
 		{Path: "internal/fastjson"},
 		{Path: "internal/jsonerr"},
 		{Path: "internal/inputfields", May: []string{"store"}},

@@ -224,7 +224,7 @@ var mutants = []struct {
 		{"internal/schedule/reconcile/put.go", `if row.Version == version {`, `if row.Version == version+1 {`},
 	}},
 	{"logging is synchronous", singleNode, []patch{
-		{"internal/telemetry/async_log.go", `h.lines.put(logEntry{h, r.Clone(), trace.SpanContextFromContext(ctx)})`, `h.lines.write(logEntry{h, r.Clone(), trace.SpanContextFromContext(ctx)})`},
+		{"internal/telemetry/async_log.go", `h.lines.put(logEntry{h, copyRecord(r), trace.SpanContextFromContext(ctx)})`, `h.lines.write(logEntry{h, copyRecord(r), trace.SpanContextFromContext(ctx)})`},
 	}},
 	{"cancel does not reach the handler", singleNode, []patch{
 		{"internal/node/local_worker.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
