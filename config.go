@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -49,6 +50,10 @@ type schedulerConfig struct {
 	background   []func(ctx context.Context, s *Scheduler) error
 
 	errs []error
+
+	strictValues bool
+	replaced     []string       // options that discarded an earlier value
+	calls        []declaredCall // those that may deserve a warning
 
 	router Router
 
@@ -120,6 +125,11 @@ func (c *schedulerConfig) apply(opts []Option) error {
 		c.addError(fmt.Errorf("WithAutoRestore requires local or off-site backups: %w", ErrInvalid))
 	}
 
+	if c.Usage == nil {
+		c.Usage = &usage.Reporter{Strict: c.strictValues}
+	}
+	c.errs = append(c.errs, reportOptions(c.Usage.DryRun(), c)...)
+
 	for i, err := range c.errs {
 		c.errs[i] = fmt.Errorf("scheduler: %w", err)
 	}
@@ -139,6 +149,8 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		if err := componentsOf(s).cfg.checkStubs(); err != nil { // only now, since Add may supply the handlers
 			return err
 		}
+		reportOptions(c.Usage, componentsOf(s).cfg) // apply has returned the errors
+		c.Usage.Start(componentsOf(s).node.Logger())
 		return componentsOf(s).reconciler.Start(ctx)
 	}
 	p.Redeclare = func() { componentsOf(s).reconciler.Reload() }
@@ -218,6 +230,7 @@ func newWorkerConfig(opts []Option) (node.Config, *reconcile.WorkerDeclarations,
 			errs = append(errs, fmt.Errorf("scheduler: %w", err))
 		}
 	}
+	reportOptions(c.Usage, c) // err has the errors
 	return c.nodeConfig(nil), declared, errors.Join(errs...)
 }
 

@@ -77,7 +77,7 @@ func enqueueOnly() Option {
 		kept := defaultConfig()
 		kept.errs, kept.LogHandler, kept.Slots = c.errs, slog.DiscardHandler, NoWorkers
 		kept.MaxPayload, kept.Codec, kept.codec = c.MaxPayload, c.Codec, c.codec
-		kept.Queues, kept.Tenants = c.Queues, c.Tenants
+		kept.Queues, kept.Tenants, kept.strictValues = c.Queues, c.Tenants, c.strictValues
 		kept.zone, kept.calendars, kept.Triggers = c.zone, c.calendars, c.Triggers
 		kept.Tasks = slices.AppendSeq(slices.Clip(c.Tasks), maps.Keys(c.Handlers))
 		WithRetention(Retention{}).applyScheduler(kept)

@@ -101,6 +101,9 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	if len(calls) == 0 {
 		return nil, res, nil
 	}
+	if err := reviewCalls(ctx, s, calls); err != nil {
+		return nil, res, err
+	}
 	e, err := newEnqueue(ctx, calls, componentsOf(s).cfg.MaxPayload, hosts(s, worker.Current(ctx)))
 	if err != nil {
 		return nil, res, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/worker"
@@ -47,14 +48,14 @@ func (t ErrorType[T]) With(payload T) error {
 	return typederr.Attach(errors.New(t.name), set)
 }
 
-func (t ErrorType[T]) encode(payload T) (typederr.Set, error) {
+func (t ErrorType[T]) encode(value T) (typederr.Set, error) {
 	if err := runspec.CheckName("name", t.name); err != nil {
 		return nil, err
 	}
 	if strings.HasPrefix(t.name, "$") {
 		return nil, fmt.Errorf(`names that start with "$" are reserved: %w`, ErrInvalid)
 	}
-	data, err := json.Marshal(payload)
+	data, err := payload.Marshal(value)
 	if err != nil {
 		return nil, fmt.Errorf("encode payload: %w: %w", err, ErrInvalid)
 	}

@@ -16,7 +16,7 @@ func ExampleRetain() {
 	handle := func(context.Context, string) error { return nil }
 	ctx := context.Background()
 	s := begin(
-		scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour, FailedMaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000}),
+		scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour, FailedMaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000, MaxBytes: 8 << 30}),
 		scheduler.WithFunc(payroll, handle), scheduler.WithFunc(ping, handle),
 	)
 	defer s.Shutdown(ctx)

@@ -227,7 +227,7 @@ func ExampleWithRunCache() {
 }
 
 func ExampleWithRetention() {
-	s := begin(scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000}))
+	s := begin(scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000, MaxBytes: 8 << 30}))
 	defer s.Shutdown(context.Background())
 	// Output:
 }

@@ -14,8 +14,10 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/trailer"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -59,8 +61,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			case json.RawMessage:
 				return sealRawResult(ctx, x, out)
 			}
-			result, err := fastjson.Marshal(out)
-			return sealResult(ctx, x, result, err)
+			return sealResult(ctx, x, payload.Encode(x.Task(), out))
 		})
 	}
 }
@@ -132,9 +133,10 @@ func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in an
 }
 
 // sealResult returns the stored form of a handler's result, given the outcome of encoding it.
-func sealResult(ctx context.Context, x *worker.Execution, result []byte, encodeErr error) ([]byte, error) {
-	if encodeErr != nil {
-		return nil, worker.Permanent(fmt.Errorf("encode result: %w", encodeErr))
+func sealResult(ctx context.Context, x *worker.Execution, e payload.Encoded) ([]byte, error) {
+	result, err := acceptValue(ctx, nil, usage.ResultChanged, x.Task(), e)
+	if err != nil {
+		return nil, worker.Permanent(fmt.Errorf("encode result: %w", err))
 	}
 	return x.Seal(ctx, result)
 }
@@ -413,9 +415,11 @@ func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress
 // longer owns the run, in which case the handler should return. After any other
 // error, v may or may not have been stored.
 func (x *Execution) Checkpoint(v any) error {
+	e := payload.EncodeAs(x.Task(), nil, v, 0)
+	e.JSON, e.Err = acceptValue(x.attempt.Context(), nil, usage.CheckpointChanged, x.Task(), e)
 	err := workflow.Sync(x.attempt.Context())
 	if err == nil {
-		err = x.attempt.Checkpoint(v)
+		err = x.attempt.Checkpoint(e)
 	}
 	if size, ok := errors.AsType[*worker.SizeError](err); ok {
 		return fmt.Errorf("scheduler: checkpoint: %w", runspec.PayloadTooLarge("state", size.Size, size.Limit))

@@ -70,6 +70,10 @@ func (f Finding) String() string {
 //     read and this one ignores, as [Check] finds them
 //   - queue and tenant settings that are no longer declared, and limits of a queue that
 //     defeat each other
+//   - under the rule "option", this node's options that replace a codec, hook, backup
+//     destination or key, and a partial [Backoff] or [Retention] that lifts a limit
+//   - under the rule "value", the values that changed when this node stored them; see
+//     [WithStrictValues]
 //
 // It applies the rules for tasks and inputs to a sample of the pending runs too: the oldest
 // 100,000, and the inputs of 1,000 per task, or 20 if a codec has encoded them.
@@ -90,7 +94,17 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 	if err != nil {
 		return nil, err
 	}
-	return lintPlan(ctx, s, p, started)
+	if found, err = lintPlan(ctx, s, p, started); err != nil {
+		return nil, err
+	}
+
+	warnings, errs := lintUsage(componentsOf(s).cfg, declared)
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	found = append(found, warnings...)
+	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	return found, nil
 }
 
 // LintSchedules is like [Scheduler.Lint] on a started scheduler, but examines only the

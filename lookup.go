@@ -185,6 +185,7 @@ func ownExtensions(c Client) (_ bridge.Extensions[SignalRequest, RunID, Run], ok
 	s := local.embedded()
 	return bridge.Extensions[SignalRequest, RunID, Run]{
 		Lookup: localLookup{s}, Schedules: s.scheduleService, ReadStream: s.readStream, SendRequest: s.sendRequest, AwaitReply: s.awaitReply,
+		Usage: s.reporter,
 	}, true
 }
 

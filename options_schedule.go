@@ -23,6 +23,7 @@ import (
 func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
 	return declaration(func(c *schedulerConfig) {
 		c.addSchedule(newDefinition(id, trigger, call, opts))
+		c.noteCall(id, scheduledCall(call, opts))
 	})
 }
 

@@ -69,6 +69,9 @@ var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000
 
 // WithRetention limits the history of finished runs and ticks. The default is 7
 // days, 10 million runs, 20 million tick records or 8 GiB, whichever is reached first.
+//
+// r replaces all of these. The scheduler warns if it sets some fields, but leaves runs or
+// ticks without a limit.
 func WithRetention(r Retention) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if r.MaxAge < 0 || r.FailedMaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
@@ -177,6 +180,7 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 		case keep < 1:
 			c.addError(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
 		}
+		c.noteReplaced("WithBackups", c.Backups.Dir != "" && c.Backups.Dir != dir)
 		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep, SelfContained: c.Backups.SelfContained}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -54,7 +55,7 @@ func (s *Scheduler) Resolve(ctx context.Context, id RunID, result any) (continue
 	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return false, err
 	}
-	plain, err := json.Marshal(result)
+	plain, err := payload.Marshal(result)
 	if err != nil {
 		return false, fmt.Errorf("encode result: %w: %w", ErrInvalid, err)
 	}

@@ -263,7 +263,7 @@ func (r *Run) Cause() string {
 //
 // The hook runs on the leader, so set it on every node. Delivery is best effort: a
 // crash or leader change can repeat or drop a call. [Scheduler.Runs] is the
-// authoritative record.
+// authoritative record. If the option is repeated, only the last hook is called, with a warning.
 //
 // All hooks are called in order on one goroutine and never block the scheduler. Up
 // to 1,000 calls are buffered; the rest are dropped and counted in the log. Panics
@@ -275,6 +275,7 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
 		}
+		c.noteReplaced("WithOnFailed", c.Failed != nil)
 		c.Failed = func(ctx context.Context, r *store.Run, wall, elapsed int64) {
 			f(ctx, withOptions(publicRun(r, wall, elapsed), r))
 		}
@@ -289,6 +290,7 @@ func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
 		}
+		c.noteReplaced("WithOnRecovered", c.Recovered != nil)
 		c.Recovered = func(ctx context.Context, r *store.Run, wall, elapsed int64) {
 			f(ctx, withOptions(publicRun(r, wall, elapsed), r))
 		}
@@ -467,7 +469,8 @@ type Codec interface {
 // which [Run.Plain] decodes and [WithMaxPayload] limits.
 //
 // All nodes, remote workers, clients and outboxes of an application need the same
-// codec. Data written before the codec was added remains readable.
+// codec. Data written before the codec was added remains readable. If the option is repeated,
+// only the last codec applies, with a warning.
 //
 // The codec does not cover names, tenants, keys, [Meta], error messages, progress notes,
 // logs, trace baggage, schedule inputs, documents in package records, or signals and
@@ -478,6 +481,7 @@ func WithCodec(c Codec) Option {
 			cfg.addError(fmt.Errorf("codec is nil: %w", ErrInvalid))
 			return
 		}
+		cfg.noteReplaced("WithCodec", cfg.codec != nil && !sameCodec(cfg.codec, c))
 		cfg.codec, cfg.Codec = c, payloadCodecAdapter{c}
 	})
 }

@@ -42,6 +42,8 @@ type runSettings struct {
 	debounceMax time.Duration
 	attempts    uint32 // as passed to [Retry] in the last list of options, or 0
 
+	replacedAttempts uint32 // the limit before a [Backoff] that set only other fields, or 0
+
 	own store.ByName // which options were set; see [runSettings.byName]
 
 	overrides []RunOption // applied after the task's; see [Call.origin]
@@ -388,11 +390,16 @@ type Backoff struct {
 	Attempts uint32        // including the first; default 25; see [Unlimited]
 }
 
-// Retry sets how handler errors are retried.
+// Retry sets how handler errors are retried. It replaces the task's whole [Backoff], so the
+// scheduler warns if b sets only other fields and thereby raises the task's Attempts.
 func Retry(b Backoff) RunOption {
 	return runOption(func(s *runSettings) {
 		retry, err := runspec.Backoff(b).Retry()
 		s.check(err)
+		s.replacedAttempts = cmp.Or(s.replacedAttempts, s.spec.Retry.Attempts)
+		if b.Attempts != 0 || b == (Backoff{}) {
+			s.replacedAttempts = 0
+		}
 		s.spec.Retry, s.attempts = retry, b.Attempts
 		if s.own = s.own&^store.OwnAttempts | store.OwnRetry; b.Attempts > 1 {
 			s.own |= store.OwnAttempts

@@ -290,7 +290,7 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 	if err := s.check(); err != nil {
 		return err
 	}
-	d, err := newDefinition(id, when, call, opts)
+	d, err := newReviewedDefinition(ctx, s, ScheduleSpec{id, when, call, opts})
 	if err != nil {
 		return err
 	}

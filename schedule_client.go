@@ -84,7 +84,7 @@ func joinWarnings(list []reconcile.Warning) ScheduleWarnings {
 // Only [ScheduleClient.SetEach] reports warnings, and that a schedule moved to another tenant.
 func (c ScheduleClient) Set(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
 	defer annotate(&err, "schedule %q", id)
-	return c.apply(ctx, reconcile.Set, ScheduleSpec{id, when, call, opts}.edit(ctx))
+	return c.apply(ctx, reconcile.Set, ScheduleSpec{id, when, call, opts}.edit(ctx, c.client))
 }
 
 // SetEach calls [ScheduleClient.Set] for any number of schedules, in batches, and returns
@@ -102,7 +102,7 @@ func (c ScheduleClient) SetEach(ctx context.Context, specs []ScheduleSpec) (resu
 	for batch := range slices.Chunk(specs, reconcile.MaxEdits) {
 		edits := make([]reconcile.Edit, len(batch))
 		for i, spec := range batch {
-			edits[i] = spec.edit(ctx)
+			edits[i] = spec.edit(ctx, c.client)
 		}
 		applied, err := service.Apply(ctx, reconcile.Set, edits)
 		if err != nil {
@@ -216,7 +216,7 @@ func (s *Scheduler) scheduleService() (reconcile.Service, error) {
 	return componentsOf(s).reconciler.Manager(nil), nil
 }
 
-func (s ScheduleSpec) edit(ctx context.Context) reconcile.Edit {
-	d, err := newDefinition(s.ID, s.When, s.Call, s.Options)
+func (s ScheduleSpec) edit(ctx context.Context, c Client) reconcile.Edit {
+	d, err := newReviewedDefinition(ctx, c, s)
 	return reconcile.Edit{ID: s.ID, Definition: d, HandlerTenant: reconcile.HandlerTenant(ctx), Invalid: err}
 }

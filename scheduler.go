@@ -306,7 +306,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (historical
 // Expose internals to sibling packages without adding them to the public API.
 var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, RunFilter, Run]{
 	Node:      func(s *Scheduler) *node.Node { return componentsOf(s).node },
-	Calls:     newEnqueue,
+	Calls:     newReviewedEnqueue,
 	Call:      callFromStored,
 	RunOption: func(values map[string]any) any { return parsedOptions(values) },
 	Reschedule: func(id store.RunID, opts any) (*store.Reschedule, error) {
@@ -360,7 +360,11 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	EnqueueOnly:   enqueueOnly,
 	ScrapedMeters: withScrapedMeters,
 	Offsite: func(create func() backup.OffsiteUploader) Option {
-		return optionFunc(func(c *schedulerConfig) { c.Offsite = create() })
+		return optionFunc(func(c *schedulerConfig) {
+			uploader := create()
+			c.noteReplaced("offsite.WithBackups", c.Offsite != nil && c.Offsite.String() != uploader.String())
+			c.Offsite = uploader
+		})
 	},
 	Inspect: func(opts ...Option) (node.Config, any) {
 		c, _ := newSchedulerConfig(opts) // New reports the error
@@ -370,8 +374,14 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		return optionFunc(func(c *schedulerConfig) { c.AfterDrain = f })
 	},
 	BackupKeys: func(keys crypt.Keys) Option {
-		return optionFunc(func(c *schedulerConfig) { c.BackupKeys = keys })
+		return optionFunc(func(c *schedulerConfig) {
+			c.noteReplaced("encryption.WithBackupKeys", c.BackupKeys.ID() != "" && c.BackupKeys.ID() != keys.ID())
+			c.BackupKeys = keys
+		})
 	},
+
+	StepResult: acceptStepResult,
+	Usage:      (*Scheduler).reporter,
 
 	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(componentsOf(s).node.Replica.Now()) },
 	Run:   (*Scheduler).view,

@@ -14,7 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -216,7 +218,7 @@ func marshalSignal(ctx context.Context, c Client, sig *signalSpec, v any) ([]byt
 			v = a
 		}
 	}
-	value, err := json.Marshal(v)
+	value, err := acceptValue(ctx, c, usage.MessageChanged, sig.name, payload.EncodeAs(sig.name, sig.valueType, v, 0))
 	if err != nil {
 		return nil, fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}
@@ -341,6 +343,9 @@ func (s *Scheduler) prepareSignal(ctx context.Context, req *SignalRequest) (*sto
 	}
 	cfg := componentsOf(s).cfg
 	if err := req.validate(cfg.MaxPayload); err != nil || req.Start == nil {
+		return nil, err
+	}
+	if err := reviewCall(ctx, s, req.Start); err != nil {
 		return nil, err
 	}
 	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)

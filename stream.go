@@ -8,8 +8,9 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -72,12 +73,12 @@ func (s Stream[T]) Name() string { return s.name }
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrLeaseLost], [ErrCanceled], [ErrFormatLevel].
 func (s Stream[T]) Append(ctx context.Context, v T) error {
-	value, err := fastjson.Marshal(v)
-	return appendEncoded(ctx, s.name, value, err)
+	return appendEncoded(ctx, s.name, payload.Encode(s.name, v))
 }
 
 // appendEncoded appends an item, given the outcome of encoding it.
-func appendEncoded(ctx context.Context, stream string, value []byte, encodeErr error) error {
+func appendEncoded(ctx context.Context, stream string, e payload.Encoded) error {
+	value, encodeErr := acceptValue(ctx, nil, usage.ItemChanged, stream, e)
 	if encodeErr != nil {
 		return opError(fmt.Errorf("encode value: %w: %w", ErrInvalid, encodeErr), "append to stream %q", stream)
 	}

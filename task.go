@@ -12,14 +12,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // A Task is a named kind of work with typed input and output, both encoded as JSON.
-// Declare it once and share the value between producers and workers.
+// Declare it once and share the value between producers and workers. For values that JSON
+// changes, see [WithStrictValues].
 type Task[In, Out any] struct {
 	name string
 	base *runSettings
@@ -64,21 +65,20 @@ func (t Task[In, Out]) Name() string { return t.name }
 // the input cannot be encoded as JSON, or is nested more than 1,000 levels deep, using
 // the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
-	input, err := fastjson.Marshal(in)
-	return newCall(t.base, opts, input, err)
+	return newCall(t.base, opts, payload.Encode(t.name, in))
 }
 
 // newCall returns a call of a task, given the outcome of encoding its input.
-func newCall(task *runSettings, opts []RunOption, input []byte, encodeErr error) Call {
+func newCall(task *runSettings, opts []RunOption, input payload.Encoded) Call {
 	if task == nil {
 		return Call{err: fmt.Errorf("uninitialized Task; use NewTask: %w", ErrInvalid)}
 	}
 	c := Call{settings: task, err: task.err}.with(opts)
-	if encodeErr != nil {
-		c.err = cmp.Or(c.err, fmt.Errorf("encode input: %w: %w", ErrInvalid, encodeErr))
+	if input.Err != nil {
+		c.err = cmp.Or(c.err, fmt.Errorf("encode input: %w: %w", ErrInvalid, input.Err))
 		return c
 	}
-	c.input, c.err = input, cmp.Or(c.err, runspec.CheckInputDepth(input))
+	c.input, c.loss, c.err = input.JSON, input.Loss, cmp.Or(c.err, runspec.CheckInputDepth(input.JSON))
 	return c
 }
 
@@ -106,7 +106,7 @@ func enqueueCall(ctx context.Context, c Client, task string, call Call) (futureR
 // EnqueueMany atomically enqueues one run per input, applying opts to each. See
 // [Scheduler.EnqueueMany] for limits and errors.
 func (t Task[In, Out]) EnqueueMany(ctx context.Context, c Client, ins []In, opts ...RunOption) ([]Future[Out], error) {
-	ids, ok, err := enqueueInputs(ctx, c, t.name, t.base, opts, len(ins), func(i int) ([]byte, error) { return fastjson.Marshal(ins[i]) })
+	ids, ok, err := enqueueInputs(ctx, c, t.name, t.base, opts, len(ins), func(i int) payload.Encoded { return payload.Encode(t.name, ins[i]) })
 	if !ok {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (t Task[In, Out]) EnqueueMany(ctx context.Context, c Client, ins []In, opts
 }
 
 // enqueueInputs enqueues n runs of a task. ok is false if none was stored.
-func enqueueInputs(ctx context.Context, c Client, name string, task *runSettings, opts []RunOption, n int, encode func(i int) ([]byte, error)) (ids []RunID, ok bool, err error) {
+func enqueueInputs(ctx context.Context, c Client, name string, task *runSettings, opts []RunOption, n int, encode func(i int) payload.Encoded) (ids []RunID, ok bool, err error) {
 	if c == nil {
 		return nil, false, fmt.Errorf("scheduler: enqueue %q: %w", name, errNoClient)
 	}
@@ -128,8 +128,7 @@ func enqueueInputs(ctx context.Context, c Client, name string, task *runSettings
 
 	calls := make([]Call, n)
 	for i := range calls {
-		input, err := encode(i)
-		calls[i] = newCall(task, nil, input, err)
+		calls[i] = newCall(task, nil, encode(i))
 	}
 	ids, err = c.EnqueueMany(ctx, calls)
 	return ids, err == nil || errors.Is(err, ErrOutcomeUnknown), err
@@ -147,6 +146,7 @@ type Call struct {
 	debounce *store.Debounce // overrides the debounce settings if not nil
 	start    *startRequest   // set while SendOrStart or CallOrStart passes it through wrappers
 	input    []byte
+	loss     *payload.Loss // of input; see [reviewCall]
 	err      error
 }
 
@@ -338,7 +338,7 @@ func marshalFuture(f futureRef, result any, resolved bool) ([]byte, error) {
 		return nil, workflow.ReadError(f.err)
 	}
 	if resolved {
-		value, err := json.Marshal(result)
+		value, err := payload.Marshal(result)
 		if err != nil {
 			return nil, err
 		}

@@ -271,6 +271,7 @@ func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 		if f == nil {
 			c.addError(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
 		}
+		c.noteReplaced("WithOnMissed", c.Missed != nil)
 		c.Missed = func(ctx context.Context, sc *store.Schedule, t *store.Tick) {
 			f(ctx, sc.ID, publicTick(t, loadZoneOrUTC(sc.Spec.Zone)))
 		}

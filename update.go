@@ -3,15 +3,16 @@ package scheduler
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -226,11 +227,11 @@ type Request[In, Out any] struct {
 // no JSON form; [ErrPayloadTooLarge]; [ErrDuplicate] for a second reply. After the first
 // two, the request can still be rejected.
 func (r Request[In, Out]) Reply(ctx context.Context, out Out, err error) (failed error) {
-	return replyToUpdate(ctx, r.run, r.reply, out, err)
+	return replyToUpdate(ctx, r.run, r.reply, reflect.TypeFor[Out](), out, err)
 }
 
 // replyToUpdate replies to a request that the handler of run received.
-func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, result any, err error) (failed error) {
+func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, resultType reflect.Type, result any, err error) (failed error) {
 	defer noteMisuse(ctx, &failed)
 	defer annotate(&failed, "reply to update %q", reply.Update)
 	f, failed := currentWorkflow(ctx)
@@ -242,9 +243,9 @@ func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, resu
 	}
 
 	if reply.Rejected = err != nil; err != nil {
-		result = newRejection(err)
+		resultType, result = nil, newRejection(err)
 	}
-	plain, failed := json.Marshal(result)
+	plain, failed := acceptValue(ctx, nil, usage.ReplyChanged, reply.Update, payload.EncodeAs(reply.Update, resultType, result, 0))
 	if failed != nil {
 		return fmt.Errorf("encode value: %w: %w", ErrInvalid, failed)
 	}
@@ -259,7 +260,7 @@ func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, resu
 }
 
 // MarshalJSON implements [json.Marshaler].
-func (r Request[In, Out]) MarshalJSON() ([]byte, error) { return json.Marshal(r.Value) }
+func (r Request[In, Out]) MarshalJSON() ([]byte, error) { return payload.Marshal(r.Value) }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (r *Request[In, Out]) UnmarshalJSON(data []byte) (err error) {

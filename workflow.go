@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -128,8 +128,7 @@ func Finally() StepOption {
 // step, which does not run twice. The scheduler records some outcomes in steps of
 // its own, whose names start with "$".
 func (t Task[In, Out]) Step(ctx context.Context, name string, in In, opts ...StepOption) Future[Out] {
-	input, err := fastjson.Marshal(in)
-	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, input, err, nil, opts)}
+	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, payload.Encode(t.name, in), nil, opts)}
 }
 
 // From is [Task.Step] with the result of another workflow step as the input.
@@ -139,18 +138,20 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 	if in.value != nil {
 		value, source = *in.value, nil
 	}
-	input, err := fastjson.Marshal(value)
-	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, input, err, source, opts)}
+	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, payload.Encode(t.name, value), source, opts)}
 }
 
 // declareTaskStep declares a step that runs a task, given the outcome of encoding its input.
 // If source is not nil, its result replaces that input.
-func declareTaskStep(ctx context.Context, task *runSettings, name string, input []byte, encodeErr error, source *futureRef, opts []StepOption) futureRef {
+func declareTaskStep(ctx context.Context, task *runSettings, name string, input payload.Encoded, source *futureRef, opts []StepOption) futureRef {
 	o := newStepSettings(opts)
-	call := newCall(task, o.run, input, encodeErr)
+	call := newCall(task, o.run, input)
 	if source != nil {
 		call.err = cmp.Or(source.err, call.err)
 		call = call.from(futureSource(ctx, source), o)
+	}
+	if err := reviewCall(ctx, handlerClient(ctx), &call); err != nil {
+		call.err = err
 	}
 	return declareStep(ctx, "step", name, call, o)
 }
@@ -162,7 +163,7 @@ const resultRefPrefix = workflow.ResultRefPrefix
 // from returns a copy of c whose input is the result of the workflow step id. It
 // also adds that step to the dependencies in o.
 func (c Call) from(id RunID, o *stepSettings) Call {
-	c.input = fmt.Appendf(nil, `%s%v"}`, resultRefPrefix, id)
+	c.input, c.loss = fmt.Appendf(nil, `%s%v"}`, resultRefPrefix, id), nil
 	o.step.Needs = append(o.step.Needs, store.RunID(id))
 	return c
 }
@@ -171,6 +172,9 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // replay of the handler does not call f again. A result is durable before Step
 // returns. If the process dies earlier, f is called again. Outside of a handler,
 // Step just calls f.
+//
+// A replay gets the result as decoded from JSON, so avoid interfaces and unexported fields
+// in T; see [WithStrictValues].
 //
 // A child workflow that restarts because a dependency was cleaned up (see [Finally])
 // calls f again and gets the new result. A value that must survive the restart, such
@@ -203,12 +207,12 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 		out, err = f(ctx)
 		return err
 	}
-	err := runInlineStep(ctx, name, &out, call, func() ([]byte, error) { return fastjson.Marshal(out) })
+	err := runInlineStep(ctx, name, &out, call)
 	return out, err
 }
 
-// runInlineStep implements [Step]. call sets the value that out points to, and encode encodes it.
-func runInlineStep(ctx context.Context, name string, out any, call func(context.Context) error, encode func() ([]byte, error)) error {
+// runInlineStep implements [Step]. call sets the value that out points to.
+func runInlineStep(ctx context.Context, name string, out any, call func(context.Context) error) error {
 	fl, err := currentWorkflow(ctx)
 	if errors.Is(err, errNoHandler) {
 		return call(ctx)
@@ -225,7 +229,7 @@ func runInlineStep(ctx context.Context, name string, out any, call func(context.
 		if failed = call(ctx); failed != nil && result.IsZero() {
 			return nil, failed
 		}
-		value, err := encode()
+		value, err := acceptStepResult(ctx, fl.EncodeInline(name, result))
 		if err != nil {
 			return nil, cmp.Or(failed, opError(err, "step %q: encode result", name))
 		}
@@ -275,7 +279,7 @@ func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], 
 			return nil, err
 		}
 		if last.value != nil {
-			return fastjson.Marshal(*last.value)
+			return acceptGraphResult(ctx, payload.Encode("", *last.value))
 		}
 		return followLastStep(ctx, last.id)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chainid"
 	"github.com/escapement-go/scheduler/internal/detach"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -203,8 +204,10 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, 
 	name = strings.Clone(name) // the step is buffered; see package detach
 
 	// An existing step keeps its options and input. An option that is computed from a
-	// deadline may have become invalid since, and the input may predate the nesting limit.
-	if call.settings != nil && call.err != nil && (errors.Is(call.err, call.settings.err) || errors.Is(call.err, runspec.ErrInputTooDeep)) {
+	// deadline may have become invalid since, and the input may predate the nesting limit
+	// or WithStrictValues.
+	inputRejected := errors.Is(call.err, runspec.ErrInputTooDeep) || usage.IsLoss(call.err)
+	if call.settings != nil && call.err != nil && (errors.Is(call.err, call.settings.err) || inputRejected) {
 		if recorded, err := f.Recorded(ctx, name, o.repeat); err != nil || recorded {
 			call.err = err
 		}
@@ -324,7 +327,7 @@ type continueAsNewError struct{ next store.Continuation }
 func (*continueAsNewError) Error() string { return "scheduler: continue as new" }
 
 func (f *workflowAttempt) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
-	switch err := call.check(f.maxPayload); {
+	switch err := cmp.Or(call.check(f.maxPayload), reviewCall(ctx, f.client, &call)); {
 	case err != nil:
 		return nil, Permanent(err)
 	case call.Task() != f.attempt.Task():

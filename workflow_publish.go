@@ -2,9 +2,9 @@ package scheduler
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
@@ -26,7 +26,7 @@ func Publish(ctx context.Context, v any) (err error) {
 	if err != nil {
 		return err
 	}
-	value, err := json.Marshal(v)
+	value, err := payload.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}

@@ -3,11 +3,11 @@ package scheduler
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/worker"
@@ -60,7 +60,7 @@ func sendSignalInStep(ctx context.Context, sig signalSpec, name string, run RunI
 	})
 	if err == nil {
 		f.CheckMessage(ctx, name, func() string {
-			value, _ := json.Marshal(v) // a value that does not encode differs from the one sent
+			value, _ := payload.Marshal(v) // a value that does not encode differs from the one sent
 			return fmt.Sprintf("signal %q to run %v with %s", sig.name, run, value)
 		})
 	}

@@ -116,7 +116,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	if b.err != nil || len(calls) == 0 {
 		return nil, b.err
 	}
-	e, err := root.Calls(ctx, calls, maxPayload, true)
+	e, err := root.Calls(ctx, nil, calls, maxPayload, true)
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w", err)
 	}

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/payload"
 )
 
 type sqlQuerier interface {
@@ -64,7 +66,7 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 	out, fnErr := f(ctx, tx)
 	err = fnErr
 	if err == nil && x != nil {
-		err = b.storeResult(ctx, tx, x.IdempotencyKey(), name, out)
+		err = b.storeResult(ctx, tx, x.IdempotencyKey(), name, reflect.ValueOf(&out).Elem())
 	}
 	if err == nil {
 		err = tx.Commit()
@@ -109,8 +111,8 @@ func (b *Box) loadResult(ctx context.Context, db sqlQuerier, run scheduler.RunID
 	return true, nil
 }
 
-func (b *Box) storeResult(ctx context.Context, tx *sql.Tx, run scheduler.RunID, name string, out any) error {
-	result, err := json.Marshal(out)
+func (b *Box) storeResult(ctx context.Context, tx *sql.Tx, run scheduler.RunID, name string, out reflect.Value) error {
+	result, err := root.StepResult(ctx, payload.EncodeAs(name, out.Type(), out.Interface(), payload.Exact))
 	if err != nil {
 		return fmt.Errorf("encode result: %w", err)
 	}

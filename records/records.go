@@ -20,6 +20,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -63,7 +64,7 @@ func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 // Errors: [scheduler.ErrConflict] on a version mismatch or if a size limit is
 // exceeded; [scheduler.ErrInvalid]; the scheduler's common write errors.
 func (sp *Space[T]) Put(ctx context.Context, key string, value T, version uint64) (uint64, error) {
-	data, err := json.Marshal(value)
+	data, err := payload.Marshal(value)
 	if err != nil {
 		return 0, sp.opError("put", key, fmt.Errorf("%w: %w", scheduler.ErrInvalid, err))
 	}

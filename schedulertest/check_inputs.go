@@ -17,6 +17,9 @@ import (
 // Replies to updates, signals sent with [scheduler.Signal.Step] and stream items appended
 // outside of steps are compared too, since a replay does not send them again.
 //
+// It fails the test if a replay would get another result from an inline step, as when JSON
+// turns an int in a map[string]any into a float64.
+//
 // It also fails the test if a step is dropped as invalid, as for a duplicate name. A
 // handler that never waits for the step, such as an Undo, would not notice.
 //

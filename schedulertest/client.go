@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -65,6 +66,7 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	c := &Client{tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
 		Lookup: recordedLookup{internals.Lookup(s), s}, Schedules: c.schedules, SendRequest: c.sendRequest, AwaitReply: refuseReply,
+		Usage: func() *usage.Reporter { return internals.Usage(s) },
 	})
 	return c
 }

@@ -11,6 +11,7 @@ import (
 	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -25,7 +26,7 @@ import (
 func (x *Execution) Checkpoint(v any) error {
 	resume := x.pauseHeartbeat()
 	defer resume()
-	plain, err := json.Marshal(v)
+	plain, err := payload.Marshal(v)
 	data := plain
 	if err == nil {
 		data, err = x.sealCheckpoint(plain)

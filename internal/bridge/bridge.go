@@ -20,9 +20,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -106,9 +108,14 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 
 	// Calls encodes calls as an enqueue command. In a handler they inherit the
 	// run's tenant. Set own if they go to the scheduler that runs the handler,
-	// where they must not reuse that run's ID.
-	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
+	// where they must not reuse that run's ID. client is the scheduler.Client that
+	// sends them, or nil.
+	Calls func(ctx context.Context, client any, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
+
+	// StepResult returns the JSON of a value that a handler records like an inline step.
+	StepResult func(context.Context, payload.Encoded) ([]byte, error)
+	Usage      func(Scheduler) *usage.Reporter
 
 	// DeliverStart takes the place of EnqueueMany for the call of a SendOrStart or CallOrStart.
 	DeliverStart func(ctx context.Context, calls []Call) (recipient store.RunID, handled bool, err error)

@@ -7,6 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -15,6 +16,9 @@ import (
 // scheduler.RunID and scheduler.Run.
 type Extensions[Request, RunID, Run any] struct {
 	Lookup RunLookup[Run]
+
+	// Usage returns the reporter of the client's scheduler or worker, or nil if it has none.
+	Usage func() *usage.Reporter
 
 	// Schedules serves scheduler.SchedulesOf.
 	Schedules func() (reconcile.Service, error)

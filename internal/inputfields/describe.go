@@ -102,6 +102,7 @@ type member struct {
 	typ    reflect.Type
 	depth  int // of embedding
 	tagged bool
+	index  []int // for FieldByIndex
 }
 
 // members returns the JSON members of a struct or map type, sorted by name.
@@ -112,7 +113,7 @@ func members(t reflect.Type) (visible []member) {
 
 	// Among fields of one name, the least deeply embedded wins, and then the tagged one. A
 	// tie hides them all.
-	all := appendFields(nil, []reflect.Type{t})
+	all := appendFields(nil, []reflect.Type{t}, nil)
 	rank := func(m member) int {
 		if m.tagged {
 			return 2 * m.depth
@@ -130,8 +131,8 @@ func members(t reflect.Type) (visible []member) {
 	return visible
 }
 
-// appendFields appends the fields of the last struct in path, which the others embed.
-func appendFields(all []member, path []reflect.Type) []member {
+// appendFields appends the fields of the last struct in path, which the others embed at index.
+func appendFields(all []member, path []reflect.Type, index []int) []member {
 	for f := range path[len(path)-1].Fields() {
 		target := f.Type
 		if target.Kind() == reflect.Pointer {
@@ -149,9 +150,9 @@ func appendFields(all []member, path []reflect.Type) []member {
 		}
 		switch {
 		case name != "" || !embeds:
-			all = append(all, member{cmp.Or(name, f.Name), f.Type, len(path), name != ""})
+			all = append(all, member{cmp.Or(name, f.Name), f.Type, len(path), name != "", slices.Concat(index, f.Index)})
 		case !slices.Contains(path, target):
-			all = appendFields(all, append(slices.Clip(path), target))
+			all = appendFields(all, append(slices.Clip(path), target), slices.Concat(index, f.Index))
 		}
 	}
 	return all

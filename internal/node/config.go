@@ -21,6 +21,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -29,6 +30,9 @@ import (
 type Config struct {
 	// ID identifies the node. If empty, the data directory's ID or a new one is used.
 	ID string
+
+	// Usage reports the application's probable mistakes.
+	Usage *usage.Reporter
 
 	Dir           string                                     // data directory; empty means in memory
 	OpenLog       func(dir string) (cluster.LogStore, error) // nil means the segment log

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -41,6 +42,7 @@ type Client struct {
 	member      *worker.Execution // the run of a batch that calls are made for, or nil
 	codec       scheduler.Codec   // nil: none
 	recordCodec worker.Codec      // codec, adapted to stored records
+	usage       *usage.Reporter   // of its worker, or nil
 }
 
 var _ scheduler.Client = (*Client)(nil)
@@ -62,6 +64,7 @@ func newClient(cfg Config, nodes *failoverConn) *Client {
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
 		Lookup: lookupClient{nodes}, Schedules: schedulesClient{nodes}.open,
 		ReadStream: c.readStream, SendRequest: c.sendUpdate, AwaitReply: c.awaitReply,
+		Usage: func() *usage.Reporter { return c.usage },
 	})
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))

@@ -92,7 +92,8 @@ func newWorkerProcess(cfg Config, opts []scheduler.Option) (*workerProcess, erro
 	}
 
 	client := newClient(cfg, nodes)
-	set.Codec = client.recordCodec
+	set.Codec, client.usage = client.recordCodec, set.Usage
+	set.Usage.Start(tel.Logger())
 	if set.CrashReports {
 		set.Recorder = postmortem.New(cfg.Dir, tel.Logger())
 	}

@@ -148,6 +148,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/disk"},
 		{Path: "internal/detach", Pure: true, May: []string{"store"}},
 		{Path: "internal/fastjson"},
+		{Path: "internal/payload", May: []string{"internal/fastjson", "internal/inputfields"}},
+		{Path: "internal/usage", May: []string{"store"}},
 		{Path: "internal/jsonerr"},
 		{Path: "internal/inputfields", May: []string{"store"}},
 		{Path: "internal/breakage", May: []string{"engine/cron"}},
@@ -262,7 +264,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/payload", "internal/usage", "internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

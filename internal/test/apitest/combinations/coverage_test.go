@@ -108,6 +108,7 @@ var guarantees = map[string]guarantee{
 	"WithOnFailed":     checkedBy("outcomes"),
 	"WithCluster":      checkedBy("found"), "WithDataDir": checkedBy("found"),
 	"WithWorkflowCheck": notDrawn("only Check reads it"),
+	"WithStrictValues":  unchecked("no value loses data, so all other checkers apply"),
 	"WithStrictInputs":  unchecked("no input has unknown fields, so all other checkers apply"),
 	"WithCrashReports":  unchecked(noEffect),
 	"WithRouter":        unchecked(onlyPlaces),

@@ -71,6 +71,7 @@ var extraOptions = map[string]struct {
 	"WithRunCache":     {false, func(*world) scheduler.Option { return apitest.TinyRunCache }},
 	"WithMaxPayload":   {false, func(*world) scheduler.Option { return scheduler.WithMaxPayload(8 << 10) }},
 	"WithDiskReserve":  {false, func(*world) scheduler.Option { return scheduler.WithDiskReserve(0) }},
+	"WithStrictValues": {true, func(*world) scheduler.Option { return scheduler.WithStrictValues() }},
 	"WithStrictInputs": {true, func(*world) scheduler.Option { return scheduler.WithStrictInputs() }},
 	"WithCrashReports": {true, func(*world) scheduler.Option { return scheduler.WithCrashReports() }},
 	"WithRouter": {false, func(*world) scheduler.Option {

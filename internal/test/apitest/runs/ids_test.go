@@ -168,7 +168,7 @@ func TestLongEnqueue_RetriesStaleRequest(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		late, err := apitest.Root.Calls(t.Context(), []scheduler.Call{apitest.Echo.With("")}, 1<<10, false)
+		late, err := apitest.Root.Calls(t.Context(), nil, []scheduler.Call{apitest.Echo.With("")}, 1<<10, false)
 		if err != nil {
 			t.Fatal(err)
 		}

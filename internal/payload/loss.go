@@ -1,0 +1,218 @@
+package payload
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"unicode/utf8"
+)
+
+// Losses, with their remedies. The first argument is a field or a type.
+const (
+	lossUnexported  = `field %s is unexported, so it is dropped: export it, or tag it json:"-" if it is not needed`
+	lossRetyped     = "an interface in %s holds %s, which is decoded as %s: use a concrete type"
+	lossInterface   = "an interface in %s has methods, so it cannot be decoded: use a concrete type, or protojson for a protobuf oneof"
+	lossInvalidUTF8 = "text in %s is not valid UTF-8: use []byte"
+	lossDiffers     = "the content of %s is decoded as another value: give it a unique JSON name, and check any MarshalJSON and UnmarshalJSON methods, including embedded ones"
+	lossUndecodable = "the JSON of %s cannot be decoded: give its type matching MarshalJSON and UnmarshalJSON methods"
+)
+
+// A Loss is a difference between a value and its round trip through JSON. It names only types
+// and fields, never data or map keys, so it can be logged.
+type Loss struct {
+	Field string // such as "shop.Order.total", or the value's type outside of structs
+
+	format string
+	types  []any // the format's arguments after Field
+}
+
+// String describes the loss and its remedy.
+func (l *Loss) String() string { return fmt.Sprintf(l.format, append([]any{l.Field}, l.types...)...) }
+
+// findLoss returns the first difference between v and what data decodes as, or nil.
+func findLoss(v reflect.Value, data []byte, exact bool) *Loss {
+	decoded := reflect.New(v.Type())
+	ok := decodes(data, decoded.Interface())
+
+	c := comparison{exact: exact, visited: make(map[visit]bool)}
+	loss := c.compare(v, decoded.Elem())
+	switch {
+	case loss == nil && ok:
+		return nil
+	case loss == nil:
+		loss = &Loss{format: lossUndecodable}
+	case !ok && loss.format == lossDiffers:
+		loss.format = lossUndecodable
+	}
+	loss.Field = cmp.Or(loss.Field, v.Type().String())
+	return loss
+}
+
+// decodes drops the error, which may quote the data. It also recovers from a panic of an
+// unmarshaler, which this process might otherwise never call.
+func decodes(data []byte, target any) (ok bool) {
+	defer func() { _ = recover() }()
+	return json.Unmarshal(data, target) == nil
+}
+
+// A comparison walks a value that was sent and the one that its reader would get.
+type comparison struct {
+	exact   bool           // see Exact
+	visited map[visit]bool // a custom marshaler may allow cycles
+}
+
+type visit struct {
+	typ       reflect.Type
+	sent, got uintptr
+}
+
+func (c *comparison) compare(sent, got reflect.Value) *Loss {
+	info := infoOf(sent.Type())
+	if info.opaque {
+		return nil
+	}
+
+	switch sent.Kind() {
+	case reflect.Struct:
+		return c.compareStructs(info, sent, got)
+	case reflect.Pointer:
+		return c.comparePointers(sent, got)
+	case reflect.Interface:
+		return c.compareInterfaces(sent, got)
+	case reflect.Map:
+		return c.compareMaps(sent, got)
+	case reflect.Slice, reflect.Array:
+		loss := differsUnless(sent.Len() == got.Len())
+		if sent.Type().Elem() == reflect.TypeFor[byte]() {
+			return loss
+		}
+		for i := 0; i < sent.Len() && loss == nil; i++ {
+			loss = c.compare(sent.Index(i), got.Index(i))
+		}
+		return loss
+	case reflect.String:
+		if sent.String() == got.String() || sent.Type() == reflect.TypeFor[json.Number]() { // an empty number becomes 0
+			return nil
+		}
+		return cmp.Or(invalidText(sent), differsUnless(false))
+	case reflect.Func, reflect.Chan:
+		return nil
+	default:
+		return differsUnless(sent.Equal(got))
+	}
+}
+
+func (c *comparison) compareStructs(info *typeInfo, sent, got reflect.Value) *Loss {
+	t := info.typ
+	if info.methods.marshals && hasLock(t) { // only its marshaler can read it safely
+		return nil
+	}
+
+	for i := range t.NumField() {
+		var loss *Loss
+		f := t.Field(i)
+		switch {
+		case !holdsData(t, f):
+		case !isDropped(f):
+			loss = c.compare(sent.Field(i), got.Field(i))
+		case !isEmpty(sent.Field(i)) && isEmpty(got.Field(i)): // an unmarshaler may restore it
+			loss = &Loss{format: lossUnexported}
+		}
+		if loss == nil {
+			continue
+		}
+
+		name := f.Name
+		if t.Name() != "" {
+			name = t.String() + "." + name
+		}
+		loss.Field = cmp.Or(loss.Field, name)
+		return loss
+	}
+	return nil
+}
+
+func (c *comparison) comparePointers(sent, got reflect.Value) *Loss {
+	at := visit{sent.Type(), sent.Pointer(), got.Pointer()}
+	switch {
+	case sent.IsNil() || c.visited[at]:
+		return nil
+	case got.IsNil(): // right if the target encodes as null, or embeds nothing
+		return differsUnless(isEmpty(sent.Elem()) || encodesAs(sent, "null"))
+	}
+	c.visited[at] = true
+	return c.compare(sent.Elem(), got.Elem())
+}
+
+func (c *comparison) compareMaps(sent, got reflect.Value) *Loss {
+	opaqueKeys := infoOf(sent.Type().Key()).opaque // equal times may be distinct keys
+	for key, element := range sent.Seq2() {
+		var loss *Loss
+		if decoded := got.MapIndex(key); decoded.IsValid() {
+			loss = c.compare(element, decoded)
+		} else if !opaqueKeys {
+			loss = cmp.Or(invalidText(key), differsUnless(false))
+		}
+		if loss != nil {
+			return loss
+		}
+	}
+	return differsUnless(sent.Len() == got.Len())
+}
+
+func (c *comparison) compareInterfaces(sent, got reflect.Value) *Loss {
+	switch {
+	case sent.IsNil():
+		return nil
+	case got.IsNil() && !c.exact && encodesAs(sent, "null"):
+		return nil
+	case got.IsNil() && sent.Type().NumMethod() > 0:
+		return &Loss{format: lossInterface}
+	}
+	return c.compareHeld(sent.Elem(), got.Elem())
+}
+
+// compareHeld compares a value with what an interface got, which is invalid for nil.
+func (c *comparison) compareHeld(sent, got reflect.Value) *Loss {
+	decodedType := "nil"
+	if got.IsValid() {
+		if sent.Type() == got.Type() {
+			return c.compare(sent, got)
+		}
+		decodedType = got.Type().String()
+	}
+	if !c.exact && keepsData(sent, got) {
+		return nil
+	}
+	return &Loss{format: lossRetyped, types: []any{sent.Type().String(), decodedType}}
+}
+
+func encodesAs(v reflect.Value, text string) bool {
+	if !v.CanInterface() {
+		return false
+	}
+	data, err := Marshal(v.Interface())
+	return err == nil && string(data) == text
+}
+
+func invalidText(v reflect.Value) *Loss {
+	if v.Kind() != reflect.String || utf8.ValidString(v.String()) {
+		return nil
+	}
+	return &Loss{format: lossInvalidUTF8}
+}
+
+func differsUnless(same bool) *Loss {
+	if same {
+		return nil
+	}
+	return &Loss{format: lossDiffers}
+}
+
+func isEmpty(v reflect.Value) bool {
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		return v.Len() == 0
+	}
+	return v.IsZero()
+}

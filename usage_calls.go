@@ -1,0 +1,124 @@
+package scheduler
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/usage"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// reporterOf returns the reporter of the scheduler or remote worker that c belongs to, or
+// else of the one that executes the handler of ctx. c may be nil.
+func reporterOf(ctx context.Context, c Client) *usage.Reporter {
+	for _, client := range []Client{c, handlerClient(ctx)} {
+		if get := extensionsOf(client).Usage; get != nil && get() != nil {
+			return get()
+		}
+	}
+	return defaultReporter()
+}
+
+func (s *Scheduler) reporter() *usage.Reporter {
+	if s == nil {
+		return nil
+	}
+	return componentsOf(s).cfg.Usage
+}
+
+// defaultReporter serves remote clients and outboxes, which have no logger.
+var defaultReporter = sync.OnceValue(func() *usage.Reporter {
+	r := new(usage.Reporter)
+	r.Start(slog.New(telemetry.Standard(slog.LevelWarn)))
+	return r
+})
+
+func handlerClient(ctx context.Context) (c Client) {
+	if x := worker.Current(ctx); x != nil {
+		c, _ = x.Host().(Client)
+	}
+	return c
+}
+
+// newReviewedEnqueue is [newEnqueue] after [reviewCalls], for a client of another package.
+func newReviewedEnqueue(ctx context.Context, client any, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
+	c, _ := client.(Client)
+	if err := reviewCalls(ctx, c, calls); err != nil {
+		return nil, err
+	}
+	return newEnqueue(ctx, calls, maxPayload, fromLocalHandler)
+}
+
+// newReviewedDefinition is [newDefinition] followed by [reviewCall].
+func newReviewedDefinition(ctx context.Context, c Client, s ScheduleSpec) (*reconcile.ScheduleDefinition, error) {
+	d, err := newDefinition(s.ID, s.When, s.Call, s.Options)
+	if err != nil {
+		return d, err
+	}
+	return d, reviewCall(ctx, c, scheduledCall(s.Call, s.Options))
+}
+
+// reviewCalls is [reviewCall] for the calls of an enqueue.
+func reviewCalls(ctx context.Context, c Client, calls []Call) error {
+	for i := range calls {
+		if err := reviewCall(ctx, c, &calls[i]); err != nil {
+			return opError(err, "enqueue %q", calls[i].Task())
+		}
+	}
+	return nil
+}
+
+// reviewCall reports the probable mistakes of a call that is about to be stored through c.
+// It returns an error only with [WithStrictValues].
+func reviewCall(ctx context.Context, c Client, call *Call) error {
+	if !needsReview(call) {
+		return nil
+	}
+
+	var registered *store.TaskDefaults
+	if local, ok := bridge.As[interface{ embedded() *Scheduler }](c); ok && call.settings.byName() != 0 {
+		if s := local.embedded(); s.check() == nil {
+			registered = componentsOf(s).node.Replica.TaskDefaults(call.Task())
+		}
+	}
+	return reportCall(reporterOf(ctx, c), call, registered)
+}
+
+func needsReview(call *Call) bool {
+	if call.err != nil || call.settings == nil {
+		return false
+	}
+	set := call.settings
+	mayRaise := set.replacedAttempts < set.spec.Retry.Attempts || set.byName() != 0
+	return call.loss != nil || set.replacedAttempts != 0 && mayRaise
+}
+
+// reportCall passes the probable mistakes of a call to r. registered is nil if the defaults
+// of its task are unknown.
+func reportCall(r *usage.Reporter, call *Call, registered *store.TaskDefaults) error {
+	set := call.settings
+	before, after, once := set.replacedAttempts, set.spec.Retry.Attempts, set.spec.AtMostOnce
+	if set.byName() != 0 && registered != nil && registered.Spec != nil {
+		before, once = min(before, registered.Spec.Retry.Attempts), once || registered.Spec.AtMostOnce
+	}
+	if before != 0 && before < after && !once {
+		r.Option(call.Task(), usage.AttemptsRaised, call.Task(), before, after)
+	}
+	return r.Loss(usage.InputChanged, call.Task(), call.loss)
+}
+
+// scheduledCall returns call with the run options among those of its schedule.
+func scheduledCall(call Call, opts []ScheduleOption) *Call {
+	var b scheduleBuilder
+	for _, o := range opts {
+		if o != nil {
+			o.applySchedule(&b)
+		}
+	}
+	return new(call.with(b.runOpts))
+}
