@@ -2,7 +2,7 @@
 // not be decoded as they were.
 //
 // The encoding is that of encoding/json, except that a type whose pointer has both a
-// marshaler and an unmarshaler uses the marshaler even if it is passed by value.
+// marshaler and an unmarshaler also works if it is passed by value.
 // encoding/json would skip the marshaler, but still call the unmarshaler.
 package payload
 
@@ -80,7 +80,7 @@ func EncodeAs(name string, t reflect.Type, v any, mode Mode) (e Encoded) {
 	}
 	mayLose := info.lossy || bytes.Contains(e.JSON, replacement)
 	if mayLose && (mode&Unsampled != 0 || info.sample.take(name)) {
-		e.Loss = findLoss(addressable(info.typ, reflect.ValueOf(v)), e.JSON, mode&Exact != 0)
+		e.Loss = findLoss(addressable(info.typ, reflect.ValueOf(v)), e.JSON, comparison{exact: mode&Exact != 0})
 	}
 	return e
 }

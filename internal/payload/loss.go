@@ -31,11 +31,11 @@ type Loss struct {
 func (l *Loss) String() string { return fmt.Sprintf(l.format, append([]any{l.Field}, l.types...)...) }
 
 // findLoss returns the first difference between v and what data decodes as, or nil.
-func findLoss(v reflect.Value, data []byte, exact bool) *Loss {
+func findLoss(v reflect.Value, data []byte, c comparison) *Loss {
 	decoded := reflect.New(v.Type())
 	ok := decodes(data, decoded.Interface())
 
-	c := comparison{exact: exact, visited: make(map[visit]bool)}
+	c.visited = make(map[visit]bool)
 	loss := c.compare(v, decoded.Elem())
 	switch {
 	case loss == nil && ok:
@@ -58,8 +58,9 @@ func decodes(data []byte, target any) (ok bool) {
 
 // A comparison walks a value that was sent and the one that its reader would get.
 type comparison struct {
-	exact   bool           // see Exact
-	visited map[visit]bool // a custom marshaler may allow cycles
+	exact    bool           // see Exact
+	bypassed bool           // marshalers that need a pointer were not called
+	visited  map[visit]bool // a custom marshaler may allow cycles
 }
 
 type visit struct {
@@ -69,7 +70,7 @@ type visit struct {
 
 func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	info := infoOf(sent.Type())
-	if info.opaque {
+	if info.opaque && c.usedMarshaler(info) {
 		return nil
 	}
 
@@ -103,9 +104,13 @@ func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	}
 }
 
+func (c *comparison) usedMarshaler(info *typeInfo) bool {
+	return info.methods.marshals && (!c.bypassed || !info.skippedByValue.paired)
+}
+
 func (c *comparison) compareStructs(info *typeInfo, sent, got reflect.Value) *Loss {
 	t := info.typ
-	if info.methods.marshals && hasLock(t) { // only its marshaler can read it safely
+	if c.usedMarshaler(info) && hasLock(t) { // only its marshaler can read it safely
 		return nil
 	}
 

@@ -57,6 +57,11 @@ type (
 		count int
 	}
 	fragile struct{ N int }
+
+	// login hides its password when it is marshaled through a pointer.
+	login struct{ User, Password string }
+	// price has another JSON name than its field.
+	price struct{ Cents int }
 )
 
 func (l *label) MarshalJSON() ([]byte, error) { return json.Marshal(l.Text) }
@@ -70,6 +75,19 @@ func (x *indexed) UnmarshalJSON(data []byte) error {
 	return err
 }
 
+func (l *login) MarshalJSON() ([]byte, error) { return json.Marshal(object{"User": l.User}) }
+
+func (l *login) UnmarshalJSON(data []byte) error {
+	type plain login
+	return json.Unmarshal(data, (*plain)(l))
+}
+
+func (p *price) MarshalJSON() ([]byte, error) { return json.Marshal(object{"amount": p.Cents}) }
+
+func (p *price) UnmarshalJSON(data []byte) error {
+	return json.Unmarshal(data, &struct{ Amount *int }{&p.Cents})
+}
+
 func TestMarshal_PointerMarshalersWorkByValue(t *testing.T) {
 	n := *big.NewInt(900)
 	type mixed struct {
@@ -78,6 +96,9 @@ func TestMarshal_PointerMarshalersWorkByValue(t *testing.T) {
 		Label label
 	}
 	for want, v := range map[string]any{
+		`{"User":"a","Password":"b"}`: login{"a", "b"},
+		`{"amount":5}`:                price{5},
+
 		`900`:               n,
 		`{"Z":900,"A":900}`: struct{ Z, A big.Int }{n, n},
 		`{"7":900}`:         map[int]big.Int{7: n},

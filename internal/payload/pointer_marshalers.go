@@ -12,7 +12,8 @@ import (
 // skippedMarshalers classifies the marshalers that encoding/json does not call, because they
 // need a pointer and their value is not addressable.
 type skippedMarshalers struct {
-	paired   bool // the type has an unmarshaler, so the marshaler must be called
+	paired   bool // the type has an unmarshaler, which may expect the marshaler's output
+	required bool // it also has unexported data, which only the marshaler can encode
 	unpaired bool // it has none, so only the default encoding can be decoded
 }
 
@@ -31,7 +32,7 @@ func (s *skippedMarshalers) add(p position, seen map[position]bool) {
 	}
 	seen[p] = true
 	if methods.paired() {
-		s.paired = true
+		s.paired, s.required = true, s.required || hasDroppedData(t)
 		return
 	}
 	s.unpaired = s.unpaired || methods.marshals
@@ -59,6 +60,14 @@ func (info *typeInfo) marshal(v any) ([]byte, error) {
 	}
 
 	value := reflect.ValueOf(v)
+	if !info.skippedByValue.required {
+		// A value that works without its marshaler keeps that encoding, since the marshaler
+		// may omit something, such as a password.
+		if data, err := json.Marshal(v); err == nil && findLoss(value, data, comparison{bypassed: true}) == nil {
+			return data, nil
+		}
+	}
+
 	if !info.skippedByValue.unpaired {
 		value = addressable(info.typ, value).Addr()
 	}

@@ -119,6 +119,18 @@ func isDropped(f reflect.StructField) bool {
 	return !f.IsExported() && (!f.Anonymous || pointee(f.Type).Kind() != reflect.Struct)
 }
 
+func hasDroppedData(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct {
+		return false
+	}
+	for f := range t.Fields() {
+		if holdsData(t, f) && isDropped(f) {
+			return true
+		}
+	}
+	return false
+}
+
 var lockTypes = []reflect.Type{
 	reflect.TypeFor[sync.Mutex](), reflect.TypeFor[sync.RWMutex](), reflect.TypeFor[sync.Once](), reflect.TypeFor[sync.WaitGroup](), reflect.TypeFor[sync.Cond](),
 }
