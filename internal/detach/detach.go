@@ -63,7 +63,7 @@ func enqueue(e *store.Enqueue) *store.Enqueue {
 func hasText(runs []store.NewRun) bool {
 	for i := range runs {
 		n := &runs[i]
-		if len(n.Unique)+len(n.Key)+len(n.Trace)+len(n.InputSchedule)+len(n.Meta) > 0 || n.Debounce != nil {
+		if len(n.Unique)+len(n.Key)+len(n.Trace)+len(n.InputSchedule)+len(n.Meta) > 0 || n.Debounce != nil || n.Tick != nil {
 			return true
 		}
 	}
@@ -85,6 +85,10 @@ func copyText(n, previous *store.NewRun) {
 	if n.Debounce != nil {
 		n.Debounce = new(*n.Debounce)
 		n.Debounce.Key = strings.Clone(n.Debounce.Key)
+	}
+	if n.Tick != nil {
+		n.Tick = new(*n.Tick)
+		n.Tick.Zone = strings.Clone(n.Tick.Zone)
 	}
 
 	if slices.Equal(n.Meta, previous.Meta) {
