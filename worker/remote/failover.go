@@ -1,13 +1,15 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"net"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,11 +17,13 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/dial"
 	"github.com/escapement-go/scheduler/internal/stall"
 )
 
@@ -27,7 +31,7 @@ import (
 type Config struct {
 	// Addresses lists the nodes' gRPC targets, in the syntax of [grpc.NewClient]:
 	// "host:port" or "dns:///nodes.internal:7443". The process uses any one node
-	// until it stops responding.
+	// until it stops responding. While DNS fails, it uses the last known addresses.
 	Addresses []string
 	// Dial holds connection options, such as [grpc.WithTransportCredentials].
 	// Default: no TLS, which suits nodes on the same machine.
@@ -67,19 +71,24 @@ func checkPatience(d time.Duration) error {
 	return nil
 }
 
-// A failoverConn connects to one address at a time and switches when it fails.
+// A failoverConn connects to one address at a time and switches when it fails or,
+// as node_watch.go describes, falls silent.
 //
 // The Work stream has its own connection. On a shared one, heartbeats would queue
 // in the socket buffers behind large results, and responses behind large inputs.
 type failoverConn struct {
-	addresses []string
-	options   []grpc.DialOption
-	stalls    stall.StuckRetryDetector
+	addresses  []string
+	options    []grpc.DialOption
+	stalls     stall.StuckRetryDetector
+	names      dial.Resolver
+	background sync.WaitGroup // watches and closes links
 
-	mu          sync.Mutex
-	index       int
-	calls, work *grpc.ClientConn // connections to addresses[index], created lazily
-	closed      bool
+	mu       sync.Mutex
+	selected *nodeLink              // for new calls; created lazily
+	next     int                    // index of the next link's address
+	links    map[*nodeLink]struct{} // all that are open
+	failures map[int]string         // by index, the last error of each address that has not responded since
+	closed   bool
 }
 
 // serviceConfig randomizes the order of a name's addresses. Otherwise every
@@ -90,7 +99,7 @@ func newFailoverConn(cfg Config) (*failoverConn, error) {
 	if len(cfg.Addresses) == 0 {
 		return nil, fmt.Errorf("at least one entry in Addresses is required: %w", scheduler.ErrInvalid)
 	}
-	n := &failoverConn{addresses: slices.Clone(cfg.Addresses)}
+	n := &failoverConn{addresses: slices.Clone(cfg.Addresses), links: make(map[*nodeLink]struct{}), failures: make(map[int]string)}
 	n.options = append(n.options, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultServiceConfig(serviceConfig),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseSize)),
@@ -102,68 +111,91 @@ func newFailoverConn(cfg Config) (*failoverConn, error) {
 		n.options = append(n.options, grpc.WithPerRPCCredentials(token))
 	}
 	n.options = append(n.options, cfg.Dial...)
+	// gRPC uses the first resolver for a scheme, so one from cfg.Dial takes precedence.
+	n.options = append(n.options, grpc.WithResolvers(&fallbackBuilder{resolver.Get("dns"), &n.names, n.addresses}))
 
 	// Validate every address now. This does not connect.
-	for range n.addresses {
-		conn, err := n.current()
+	for _, address := range n.addresses {
+		conn, err := grpc.NewClient(address, n.options...)
 		if err != nil {
-			return nil, fmt.Errorf("address %q: %w: %w", n.addresses[n.index], scheduler.ErrInvalid, err)
+			return nil, fmt.Errorf("address %q: %w: %w", address, scheduler.ErrInvalid, err)
 		}
-		n.failOver(conn)
+		_ = conn.Close()
 	}
 	rand.Shuffle(len(n.addresses), func(i, j int) { n.addresses[i], n.addresses[j] = n.addresses[j], n.addresses[i] })
 	return n, nil
 }
 
 // current returns the connection for RPCs to the selected node.
-func (n *failoverConn) current() (*grpc.ClientConn, error) { return n.connect(&n.calls) }
-
-// currentWork returns the connection for the Work RPC, which streams assignments.
-func (n *failoverConn) currentWork() (*grpc.ClientConn, error) { return n.connect(&n.work) }
-
-func (n *failoverConn) connect(slot **grpc.ClientConn) (*grpc.ClientConn, error) {
+func (n *failoverConn) current() (*grpc.ClientConn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.closed {
-		return nil, errClosed
+	l, err := n.selectedLocked()
+	if err != nil {
+		return nil, err
 	}
-	if *slot == nil {
-		conn, err := grpc.NewClient(n.addresses[n.index], n.options...)
-		if err != nil {
-			return nil, err
-		}
-		*slot = conn
-	}
-	return *slot, nil
+	return l.calls, nil
 }
 
-var errClosed = fmt.Errorf("the client is closed: %w", scheduler.ErrClosed)
-
-// failOver selects the next node, unless conn was already replaced. With a single
-// address, it reconnects and resolves the name again.
-func (n *failoverConn) failOver(conn *grpc.ClientConn) {
+// currentWork returns the connection for the Work RPC, which streams assignments.
+func (n *failoverConn) currentWork() (*grpc.ClientConn, error) {
 	n.mu.Lock()
-	var stale []*grpc.ClientConn
-	if conn == n.calls || conn == n.work {
-		stale = append(stale, n.calls, n.work)
-		n.calls, n.work, n.index = nil, nil, (n.index+1)%len(n.addresses)
+	defer n.mu.Unlock()
+	l, err := n.selectedLocked()
+	if err != nil {
+		return nil, err
 	}
-	n.mu.Unlock()
-	for _, c := range stale {
-		if c != nil {
-			_ = c.Close() // fails only if already closed
-		}
+	if l.work == nil {
+		l.work, err = grpc.NewClient(n.addresses[l.index], n.options...)
 	}
+	return l.work, err
+}
+
+var (
+	errClosed     = fmt.Errorf("the client is closed: %w", scheduler.ErrClosed)
+	errNoResponse = errors.New("no response")
+)
+
+// failOver selects the next node because conn failed with cause, unless conn was already
+// replaced. With a single address, it reconnects and resolves the name again.
+func (n *failoverConn) failOver(conn *grpc.ClientConn, cause error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := n.selected
+	if l == nil || conn != l.calls && conn != l.work {
+		return
+	}
+
+	if status.Code(cause) == codes.Canceled { // by a stream's timeout
+		cause = errNoResponse
+	}
+	n.failures[l.index] = fmt.Sprintf("%s: %v", n.addresses[l.index], cause)
+	n.retireLocked(waitingTry)
+}
+
+// withFailures adds the last connection error of each address to err.
+func (n *failoverConn) withFailures(err error) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.failures) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; last errors: %s", err, strings.Join(slices.Sorted(maps.Values(n.failures)), "; "))
 }
 
 func (n *failoverConn) close() {
 	n.mu.Lock()
 	n.closed = true
-	conn := cmp.Or(n.calls, n.work)
-	n.mu.Unlock()
-	if conn != nil {
-		n.failOver(conn)
+	if n.selected != nil {
+		n.retireLocked(pinnedTry)
 	}
+	for l := range n.links {
+		n.closeLinkLocked(l)
+	}
+	n.mu.Unlock()
+
+	n.names.Close()
+	n.background.Wait()
 }
 
 const (
@@ -193,21 +225,36 @@ func uploadTimeout(req proto.Message) time.Duration {
 // invoke calls the current node once. On error, uncertain reports whether the call
 // may have taken effect.
 func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
-	conn, err := n.current()
+	return n.try(ctx, pinnedTry, limit, method, req, res)
+}
+
+// try is like invoke, but a failover may interrupt it, depending on kind.
+func (n *failoverConn) try(ctx context.Context, kind tryKind, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
+	callCtx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	try, err := n.beginTry(ctx, kind, cancel)
 	if err != nil {
 		return false, err
 	}
-	callCtx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
 
 	var reached peer.Peer // set only if the request was sent
-	if err = conn.Invoke(callCtx, method, req, res, grpc.Peer(&reached)); err == nil {
+	if err = try.link.calls.Invoke(callCtx, method, req, res, grpc.Peer(&reached)); err == nil {
+		n.endTry(try, reached.Addr, false)
 		return false, nil
 	}
 	err = errorOf(err)
-	if shouldFailOver(err) && ctx.Err() == nil {
-		n.failOver(conn)
+
+	// The node may report the caller's deadline just before ctx does.
+	deadline, limited := ctx.Deadline()
+	expired := limited && !time.Now().Before(deadline)
+	var responder net.Addr
+	if !shouldFailOver(err) {
+		responder = reached.Addr
+	} else if ctx.Err() == nil && !expired {
+		n.failOver(try.link.calls, err)
 	}
+	n.endTry(try, responder, expired)
+
 	if f, ok := errors.AsType[*serverError](err); ok {
 		return f.name == unknownOutcome, err
 	}
@@ -225,9 +272,14 @@ func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration,
 	defer loop.Record(nil)
 	longPoll := limit == longPollTimeout // a healthy long poll blocks, so a recorded stall would not clear
 
+	kind := repeatableTry
+	if longPoll {
+		kind = waitingTry
+	}
+
 	var cause error
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		maybeApplied, err := n.invoke(ctx, limit, method, req, res)
+		maybeApplied, err := n.try(ctx, kind, limit, method, req, res)
 		uncertain = uncertain || maybeApplied
 		if err == nil || !shouldFailOver(err) {
 			return uncertain, err
@@ -237,6 +289,9 @@ func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration,
 		}
 		if maybeApplied && status.Code(err) == codes.DeadlineExceeded {
 			limit = min(2*limit, maxCallTimeout)
+		}
+		if maybeApplied && status.Code(err) == codes.Canceled {
+			kind = pinnedTry // its own transfer may be what delays the probes
 		}
 		if cause == nil || ctx.Err() == nil { // prefer an earlier error to one caused by ctx
 			cause = err

@@ -72,12 +72,14 @@ type logReader struct {
 // read streams a run's log from the current node. It returns nil at the end of the
 // log or when the consumer stops.
 func (l *logReader) read(ctx context.Context) error {
-	conn, err := l.nodes.current()
+	callCtx, end := context.WithCancel(ctx)
+	defer end()
+	try, err := l.nodes.beginTry(ctx, waitingTry, end)
 	if err != nil {
 		return err
 	}
-	callCtx, end := context.WithCancel(ctx)
-	defer end()
+	defer l.nodes.endTry(try, nil, false)
+	conn := try.link.calls
 	watch := time.AfterFunc(2*logKeepalive, end)
 	defer watch.Stop()
 
@@ -87,6 +89,7 @@ func (l *logReader) read(ctx context.Context) error {
 		if res, err = stream.Recv(); err != nil {
 			break
 		}
+		l.nodes.recordProgress(try)
 		watch.Stop() // a slow consumer is not a timeout
 		if !l.emit(res.Speeches) {
 			return nil
@@ -97,7 +100,7 @@ func (l *logReader) read(ctx context.Context) error {
 		return nil
 	}
 	if err = errorOf(err); shouldFailOver(err) && ctx.Err() == nil {
-		l.nodes.failOver(conn)
+		l.nodes.failOver(conn, err)
 	}
 	return err
 }

@@ -53,14 +53,14 @@ func (w *workerProcess) dial(ctx context.Context) (session.Conn, error) {
 	}
 	if err != nil {
 		end()
-		w.client.nodes.failOver(conn)
+		w.client.nodes.failOver(conn, err)
 		return nil, errorOf(err)
 	}
 
 	decoder := &frameDecoder{siteCalls: w.siteCalls}
 	return &leaderConn{
 		grpcStreamConn: grpcStreamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: w.pack, unpack: decoder.fromLeader, cancel: end},
-		failOver:       func() { w.client.nodes.failOver(conn) },
+		failOver:       func(cause error) { w.client.nodes.failOver(conn, cause) },
 		loop:           w.streamLoop,
 	}, nil
 }
@@ -80,15 +80,17 @@ func (w *workerProcess) pack(f session.Frame) *pb.FromWorker {
 // another node if the stream breaks or the node has no leader.
 type leaderConn struct {
 	grpcStreamConn[pb.FromLeader, pb.FromWorker]
-	failOver func()
+	failOver func(cause error)
 	loop     *stall.RetryLoopMonitor
 }
 
 func (c *leaderConn) Receive() (session.Frame, error) {
 	f, err := c.grpcStreamConn.Receive()
 	switch refused, _ := f.(*session.ConnectionRejectedFrame); {
-	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Reason == session.RefusedNotLeading:
-		c.failOver()
+	case err != nil && !errors.Is(err, io.EOF):
+		c.failOver(err)
+	case refused != nil && refused.Reason == session.RefusedNotLeading:
+		c.failOver(scheduler.ErrNoLeader)
 	}
 	err = errorOf(err)
 	if _, handshake := f.(*session.WorkerHandshakeResponse); !handshake { // reconnecting alone is not progress

@@ -377,11 +377,11 @@ func (w *workerProcess) closeSession(ctx context.Context) {
 func (w *workerProcess) Health() error {
 	client := w.sessionClient.Load()
 	if client == nil {
-		return fmt.Errorf("remote: worker %q has not reached a node yet: %w", w.name, scheduler.ErrNoLeader)
+		return fmt.Errorf("remote: worker %q has not reached a node yet: %w", w.name, w.client.nodes.withFailures(scheduler.ErrNoLeader))
 	}
 	if since := client.DisconnectedSince(); !since.IsZero() && time.Since(since) > streamTimeout {
 		return fmt.Errorf("remote: worker %q has been disconnected for %v: %w",
-			w.name, time.Since(since).Round(time.Second), scheduler.ErrNoLeader)
+			w.name, time.Since(since).Round(time.Second), w.client.nodes.withFailures(scheduler.ErrNoLeader))
 	}
 	if err := w.client.nodes.stalls.Check(); err != nil {
 		return fmt.Errorf("remote: worker %q: %w", w.name, err)

@@ -45,6 +45,7 @@ var Escapement = ImportPolicy{
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
+			"internal/certs", "internal/storebridge",
 			"internal/node/...", "internal/runspec", "internal/site/forward", "internal/site/sitestatus", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/postmortem", "internal/stall", "internal/workerbridge",
 			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/backup/replay",
@@ -105,7 +106,7 @@ var Escapement = ImportPolicy{
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
-		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/storebridge", "internal/telemetry", "internal/throttle"}},
+		{Path: "cluster", May: []string{"store", "internal/dial", "cluster/seglog", "internal/storebridge", "internal/telemetry", "internal/throttle"}},
 		{Path: "cluster/seglog"},
 		{Path: "internal/typederr", May: []string{"store"}},
 		{Path: "internal/workerbridge", May: []string{"store"}},
@@ -165,11 +166,14 @@ var Escapement = ImportPolicy{
 		{Path: "internal/spawn"},
 		{Path: "internal/postmortem", May: []string{"store", "internal/memlimit"}},
 		{Path: "internal/stall"},
+		{Path: "internal/dial"},
+		{Path: "internal/certs"},
 		{Path: "internal/telemetry", May: []string{"store"}},
 
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
+			"internal/dial",
 			".", "console", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/notify", "internal/site", "internal/site/forward", "internal/site/sitestatus", "internal/runspec", "internal/postmortem", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
 			"internal/inputlimit",
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/schedule/trigger", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
@@ -231,7 +235,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/yamlblank"},
 		{Path: "internal/commandfile", May: []string{"internal/runspec", "internal/schedule/schedfile", ".", "internal/bridge", "worker/exec", "internal/schedule/yamlblank", "internal/schedule/yamllimit"}},
 		{Path: "internal/otlp", May: []string{".", "worker", "internal/runlog", "internal/telemetry", "internal/workerbridge"}},
-		{Path: "internal/service", May: []string{".", "internal/otlp", "internal/bridge", "cluster", "console", "offsite", "encryption", "worker/remote"}},
+		{Path: "internal/service", May: []string{".", "internal/certs", "internal/otlp", "internal/bridge", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.
 		{Path: "internal/test/archtest"},

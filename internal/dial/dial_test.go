@@ -1,0 +1,67 @@
+package dial_test
+
+import (
+	"context"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/dial"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
+
+type fakeConn struct {
+	net.Conn
+	address string
+}
+
+func connect(ctx context.Context, address string) (net.Conn, error) {
+	if address == "silent:1" {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return fakeConn{address: address}, nil
+}
+
+func TestResolver_DialsThroughDNSFaults(t *testing.T) {
+	type step struct {
+		name   string
+		delay  time.Duration
+		answer []string
+		want   string
+	}
+	synctest.Test(t, func(t *testing.T) {
+		next := make(chan step, 1)
+		r := &dial.Resolver{LookupHost: func(ctx context.Context, _ string) ([]string, error) {
+			if s := <-next; clock.Sleep(ctx, s.delay) && s.answer != nil {
+				return s.answer, nil
+			}
+			return nil, &net.DNSError{Err: "failed"}
+		}}
+		defer r.Close()
+
+		for _, s := range []step{
+			{"first lookup is slow", 5 * time.Second, []string{"a"}, ""},
+			{"its answer was kept", 5 * time.Second, []string{"a"}, "a:1"},
+			{"failure", 0, nil, "a:1"},
+			{"move", 0, []string{"b"}, "b:1"},
+			{"slow move", 5 * time.Second, []string{"c"}, "b:1"},
+			{"after the slow move", 5 * time.Second, nil, "c:1"},
+			{"first address is silent", 0, []string{"silent", "d"}, "d:1"},
+			{"no response", time.Hour, nil, "d:1"},
+		} {
+			next <- s
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			conn, err := r.Dial(ctx, "node.test:1", connect)
+			cancel()
+			if got, _ := conn.(fakeConn); got.address != s.want {
+				t.Errorf("%s: got %q, %v; want %q", s.name, got.address, err, s.want)
+			}
+			time.Sleep(10 * time.Second)
+		}
+	})
+}
