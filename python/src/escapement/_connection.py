@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import ipaddress
 import logging
@@ -17,9 +18,11 @@ from google.protobuf.message import Message
 
 from . import _fork
 from . import _pb as pb
-from ._blocking import POLL, Check, now, sleep
+from ._blocking import POLL, Check, now, sleep, spawn
 from ._errors import Error
+from ._names import Name
 from ._relay import Relay
+from ._silence import Kind, Silence
 
 M = TypeVar("M", bound=Message)
 
@@ -28,9 +31,17 @@ logger = logging.getLogger("escapement")
 MAX_MESSAGE = 16 << 20
 _CALL_TIMEOUT = 10.0
 _MAX_CALL_TIMEOUT = 300.0
+_DEADLINE_MARGIN = 0.005  # gRPC rounds deadlines to milliseconds, on its own clock
 _MIN_BANDWIDTH = 8000  # bytes per second that timeouts allow for
 
 _PROBE = "/grpc.health.v1.Health/Check"  # changes nothing, whether or not a server has it
+
+# A call's deadline cannot tell a slow call from a vanished node. So after a silence, a client
+# probes the connection in use, then a new one to the same address, and then all other addresses.
+# The first to respond gets the next calls. These are the seconds before each step.
+_SILENCE_LIMIT = 1.5
+_RECONNECT_DELAY = 1.0  # if connected
+_FAILOVER_DELAY = 0.75
 
 _CHANNEL_OPTIONS = (
     ("grpc.max_receive_message_length", MAX_MESSAGE),
@@ -77,12 +88,21 @@ class _Node:
     The stream has its own, so that heartbeats do not queue behind large results.
     """
 
-    def __init__(self, address: str, tls: grpc.ChannelCredentials | None) -> None:
+    def __init__(
+        self, address: str, tls: grpc.ChannelCredentials | None, name: Name | None
+    ) -> None:
         _fork.note_channel()
-        self.closed = False
+        self.address, self.silence, self.closed = address, Silence(), threading.Event()
+        self.watched = self.has_stream = False
+        self.interrupts = Kind.NONE
+        """After a failover, the node is closed once it has no try of a lower kind."""
+
         options = [*_CHANNEL_OPTIONS]
         if _is_loopback(address):  # unlike Go, grpcio would send it through http_proxy
             options.append(("grpc.enable_http_proxy", 0))
+        elif name and (fallback := name.fallback(verified=tls is not None)):
+            address = fallback  # TLS still verifies the name
+            options += [("grpc.default_authority", name.authority), ("grpc.enable_http_proxy", 0)]
         self.calls, self.stream = (
             grpc.insecure_channel(address, options)
             if tls is None
@@ -104,7 +124,7 @@ class _Node:
         return bool(state == grpc.ChannelConnectivity.READY.value[0])
 
     def close(self) -> None:
-        self.closed = True
+        self.closed.set()
         self.calls.close()
         self.stream.close()
 
@@ -112,11 +132,26 @@ class _Node:
 class _Link:
     """The part of a Connection that belongs to one process."""
 
-    def __init__(self) -> None:
+    def __init__(self, addresses: Sequence[str]) -> None:
+        self.names = {a: name for a in addresses if not _is_loopback(a) and (name := Name.parse(a))}
+        self.retired: set[_Node] = set()  # still open for their tries
         self.lock = threading.Lock()  # held while a call starts, so that its channel is open
         self.node: _Node | None = None
         self.relay: Relay | None = None
         self.grpc_usable = _fork.grpc_usable()
+
+    def retire(self, node: _Node, interrupts: Kind) -> None:
+        """Deselect node. The caller holds the lock, and calls close_drained after releasing it."""
+        node.interrupts = Kind.PINNED if node.has_stream else interrupts  # results follow a stream
+        self.retired.add(node)
+        self.node = None
+
+    def close_drained(self) -> None:
+        with self.lock:
+            drained = {n for n in self.retired if all(k >= n.interrupts for k in n.silence.tries)}
+            self.retired -= drained
+        for node in drained:
+            node.close()
 
 
 def _is_loopback(address: str) -> bool:
@@ -164,11 +199,13 @@ class Connection:
         """Call method, such as "Workers/Open", until a node answers or check raises."""
         return Call(self, method, request, response).run(check)
 
-    def start(self, method: str, request: Message, timeout: float) -> tuple[_Node, Any]:
+    def start(self, method: str, request: Message, timeout: float, kind: Kind) -> tuple[_Node, Any]:
         """Start one try of a call. The result is a grpc.Future of the response's bytes."""
-        return self._start(f"/escapement.v1.{method}", request.SerializeToString(), timeout)
+        return self._start(f"/escapement.v1.{method}", request.SerializeToString(), timeout, kind)
 
-    def prepare(self, method: str, request: Message) -> tuple[_Node, Callable[[float], bytes]]:
+    def prepare(
+        self, method: str, request: Message, kind: Kind
+    ) -> tuple[_Node, Callable[[float], bytes]]:
         """Return a function that makes one try of a call, given a timeout, and blocks.
 
         It cannot be abandoned, but it saves the thread that start needs.
@@ -177,6 +214,7 @@ class Connection:
         with link.lock:
             node = self._current(link)
             rpc: Any = node.method(f"/escapement.v1.{method}")
+            self._begin_try(link, node, kind)
 
         def invoke(timeout: float) -> bytes:
             with _fork.calling():
@@ -184,6 +222,14 @@ class Connection:
             return data
 
         return node, invoke
+
+    def end_try(self, node: _Node, kind: Kind, *, answered: bool, expired: bool = False) -> None:
+        """Record the end of a try from start or prepare."""
+        link = self._link()
+        with link.lock:
+            node.silence.end(kind, answered=answered, expired=expired)
+        if link.retired:
+            link.close_drained()
 
     def connect(self, check: Check) -> Error | None:
         """Connect to the current node. If that fails, select the next and return the cause."""
@@ -195,13 +241,15 @@ class Connection:
         with link.lock:
             if self._current(link).connected():
                 return None
-        node, future = self._start(_PROBE, b"", _CALL_TIMEOUT)
+        node, future = self._start(_PROBE, b"", _CALL_TIMEOUT, Kind.WAITING)
         try:
             _result(future, check)
         except grpc.RpcError as failure:
             if not node.connected():
                 self.fail_over(node)
                 return error_of(failure)
+        finally:
+            self.end_try(node, Kind.WAITING, answered=False)
         return None
 
     def relay(self) -> Relay | None:
@@ -223,6 +271,7 @@ class Connection:
         link = self._link()
         with link.lock:
             node = self._current(link)
+            node.has_stream = True
             rpc: Any = node.stream.stream_stream("/escapement.v1.Workers/Work")
             return node, _fork.track(lambda: rpc(outgoing, metadata=self._metadata))
 
@@ -232,32 +281,121 @@ class Connection:
         with link.lock:
             if node is not link.node:
                 return
-            link.node = None
+            link.retire(node, Kind.WAITING)
             self._addresses = [*self._addresses[1:], self._addresses[0]]
-        node.close()
+        link.close_drained()
 
     def close(self) -> None:
         link = self._link()
         with link.lock:
-            node, link.node, self._closed = link.node, None, True
-        if node:
-            node.close()
+            self._closed = True
+            for node in filter(None, [link.node, *link.retired]):
+                link.retire(node, Kind.PINNED)
+        link.close_drained()
         if link.relay:
             link.relay.close()
 
-    def _start(self, path: str, data: bytes, timeout: float) -> tuple[_Node, Any]:
+    def _start(self, path: str, data: bytes, timeout: float, kind: Kind) -> tuple[_Node, Any]:
         link = self._link()
         with link.lock:
             node = self._current(link)
-            rpc: Any = node.method(path)
-            return node, _fork.track(
-                lambda: rpc.future(data, timeout=timeout, metadata=self._metadata)
-            )
+            future = self._send(node, path, data, timeout)
+            self._begin_try(link, node, kind)
+            return node, future
+
+    def _send(self, node: _Node, path: str, data: bytes, timeout: float) -> Any:
+        rpc: Any = node.method(path)
+        return _fork.track(lambda: rpc.future(data, timeout=timeout, metadata=self._metadata))
+
+    def _begin_try(self, link: _Link, node: _Node, kind: Kind) -> None:
+        node.silence.begin(kind)
+        if not node.watched and not node.has_stream:  # a stream has its own heartbeats
+            with contextlib.suppress(RuntimeError):  # no thread can start during shutdown
+                spawn("watch", functools.partial(self._watch, link, node))
+                node.watched = True
+
+    def _watch(self, link: _Link, node: _Node) -> None:
+        """Probe node whenever it is silent, until no response is due."""
+        wait = _SILENCE_LIMIT
+        while not node.closed.wait(wait):
+            with link.lock:
+                since, missed = node.silence.since, node.silence.missed
+                if since is None or node.has_stream or node is not link.node:
+                    node.watched = False
+                    return
+            wait = since + _SILENCE_LIMIT - now()
+            if wait > 0:
+                continue
+
+            with _fork.calling():
+                self._probe_nodes(link, node, since, need_quorum=missed)
+            with link.lock:
+                if missed or not node.silence.missed:  # otherwise the stricter probe is still due
+                    node.silence.reset()
+            wait = _SILENCE_LIMIT
+
+    def _probe_nodes(self, link: _Link, node: _Node, since: float, *, need_quorum: bool) -> None:
+        """Run one round of probes, and select the first node that responds.
+
+        Args:
+            need_quorum: Read a run that does not exist, which a node cannot do while it is
+                cut off from the leader.
+        """
+        path, data = _PROBE, b""
+        if need_quorum:
+            path = "/escapement.v1.Runs/Get"
+            data = pb.RunRequest(run=os.urandom(16)).SerializeToString()
+        start = now() + (_RECONNECT_DELAY if node.connected() else 0)
+        due = {a: start + (0 if a == node.address else _FAILOVER_DELAY) for a in self._addresses}
+        probes: dict[_Node, Any] = {}
+        selected = node
+
+        try:
+            while due or not all(f.done() and not _responded(f) for f in probes.values()):
+                with link.lock:
+                    if node is not link.node or node.has_stream or node.silence.since != since:
+                        return
+                    if not probes:
+                        probes[node] = self._send(node, path, data, _CALL_TIMEOUT)
+                    if responder := next((n for n, f in probes.items() if _responded(f)), None):
+                        selected = responder
+                        self._replace(link, node, responder)
+                        return
+                for address in [a for a, at in due.items() if at <= now()]:
+                    del due[address]
+                    other = self._new_node(link, address)
+                    probes[other] = self._send(other, path, data, _CALL_TIMEOUT)
+                node.closed.wait(POLL)
+        finally:
+            for other, future in probes.items():
+                future.cancel()
+                if other not in (node, selected):
+                    other.close()
+            link.close_drained()
+
+    def _replace(self, link: _Link, node: _Node, responder: _Node) -> None:
+        if responder is node:
+            return
+        # On the same node, a large message may be crossing a slow link.
+        name = link.names.get(node.address)
+        same_node = responder.address == node.address and not (name and len(name.addresses) > 1)
+        link.retire(node, Kind.NONE if same_node and node.connected() else Kind.REPEATABLE)
+        link.node = responder
+        index = self._addresses.index(responder.address)
+        self._addresses = [*self._addresses[index:], *self._addresses[:index]]
+
+    def _new_node(self, link: _Link, address: str) -> _Node:
+        name = None
+        with contextlib.suppress(RuntimeError):  # no thread can start during shutdown
+            for each in link.names.values():
+                each.refresh()  # DNS may be down by the time of a failover
+            name = link.names.get(address)
+        return _Node(address, self._tls, name)
 
     def _link(self) -> _Link:
         """Return this process's link. Those inherited through a fork are never touched."""
         pid = os.getpid()
-        return self._links.get(pid) or self._links.setdefault(pid, _Link())
+        return self._links.get(pid) or self._links.setdefault(pid, _Link(self._addresses))
 
     def _check_open(self) -> None:
         if self._closed:
@@ -268,7 +406,7 @@ class Connection:
         if not link.grpc_usable:
             raise _fork.unusable("only a Client can use a relay process")
         if link.node is None:
-            link.node = _Node(self._addresses[0], self._tls)
+            link.node = self._new_node(link, self._addresses[0])
         return link.node
 
 
@@ -300,6 +438,7 @@ class Call(Generic[M]):
                 which makes the call faster.
         """
         backoff = Backoff(self._method)
+        kind = Kind.WAITING if self._method == "Runs/Await" else Kind.REPEATABLE
         while True:
             check()
             if connect_first and (error := self._connection.connect(check)):
@@ -309,27 +448,39 @@ class Call(Generic[M]):
             if relay := self._connection.relay():
                 return self._delegate(relay, check, connect_first)
 
-            node, answer = self._try(check, deadline)
+            node, answer = self._try(check, deadline, kind)
+            answered = expired = False
             was_uncertain, self.uncertain = self.uncertain, True
             try:
                 response = self._response.FromString(answer())
-                self.uncertain = was_uncertain
+                self.uncertain, answered = was_uncertain, True
                 return response
+            except TimeoutError:  # from check
+                expired = True
+                raise
             except ValueError as closed:  # another thread closed the channel before the try
-                if not node.closed:
+                if not node.closed.is_set():
                     raise
                 error, self.uncertain = Error(str(closed), "unavailable"), was_uncertain
             except grpc.RpcError as failure:
                 error = error_of(failure)
+                expired = deadline is not None and now() >= deadline - _DEADLINE_MARGIN
                 if failure.code() not in _FAIL_OVER:
+                    answered = True
                     self.uncertain = was_uncertain or error.code == "unknown"
                     raise error from None
                 if error.code == "closed":  # the node is starting or stopped, and did nothing
                     self.uncertain = was_uncertain
                 if failure.code() == grpc.StatusCode.DEADLINE_EXCEEDED:  # the link may be slow
                     self._timeout = min(2 * self._timeout, _MAX_CALL_TIMEOUT)
+            finally:
+                self._connection.end_try(node, kind, answered=answered, expired=expired)
+
             self.failure = error
-            self._connection.fail_over(node)
+            if error.code == "cancelled":  # its own transfer may be what delays the probes
+                kind = Kind.PINNED
+            if not expired:
+                self._connection.fail_over(node)
             backoff.wait(error, check)
 
     def _delegate(self, relay: Relay, check: Check, connect_first: bool) -> M:
@@ -341,13 +492,20 @@ class Call(Generic[M]):
             raise answer
         return self._response.FromString(answer)
 
-    def _try(self, check: Check, deadline: float | None) -> tuple[_Node, Callable[[], bytes]]:
+    def _try(
+        self, check: Check, deadline: float | None, kind: Kind
+    ) -> tuple[_Node, Callable[[], bytes]]:
         """Return the node of the next try, and a function that waits for its answer."""
         if deadline is None:
-            node, future = self._connection.start(self._method, self._request, self._timeout)
+            node, future = self._connection.start(self._method, self._request, self._timeout, kind)
             return node, functools.partial(_result, future, check)
-        node, invoke = self._connection.prepare(self._method, self._request)
+        node, invoke = self._connection.prepare(self._method, self._request, kind)
         return node, functools.partial(invoke, min(self._timeout, max(POLL, deadline - now())))
+
+
+def _responded(future: Any) -> bool:
+    """Report whether a probe has a response, which may be a rejection."""
+    return bool(future.done() and future.code() not in _FAIL_OVER)
 
 
 def _result(future: Any, check: Check) -> bytes:
