@@ -60,6 +60,9 @@ func (m *connManager) authenticate(ctx context.Context, conn *tls.Conn, isDialer
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return err
 	}
+	if err := assignConnID(conn); err != nil {
+		return err
+	}
 
 	secrets := []string{m.cfg.Secret}
 	if !isDialer {

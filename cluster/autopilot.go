@@ -16,7 +16,7 @@ import (
 
 // raftAutopilot maintains the cluster from the leader. It records member metadata,
 // promotes caught-up nodes, removes dead ones, and transfers leadership when the
-// local disk or clock is faulty.
+// local disk or clock is faulty, or followers cannot connect.
 type raftAutopilot struct {
 	*Node
 	inst *raftInstance
@@ -59,7 +59,7 @@ func (a *raftAutopilot) reconcile(ctx context.Context) error {
 		}
 	}
 	a.logContactChanges(members)
-	return errors.Join(a.promote(ctx, meta, members), a.removeDead(ctx, members), a.checkClock(ctx, members))
+	return errors.Join(a.promote(ctx, meta, members), a.removeDead(ctx, members), a.checkClock(ctx, members), a.checkReachability(ctx, members))
 }
 
 // pendingUpdate returns a command that brings the replicated cluster metadata up to

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/dial"
 )
 
 // Config configures a cluster member. All nodes should run the same program and
@@ -26,7 +28,8 @@ type Config struct {
 	Bind string
 
 	// Advertise is the address that peers dial. It defaults to the bound address
-	// and is required if Bind has no specific host. DNS names are resolved on every dial.
+	// and is required if Bind has no specific host. DNS names are resolved on every dial;
+	// if that fails or is slow, the previous answer is used.
 	Advertise string
 
 	// Peers lists the initial members, including this node. These addresses take
@@ -181,7 +184,7 @@ func isUnspecified(host string) bool {
 	return host == "" || ip != nil && ip.IsUnspecified()
 }
 
-type tcpNetwork struct{}
+type tcpNetwork struct{ names *dial.Resolver }
 
 // keepAlive detects a dead host within about ten seconds.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 3 * time.Second, Interval: 2 * time.Second, Count: 3}
@@ -191,7 +194,11 @@ func (tcpNetwork) Listen(address string) (net.Listener, error) {
 	return l.Listen(context.Background(), "tcp", address) //nolint:forbidigo // opening does not block
 }
 
-func (tcpNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (t tcpNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return t.names.Dial(ctx, address, dialTCP)
+}
+
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: keepAlive}
 	return d.DialContext(ctx, "tcp", address)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/dial"
 )
 
 // handshakeTimeout limits the time to dial a peer and complete the handshake.
@@ -36,7 +37,10 @@ type connManager struct {
 	stop     context.CancelFunc
 	handlers sync.WaitGroup // accept loop and connection handlers
 
-	open connSet // raw connections, since closing TLS can block
+	open       connSet // raw connections, since closing TLS can block
+	names      dial.Resolver
+	registry   processRegistry
+	dialErrors sync.Map // by node ID, the error of the last dial if it did not reach that node
 
 	mu         sync.Mutex
 	advertised map[string]string         // self-reported address by node ID
@@ -51,9 +55,10 @@ type connManager struct {
 func (n *Node) listen() error {
 	cfg := n.cfg.Cluster
 	m := &connManager{
-		node: n, cfg: cfg, network: cmp.Or[Network](cfg.Network, tcpNetwork{}), processID: uuid.NewString(),
+		node: n, cfg: cfg, processID: uuid.NewString(),
 		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity), queries: make(map[string]*peerQueryConn),
 	}
+	m.network = cmp.Or[Network](cfg.Network, tcpNetwork{&m.names})
 
 	if cfg.TLS == nil {
 		cert, err := selfSignedCert()
@@ -84,6 +89,7 @@ func (m *connManager) close() error {
 	m.mu.Unlock()
 	err := m.ln.Close()
 	m.open.close()
+	m.names.Close()
 	m.handlers.Wait()
 	if errors.Is(err, net.ErrClosed) {
 		return nil
@@ -152,8 +158,12 @@ func (m *connManager) dial(ctx context.Context, id string, kind streamKind) (net
 		var resp handshakeResponse
 		conn, resp, err = m.dialAddress(ctx, address, id, kind)
 
-		if resp.From == id { // right node, even if it rejected the connection
+		if resp.From == id && !errors.Is(err, errDuplicateProcess) { // right node, even if it rejected the connection
+			m.dialErrors.Delete(id)
 			return conn, err
+		}
+		if !errors.Is(ctx.Err(), context.Canceled) {
+			m.dialErrors.Store(id, err)
 		}
 		m.mu.Lock()
 		m.failed[id] = address
@@ -189,6 +199,9 @@ func (m *connManager) dialAddress(ctx context.Context, address, id string, kind 
 	if err == nil {
 		err = resp.err(address)
 	}
+	if err == nil && kind != streamProbe {
+		err = m.registry.admit(ctx, dataDirectory{resp.From, resp.Incarnation}, resp.Process, progressOf(conn), func() bool { return true })
+	}
 	if resp.Rejection == rejectedReplaced {
 		m.node.fence(resp.Text)
 	}
@@ -201,6 +214,7 @@ func (m *connManager) dialAddress(ctx context.Context, address, id string, kind 
 		return nil, resp, &dialError{address, err}
 	}
 
+	progressOf(conn).trackProgress(kind, m.node.cfg.Heartbeat)
 	m.recordAddress(resp.Leader, resp.LeaderAddress)
 	if resp.Leader != "" {
 		m.mu.Lock()
@@ -228,7 +242,7 @@ func (m *connManager) connect(ctx context.Context, address string) (*tls.Conn, e
 	if conn == nil {
 		return nil, ErrClosed
 	}
-	return tls.Client(conn, m.clientTLS(address)), nil
+	return tls.Client(&progressConn{Conn: conn, registry: &m.registry}, m.clientTLS(address)), nil
 }
 
 func (m *connManager) newHandshakeRequest(kind streamKind) handshakeRequest {
@@ -262,12 +276,13 @@ func (m *connManager) handleConn(raw net.Conn) {
 	if tracked == nil {
 		return
 	}
-	conn := tls.Server(tracked, m.serverTLS())
+	conn := tls.Server(&progressConn{Conn: tracked, registry: &m.registry}, m.serverTLS())
 	req, ok := m.handshake(conn)
 	if !ok {
 		_ = conn.Close()
 		return
 	}
+	progressOf(conn).trackProgress(streamKind(req.Stream), m.node.cfg.Heartbeat)
 	m.serve(conn, req)
 }
 
@@ -283,7 +298,10 @@ func (m *connManager) handshake(conn *tls.Conn) (*handshakeRequest, bool) {
 		return nil, false
 	}
 
-	resp := m.authorize(req)
+	resp, err := m.admit(ctx, progressOf(conn), req)
+	if err != nil {
+		return nil, false
+	}
 	resp.Now, resp.Elapsed = m.node.cfg.Clock.Now().UnixNano(), m.node.clocks.elapsedForPeers()
 	_, err = conn.Write(appendFrame(nil, frameHandshakeResponse, &resp))
 	return req, release() && err == nil && resp.Rejection == accepted && streamKind(req.Stream) != streamProbe
@@ -328,6 +346,8 @@ func (m *connManager) serve(conn net.Conn, req *handshakeRequest) {
 	case streamJoin:
 		m.node.membership.serve(conn, req)
 	case streamProbe: // the handshake was the whole exchange
+	case streamContact:
+		m.serveContact(conn)
 	case streamQueries:
 		m.node.cfg.serveQueries(conn)
 	case streamSession:

@@ -29,6 +29,7 @@ func (n *Node) serveCalls(conn net.Conn, from string) {
 	s := &forwardingServer{node: n, from: from, out: newFrameWriter(conn), semaphore: make(chan struct{}, maxConcurrentRequests)}
 	done := make(chan struct{})
 	s.handlers.Go(func() { s.announceRises(done) })
+	n.reachability.addConnections(from, 1)
 	for {
 		kind, body, err := receiveFrame(conn)
 		if err != nil {
@@ -39,6 +40,7 @@ func (n *Node) serveCalls(conn net.Conn, from string) {
 			break
 		}
 	}
+	n.reachability.addConnections(from, -1)
 	_ = conn.Close() // unblocks pending writes
 	close(done)
 	s.handlers.Wait()
@@ -82,6 +84,7 @@ func (s *forwardingServer) handleFrame(kind frameKind, body []byte) error {
 		s.announceSlack()
 		s.reply(frameStatusReply, &statusReply{
 			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.elapsedForPeers(), Leads: s.node.Leading(),
+			Applied: s.node.Applied(),
 		})
 		return nil
 

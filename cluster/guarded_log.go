@@ -56,6 +56,9 @@ type failStopLogStore struct {
 
 	unsynced                atomic.Pointer[asyncAppend] // in progress or failed; otherwise nil
 	commitNeedsFollowerFunc atomic.Pointer[func() bool] // see canAppendAsync; set once Raft runs
+
+	// checkReplace may forbid the deletion of the entries from index on. It may be nil.
+	checkReplace func(index uint64) error
 }
 
 var errLogDisabled = errors.New("Raft log is disabled after a failed write")
@@ -147,6 +150,17 @@ func (s *failStopLogStore) StoreLogs(logs []*raft.Log) error {
 func (s *failStopLogStore) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
 func (s *failStopLogStore) DeleteRange(lo, hi uint64) error {
+	if err := s.awaitWritable(); err != nil {
+		return err
+	}
+
+	// Compaction and snapshots delete from the first entry. Anything else is a
+	// conflict with the leader's log.
+	if s.checkReplace != nil && lo > 0 && s.startsAtOrBefore(lo-1) {
+		if err := s.checkReplace(lo); err != nil {
+			return err
+		}
+	}
 	err := s.write("truncate log", func() error { return s.inner.DeleteRange(lo, hi) })
 
 	if staleTail := s.staleTail.Load(); err == nil && staleTail != 0 && hi >= staleTail {

@@ -47,3 +47,18 @@ func (h *nodeHaltState) err() error {
 	defer h.mu.Unlock()
 	return h.reason
 }
+
+// haltIfApplied halts the node if it has applied, or begun to apply, the entry
+// that Raft is about to replace. Raft's guarantees exclude that, unless a voter
+// exists twice or has forgotten its writes.
+func (n *Node) haltIfApplied(index uint64) error {
+	applied := n.Applied()
+	if inst := n.inst.Load(); inst != nil {
+		applied = max(applied, inst.raft.AppliedIndex())
+	}
+	if index > applied {
+		return nil
+	}
+	return n.haltState.halt(fmt.Errorf("the leader lacks entries %d to %d, which this node has applied, so a node was cloned or rolled back; "+
+		"copy this data directory, which may hold the only record of acknowledged writes, and then replace this node", index, applied))
+}

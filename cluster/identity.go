@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +12,25 @@ import (
 
 // peerIdentity distinguishes processes and data directories that share a node ID.
 type peerIdentity struct{ process, incarnation string }
+
+// admit is like authorize, but first rejects a second process with a member's data.
+// It fails if ctx is done before that is decided.
+func (m *connManager) admit(ctx context.Context, conn *progressConn, req *handshakeRequest) (resp handshakeResponse, err error) {
+	if streamKind(req.Stream) == streamProbe {
+		return m.authorize(req), nil
+	}
+
+	err = m.registry.admit(ctx, dataDirectory{req.From, req.Incarnation}, req.Process, conn, func() bool {
+		resp = m.authorize(req)
+		return resp.Rejection == accepted
+	})
+	if errors.Is(err, errDuplicateProcess) {
+		m.node.log.Warn("refused a second process with a copy of a node's data", keyPeer, req.From, keyAddress, conn.remoteHost())
+		text := fmt.Sprintf("node %q is connected to another process of node %q, with the same data; to move a node, stop it and start its successor with an empty data directory", m.node.cfg.ID, req.From)
+		return handshakeResponse{From: m.node.cfg.ID, Rejection: rejectedDuplicate, Cloned: true, Text: text}, nil
+	}
+	return resp, err
+}
 
 // authorize builds the handshake response that accepts or rejects a connection.
 func (m *connManager) authorize(req *handshakeRequest) handshakeResponse {
@@ -112,11 +132,17 @@ func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorde
 
 const probeTimeout = time.Second
 
+// errCloned is the [ErrDuplicateID] of a process that a [processRegistry] refused.
+var errCloned = fmt.Errorf("%w", ErrDuplicateID)
+
 func (r *handshakeResponse) err(address string) error {
 	switch r.Rejection {
 	case accepted:
 		return nil
 	case rejectedDuplicate:
+		if r.Cloned {
+			return fmt.Errorf("%w: %s", errCloned, r.Text)
+		}
 		return fmt.Errorf("%w: %s", ErrDuplicateID, r.Text)
 	case rejectedCluster, rejectedReplaced:
 		return fmt.Errorf("%w: %s", ErrOtherCluster, r.Text)

@@ -9,8 +9,10 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/dial"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
@@ -150,7 +152,7 @@ func (c *leaderConnector) recordResult(err error, unavailable nodeUnavailableRea
 	}
 }
 
-// discoverLeader queries all peers for the leader's ID. If there is no leader, the
+// discoverLeader queries all peers for the leader's ID. If this node has no leader, the
 // second result explains why. An error means that this node was removed from the
 // cluster or that another process uses its ID.
 func (c *leaderConnector) discoverLeader() (leader string, unavailable nodeUnavailableReason, err error) {
@@ -179,6 +181,12 @@ func (c *leaderConnector) discoverLeader() (leader string, unavailable nodeUnava
 			leader, err = cmp.Or(leader, result.leader), cmp.Or(err, result.err)
 		} else {
 			missing[result.id] = result.err
+		}
+	}
+	if n := c.node; leader != "" && err == nil && n.raftRunning() && n.health.fault() == nil {
+		if known, _ := n.leader(); known == "" {
+			reason := health.Detail(message.LeaderNotConnected, leader, n.conns.ln.Addr().String(), n.conns.address)
+			return leader, nodeUnavailableReason{reason, electionWarnDelay}, nil
 		}
 	}
 	if leader != "" || err != nil {
@@ -212,6 +220,11 @@ func (c *leaderConnector) knownPeers() map[string][]string {
 // errPeerLostData means that a member is running with an empty data directory.
 var errPeerLostData = errors.New("peer has lost its data")
 
+// A leaderUnreachableError means that a peer follows a leader that this node cannot reach.
+type leaderUnreachableError struct{ cause health.Text }
+
+func (e *leaderUnreachableError) Error() string { return e.cause.English }
+
 // queryPeer asks a peer for the leader's ID and checks that this node is still a member.
 //
 // It connects as streamJoin, a connection type that makes the peer record this node's
@@ -225,7 +238,9 @@ func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 		if errors.Is(err, ErrDuplicateID) {
 			return "", err
 		} else if err != nil {
-			lastErr = err
+			if !errors.As(lastErr, new(*leaderUnreachableError)) {
+				lastErr = err
+			}
 			continue
 		}
 		_ = conn.Close()
@@ -234,7 +249,9 @@ func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 			return "", errPeerLostData
 		}
 		if resp.Leader != resp.From && resp.Leader != "" {
-			if conn, resp, err = n.conns.dialAddress(ctx, resp.LeaderAddress, resp.Leader, streamJoin); err != nil {
+			named := resp.Leader
+			if conn, resp, err = n.conns.dialAddress(ctx, resp.LeaderAddress, named, streamJoin); err != nil {
+				lastErr = &leaderUnreachableError{describeUnreachable(named, err)}
 				continue
 			}
 			_ = conn.Close()
@@ -254,8 +271,14 @@ func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 // are reachable. failures maps the ID of each unreachable node to its error.
 func (c *leaderConnector) explainNoLeader(failures map[string]error) nodeUnavailableReason {
 	voters := c.latestVoters()
-	missing, lost := make(map[string]health.Text), 0
+	missing, lost, unknown := make(map[string]health.Text), 0, 0
 	for id, err := range failures {
+		if leader, ok := errors.AsType[*leaderUnreachableError](err); ok {
+			return nodeUnavailableReason{health.Detail(message.LeaderUnreachable, leader.cause), waitWarnDelay}
+		}
+		if voters[id] && mayBeRunning(err) {
+			unknown++
+		}
 		missing[id] = describeUnreachable(id, err)
 		if voters[id] && errors.Is(err, errPeerLostData) {
 			missing[id] = health.Detail(message.PeerLostData, id)
@@ -277,8 +300,15 @@ func (c *leaderConnector) explainNoLeader(failures map[string]error) nodeUnavail
 	remedy := health.Plain(message.QuorumRemedy)
 	if 2*lost >= len(voters) {
 		remedy = health.Plain(message.QuorumUnrecoverable)
+	} else if 2*unknown > len(voters) {
+		remedy = health.Plain(message.QuorumElsewhere)
 	}
 	return nodeUnavailableReason{health.Join(health.Detail(message.AwaitingQuorum, reachable), remedy), waitWarnDelay}
+}
+
+// mayBeRunning reports whether a peer that failed with err may still be part of a quorum.
+func mayBeRunning(err error) bool {
+	return !errors.Is(err, errPeerLostData) && !errors.Is(err, syscall.ECONNREFUSED) && !dial.IsUnknownName(err)
 }
 
 // latestVoters returns the voters of the latest configuration, committed or not,

@@ -23,6 +23,7 @@ type lastPeerStatus struct {
 	status        peerStatus
 	at            time.Time
 	leaderApplied uint64 // the leader's applied index when status arrived
+	lag           lagTimer
 }
 
 // contactTimeout is how long a node counts as alive after its last status.
@@ -35,7 +36,9 @@ func newPeerStatusTracker() *peerStatusTracker {
 func (t *peerStatusTracker) record(id string, s *peerStatus, leaderApplied uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.byID[id] = lastPeerStatus{*s, time.Now(), leaderApplied}
+	now, lag := time.Now(), t.byID[id].lag
+	lag.sample(s.Applied, leaderApplied, now)
+	t.byID[id] = lastPeerStatus{*s, now, leaderApplied, lag}
 }
 
 func (t *peerStatusTracker) reset() {

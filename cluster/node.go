@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	keyAddress  = "address"
 	keyError    = "error"
 	keyFailures = "failures"
 	keyIndex    = "index"
@@ -77,6 +78,8 @@ type Node struct {
 	commits      *followerCommitNotifier
 	peerStatuses *peerStatusTracker
 	starvation   starvationTracker
+	reachability reachabilityTracker
+	lag          atomic.Pointer[lagTimer] // as a follower
 	membership   *membershipManager
 
 	replacedClusters []string // see FenceCluster
@@ -178,6 +181,7 @@ func (n *Node) start() error {
 	}
 
 	n.workers.Go(n.connector.run)
+	n.workers.Go(n.conns.maintainContacts)
 	return nil
 }
 

@@ -141,6 +141,7 @@ func (p *peerConn) handleFrame(kind frameKind, body []byte) error {
 		now := p.node.cfg.Clock.Now().UnixNano()
 		p.clock.add(s.Sent, s.Now, now)
 		p.node.clocks.observe(p.peer, s.Elapsed, s.Now, now-s.Sent)
+		p.node.recordLeaderApplied(s.Applied)
 		if !s.Leads && !p.node.raftRunning() { // Raft is down and cannot report the change
 			return ErrNotLeader
 		}

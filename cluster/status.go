@@ -57,7 +57,10 @@ type Status struct {
 	LogDamage error
 }
 
-var awaitingPromotion = health.Plain(message.AwaitingPromotion)
+var (
+	awaitingPromotion = health.Plain(message.AwaitingPromotion)
+	awaitingEntries   = health.Plain(message.AwaitingEntries)
+)
 
 // Status returns the node's status. The fields are not read atomically.
 func (n *Node) Status() Status {
@@ -71,6 +74,9 @@ func (n *Node) Status() Status {
 		waits := n.availability.current()
 		if waits == nil && s.LeaderID != "" && s.LeaderID != s.ID && !n.stopping() && n.awaitsPromotion() {
 			waits = &awaitingPromotion
+		}
+		if waits == nil && s.LeaderID != "" && !n.stopping() && n.lagging() {
+			waits = &awaitingEntries
 		}
 		if waits != nil {
 			s.Waits, s.WaitsText = waits.English, waits

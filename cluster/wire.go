@@ -32,6 +32,7 @@ const (
 	streamJoin    streamKind = 'J' // discovery and membership requests
 	streamProbe   streamKind = 'P' // handshake only
 	streamQueries streamKind = 'A' // Node.AskNode
+	streamContact streamKind = 'K' // pings and receipts; see contact
 )
 
 type frameKind uint8
@@ -78,6 +79,7 @@ type handshakeResponse struct {
 	LeaderAddress string `msg:"a"`
 	Now           int64  `msg:"w"`           // acceptor's wall time, ns
 	Elapsed       int64  `msg:"e,omitempty"` // cluster elapsed time in ns, or 0 if unknown
+	Cloned        bool   `msg:"d,omitempty"` // with rejectedDuplicate: the other process has the same data and answered a ping
 }
 
 // Values of handshakeResponse.Rejection.
@@ -137,10 +139,11 @@ type peerStatus struct {
 
 // statusReply answers a follower's status report with the leader's clocks.
 type statusReply struct {
-	Sent    int64 `msg:"s"`           // echoed from peerStatus
-	Now     int64 `msg:"n"`           // wall time, ns
-	Elapsed int64 `msg:"e,omitempty"` // ns
-	Leads   bool  `msg:"l"`           // the sender is still the leader
+	Sent    int64  `msg:"s"`           // echoed from peerStatus
+	Now     int64  `msg:"n"`           // wall time, ns
+	Elapsed int64  `msg:"e,omitempty"` // ns
+	Leads   bool   `msg:"l"`           // the sender is still the leader
+	Applied uint64 `msg:"a,omitempty"` // 0 before 0.9.0
 }
 
 // joinRequest adds the sender to the cluster or, if Remove is set, removes that node.

@@ -28,7 +28,7 @@ var bodies = map[frameKind]struct {
 		func() msgpUnmarshaler { return new(handshakeRequest) },
 	},
 	frameHandshakeResponse: {
-		&handshakeResponse{rejectedNode, "text", "cluster", "from", "incarnation", "process", 3, true, true, true, "leader", "l:1", 4, 5},
+		&handshakeResponse{rejectedNode, "text", "cluster", "from", "incarnation", "process", 3, true, true, true, "leader", "l:1", 4, 5, true},
 		func() msgpUnmarshaler { return new(handshakeResponse) },
 	},
 	frameForwardRequest: {
@@ -46,7 +46,7 @@ var bodies = map[frameKind]struct {
 		&peerStatus{"incarnation", 5, 2, "a:1", true, -1, -2, 3, 1e-6, true, 4},
 		func() msgpUnmarshaler { return new(peerStatus) },
 	},
-	frameStatusReply: {&statusReply{-1, 2, 3, true}, func() msgpUnmarshaler { return new(statusReply) }},
+	frameStatusReply: {&statusReply{-1, 2, 3, true, 4}, func() msgpUnmarshaler { return new(statusReply) }},
 	frameJoin:        {&joinRequest{2, true, "gone", nil}, func() msgpUnmarshaler { return new(joinRequest) }},
 	frameJoinReply:   {&joinReply{true, true, "text"}, func() msgpUnmarshaler { return new(joinReply) }},
 }

@@ -22,6 +22,15 @@ var (
 	ObserverVotes    = define("observer_votes", Warning, Self, message.ObserverVotes)
 )
 
+// The network between nodes. The subject of a certificate's problem is its listener.
+var (
+	NodeLagging         = define("node_lagging", Warning, Peer, message.NodeLagging)
+	NodeDuplicated      = define("node_duplicated", Warning, Peer, message.NodeDuplicated)
+	CertificateExpiring = define("certificate_expiring", Warning, Self, message.CertificateExpiring)
+	CertificateExpired  = define("certificate_expired", Warning, Self, message.CertificateExpired)
+	CertificateRejected = define("certificate_rejected", Warning, Self, message.CertificateRejected)
+)
+
 // Storage and backpressure.
 var (
 	DiskUnwritable  = define("disk_unwritable", Error, Self, message.DiskUnwritable)
@@ -248,6 +257,10 @@ var detailIDs = map[string]string{
 	message.AwaitingBootstrap:     "detail/awaiting_bootstrap",
 	message.AwaitingPromotion:     "detail/awaiting_promotion",
 	message.LeaderUnreachable:     "detail/leader_unreachable",
+	message.AwaitingEntries:       "detail/awaiting_entries",
+	message.LeaderNotConnected:    "detail/leader_not_connected",
+	message.QuorumElsewhere:       "detail/quorum_elsewhere",
+	message.LastDialError:         "detail/last_dial_error",
 	message.NodesReachable:        "detail/nodes_reachable",
 	message.PeerLostData:          "detail/peer_lost_data",
 	message.QuorumAtRisk:          "detail/quorum_at_risk",

@@ -1,5 +1,5 @@
-// Package storebridge gives the module's other packages access to the parts of store and
-// boltstore that applications do not need, and keeps them out of the public API. The parameter
+// Package storebridge gives the module's other packages access to the parts of store, boltstore
+// and cluster that applications do not need, and keeps them out of the public API. The parameter
 // st is a *store.State, since importing that type would be a cycle.
 package storebridge
 

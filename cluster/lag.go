@@ -1,0 +1,46 @@
+package cluster
+
+import "time"
+
+// lagTimeout is how long a follower may be behind without applying an entry.
+const lagTimeout = 5 * time.Second
+
+// A lagTimer measures how long a follower has been behind without advancing. The
+// follower and its leader each feed one from their exchange of status reports.
+type lagTimer struct {
+	applied uint64
+	behind  bool
+	sampled time.Time
+	stuck   time.Duration
+}
+
+// sample records both nodes' applied indexes. A gap between samples counts for at
+// most statusInterval, so that a pause of either process is not mistaken for lag.
+func (t *lagTimer) sample(applied, leaderApplied uint64, now time.Time) {
+	behind := applied < leaderApplied
+	if behind && t.behind && applied == t.applied {
+		t.stuck += min(now.Sub(t.sampled), statusInterval)
+	} else {
+		t.stuck = 0
+	}
+	t.applied, t.behind, t.sampled = applied, behind, now
+}
+
+func (t *lagTimer) expired() bool { return t.stuck >= lagTimeout }
+
+// recordLeaderApplied updates this follower's lag. Only the connection to the leader calls it.
+func (n *Node) recordLeaderApplied(index uint64) {
+	var t lagTimer
+	if last := n.lag.Load(); last != nil {
+		t = *last
+	}
+	t.sample(n.Applied(), index, time.Now())
+	n.lag.Store(&t)
+}
+
+// lagging reports whether this follower is behind and not advancing, other than
+// because of a disk fault.
+func (n *Node) lagging() bool {
+	t := n.lag.Load()
+	return t != nil && t.expired() && t.applied == n.Applied() && n.health.fault() == nil
+}
