@@ -56,6 +56,11 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} will run out of disk space within four hours"}
 
+      - alert: CertificateExpiring
+        expr: escapement_certificate_remaining_seconds < escapement_certificate_lifetime_seconds / 5
+        labels: {severity: warning}
+        annotations: {summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} needs renewal"}
+
       - alert: BackupFailing
         expr: escapement_backup_failing == 1
         for: 2m

@@ -107,6 +107,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'escapement_certificate_remaining_seconds{instance="a",listener="grpc"}', values: 3600-60x60}
+      - {series: 'escapement_certificate_lifetime_seconds{instance="a",listener="grpc"}', values: 3600x60}
+    alert_rule_test:
+      - {alertname: CertificateExpiring, eval_time: 40m}
+      - alertname: CertificateExpiring
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, listener: grpc}
+            exp_annotations: {summary: "The grpc certificate of a needs renewal"}
+
+  - interval: 1m
+    input_series:
       - {series: 'escapement_backup_failing{instance="a",destination="local"}', values: 0x9 1 0 1x20}
     alert_rule_test:
       - {alertname: BackupFailing, eval_time: 10m}

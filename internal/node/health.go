@@ -108,7 +108,7 @@ func (n *Node) addWarnings(h *Health, st cluster.Status) {
 		h.Problems = append(h.Problems, shedding.New(r.resource, r.reason))
 	}
 	members := n.Replica.Raft().Members()
-	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), votingObserver(members, h.Node), unreachableVoters(members))
+	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), votingObserver(members, h.Node), n.peerProblems(members), n.certificateProblems())
 	if n.cfg.Undeclared != nil {
 		h.Problems = append(h.Problems, n.cfg.Undeclared()...)
 	}

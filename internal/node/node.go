@@ -64,6 +64,7 @@ type Node struct {
 	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
+	certificates   sync.Map // func() certs.Status by listener
 	healthChecks   sync.Map // of func() []health.Problem; see AddHealthCheck
 	live           *Node    // the live node, if this is a historical view
 
@@ -193,6 +194,9 @@ func (n *Node) Start(ctx context.Context) error {
 		n.attachWorker()
 		if n.cfg.Feed != nil {
 			n.Go(n.followFeed)
+		}
+		if n.cfg.Cluster != nil && n.cfg.Cluster.TLS != nil {
+			n.Go(n.watchClusterCertificate)
 		}
 		n.background.start(ctx)
 	})

@@ -24,7 +24,7 @@ func (n *Node) observeStatus() {
 	n.tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		h := n.Health()
 		g := telemetry.NodeStatusMeasurements{
-			Ready: h.OK, DiskFree: -1, Sites: n.Sites.Summary().Counts,
+			Ready: h.OK, DiskFree: -1, Sites: n.Sites.Summary().Counts, Certificates: n.certificateGauges(),
 			Schedules: n.diagnostics.scheduleGauges, Schedule: n.diagnostics.scheduleGauge,
 		}
 		if n.cfg.Dir != "" {

@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 
@@ -73,10 +72,12 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	web.Handler = app.Telemetry.ExtractTrace(holdUntilStarted(mux, s.Ready()))
 	endpoints := []serverEndpoint{{cfg.HTTPAddr, web.Serve}}
 	if cfg.grpc.addr != "" {
-		server, err := newGRPCServer(&cfg.grpc, &cfg.site, s)
+		creds, stopReloading, err := cfg.grpc.serverCredentials(ctx, s)
 		if err != nil {
 			return err
 		}
+		defer stopReloading()
+		server := newGRPCServer(&cfg.grpc, &cfg.site, s, creds)
 		defer server.Stop()
 		endpoints = append(endpoints, serverEndpoint{cfg.grpc.addr, server.Serve})
 	}
@@ -142,7 +143,7 @@ const (
 	grpcStreamWorkers = 16       // further concurrent calls get new goroutines
 )
 
-func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (*grpc.Server, error) {
+func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler, creds credentials.TransportCredentials) *grpc.Server {
 	opts := []grpc.ServerOption{
 		// Dynamic windows add a bandwidth probe to every request.
 		grpc.StaticStreamWindowSize(grpcStreamWindow),
@@ -150,11 +151,7 @@ func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (
 		// A reused goroutine does not have to grow its stack again.
 		grpc.NumStreamWorkers(grpcStreamWorkers),
 	}
-	if cfg.certFile != "" {
-		creds, err := credentials.NewServerTLSFromFile(cfg.certFile, cfg.keyFile)
-		if err != nil {
-			return nil, fmt.Errorf("GRPC_TLS_CERT and GRPC_TLS_KEY: %w", err)
-		}
+	if creds != nil {
 		opts = append(opts, grpc.Creds(creds))
 	}
 	access := []remote.ServerOption{remote.RequireToken(append([]string{cfg.token}, cfg.acceptTokens...)...)}
@@ -170,5 +167,5 @@ func newGRPCServer(cfg *grpcConfig, sites *siteConfig, s *scheduler.Scheduler) (
 
 	server := grpc.NewServer(opts...)
 	remote.Register(server, s, access...)
-	return server, nil
+	return server
 }

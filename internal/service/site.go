@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
@@ -88,7 +87,7 @@ func (c *grpcConfig) dialOptions() ([]grpc.DialOption, error) {
 	if c.caFile == "" {
 		return nil, nil
 	}
-	creds, err := credentials.NewClientTLSFromFile(c.caFile, "")
+	creds, err := loadCAFile(c.caFile)
 	if err != nil {
 		return nil, fmt.Errorf("GRPC_TLS_CA: %w", err)
 	}

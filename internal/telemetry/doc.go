@@ -40,6 +40,8 @@
 //	escapement.attempts.failed          counter    {attempt}  task            failed attempts, whether or not they are retried
 //	escapement.node.ready               gauge      {node}                     1 while this node is ready, otherwise 0
 //	escapement.disk.free                gauge      By                         space available in the data directory
+//	escapement.certificate.remaining    gauge      s          listener        time until the certificate expires; negative afterward
+//	escapement.certificate.lifetime     gauge      s          listener        length of the certificate's validity period
 //	escapement.backup.age               gauge      s          destination     time since the latest backup, or since startup if there is none
 //	escapement.backup.failing           gauge      {backup}   destination     1 if the latest backup attempt failed, otherwise 0
 //	escapement.sites                    gauge      {site}     state           a hub's sites: connected, disconnected, silent or refused

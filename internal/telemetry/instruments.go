@@ -27,6 +27,7 @@ type instruments struct {
 	slots, unreported metric.Int64ObservableUpDownCounter
 	workerContactAge  metric.Float64ObservableGauge
 
+	certificateRemaining, certificateLifetime   metric.Float64ObservableGauge
 	ready, diskFree, backupAge, backupFailing   metric.Float64ObservableGauge
 	sites                                       metric.Float64ObservableGauge
 	successAge, scheduleFailures, scheduleSkips metric.Float64ObservableGauge
@@ -88,6 +89,8 @@ func (i *instruments) create(b *instrumentBuilder) error {
 
 	i.ready = b.gauge("node.ready", "{node}", "1 while this node is ready, otherwise 0.")
 	i.diskFree = b.gauge("disk.free", "By", "Space available in the data directory.")
+	i.certificateRemaining = b.gauge("certificate.remaining", "s", "Time until the certificate expires; negative afterward.")
+	i.certificateLifetime = b.gauge("certificate.lifetime", "s", "Length of the certificate's validity period.")
 	i.backupAge = b.gauge("backup.age", "s", "Time since the latest backup, or since startup if there is none.")
 	i.backupFailing = b.gauge("backup.failing", "{backup}", "1 if the latest backup attempt failed, otherwise 0.")
 	i.sites = b.gauge("sites", "{site}", "A hub's sites: connected, disconnected, silent or refused.")

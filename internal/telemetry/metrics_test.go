@@ -153,8 +153,9 @@ func touchAll(tel *telemetry.Telemetry) {
 	tel.Reported(time.Millisecond)
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		return telemetry.NodeStatusMeasurements{
-			Sites:   map[string]int{"connected": 1},
-			Backups: []telemetry.BackupGauge{{Destination: "local"}},
+			Sites:        map[string]int{"connected": 1},
+			Backups:      []telemetry.BackupGauge{{Destination: "local"}},
+			Certificates: []telemetry.CertificateGauge{{Listener: "grpc"}},
 			Schedules: func(_, yield func(telemetry.ScheduleHealthMetrics) bool) {
 				yield(telemetry.ScheduleHealthMetrics{Schedule: "nightly"})
 			},

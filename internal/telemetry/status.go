@@ -14,6 +14,8 @@ type NodeStatusMeasurements struct {
 	Backups  []BackupGauge
 	Sites    map[string]int // by state
 
+	Certificates []CertificateGauge
+
 	// Schedules yields the metrics of each schedule. It may skip a group of them if
 	// matters returns false for the group's highest values.
 	Schedules func(matters, yield func(ScheduleHealthMetrics) bool)
@@ -25,6 +27,12 @@ type BackupGauge struct {
 	Destination string
 	Age         time.Duration
 	Failing     bool
+}
+
+// A CertificateGauge describes the certificate that a listener presents.
+type CertificateGauge struct {
+	Listener            string
+	Remaining, Lifetime time.Duration
 }
 
 // A ScheduleHealthMetrics describes a schedule's recent outcomes.
@@ -57,6 +65,11 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 		destination := metric.WithAttributes(attribute.String("destination", b.Destination))
 		o.ObserveFloat64(m.backupAge, b.Age.Seconds(), destination)
 		o.ObserveFloat64(m.backupFailing, oneIf(b.Failing), destination)
+	}
+	for _, c := range g.Certificates {
+		listener := metric.WithAttributes(attribute.String("listener", c.Listener))
+		o.ObserveFloat64(m.certificateRemaining, c.Remaining.Seconds(), listener)
+		o.ObserveFloat64(m.certificateLifetime, c.Lifetime.Seconds(), listener)
 	}
 	for state, n := range g.Sites {
 		o.ObserveFloat64(m.sites, float64(n), metric.WithAttributes(attribute.String("state", state)))
