@@ -258,6 +258,10 @@ sim-mutants: ## verify that the simulator detects injected bugs
 sites-check: ## cut links and kill the processes of a hub and its sites, with SEED
 	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 20m -parallel 6 -v -run '^TestLongSiteProcesses_' ./service
 
+.PHONY: network-check
+network-check: ## run a cluster under network faults in its own namespaces, or only SCENARIOS; needs root
+	GO=$(GO) scripts/network-check/run.sh $(RELEASE) $(SCENARIOS)
+
 SOAK ?= 1h
 
 .PHONY: soak

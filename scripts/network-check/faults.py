@@ -1,0 +1,204 @@
+"""Runs one scenario, given the directory of the binaries and its name, or lists them."""
+
+import os
+import shutil
+import signal
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from deployment import CLIENTS, NODES, WORKERS, Deployment, issue_certificates, wait_for
+from topology import NAME_SERVERS
+
+SCENARIOS: dict[str, Callable[[Deployment], None]] = {}
+
+
+def scenario(function: Callable[[Deployment], None]) -> None:
+    SCENARIOS[function.__name__] = function
+
+
+@scenario
+def silent_nodes(d: Deployment) -> None:
+    for node in NODES:  # each process uses one of them
+        with d.pauses_below(clients=5, workers=14):
+            d.net.separate(node)
+            time.sleep(15)
+        d.net.restore()
+        d.await_ready(node)
+        time.sleep(3)
+
+
+@scenario
+def nodes_without_peers(d: Deployment) -> None:
+    for node in NODES:
+        with d.pauses_below(clients=7, workers=14):
+            d.net.separate(node, *NODES)
+            time.sleep(15)
+        assert "recover" not in d.problems(node)
+        d.net.restore()
+        d.await_ready(node)
+        time.sleep(3)
+
+
+@scenario
+def copied_machine(d: Deployment) -> None:
+    leader, original, third = d.leader_first()
+    d.processes[original].send_signal(signal.SIGSTOP)
+    shutil.copytree(original, "spare")
+    d.processes[original].send_signal(signal.SIGCONT)
+    d.net.point(original, "spare")
+    d.start_node(original, "spare")
+    wait_for("a report", lambda: "node_duplicated" in d.problems(leader) + d.problems(third))
+
+    d.net.separate(leader, third)
+    for _ in range(20):
+        assert len(d.leaders()) <= 1
+        time.sleep(0.3)
+    assert d.processes["spare"].wait(30) != 0
+    d.net.point(original, original)
+    d.await_ready(original)
+
+
+@scenario
+def moved_name(d: Deployment) -> None:
+    node = d.leader_first()[0]
+    with d.pauses_below(clients=5, workers=14):
+        d.stop(node)
+        d.net.separate(node)
+        shutil.move(node, "spare")
+        d.net.point(node, "spare")
+        d.start_node(node, "spare")
+        d.await_ready("spare")
+    with d.pauses_below(clients=10, workers=20):
+        d.net.separate("apps", *NODES)
+        time.sleep(21)
+
+
+@scenario
+def no_name_server(d: Deployment) -> None:
+    leader, *followers = d.leader_first()
+    with d.pauses_below(clients=6, workers=14):
+        d.net.discard("th dport 53")
+        d.stop(leader)
+        d.start_node(leader)
+        time.sleep(15)
+    for node in followers:
+        with d.pauses_below(clients=6, workers=14):
+            d.net.separate("apps", node)
+            time.sleep(15)
+        d.net.restore()
+        d.net.discard("th dport 53")
+
+
+@scenario
+def one_name_server(d: Deployment) -> None:
+    d.net.discard(f"ip daddr {NAME_SERVERS[0]}")
+    with d.pauses_below(clients=15, workers=20):
+        d.stop(*WORKERS, *CLIENTS)
+        d.start_apps(*WORKERS, *CLIENTS)
+        time.sleep(21)
+    with d.pauses_below(clients=6, workers=14):
+        restart_nodes(d)
+
+
+@scenario
+def narrow_link(d: Deployment) -> None:
+    leader, follower, _ = d.leader_first()
+    d.net.separate(follower)
+    for _ in range(15):
+        run = {"task": "record", "input": os.urandom(100_000).hex(), "in": "1h"}
+        assert "id" in d.api(leader, "runs", run)
+    time.sleep(6)
+    target = d.api(leader, "health")["applied"]
+    d.net.limit(follower, "2mbit")
+    d.net.restore()
+    wait_for("3 MB", lambda: d.api(follower, "health").get("applied", 0) >= target, 40)
+    d.await_ready(follower)
+
+
+@scenario
+def large_packets_lost(d: Deployment) -> None:
+    leader, follower, _ = d.leader_first()
+    d.net.discard(f"ip daddr {d.net.ips[follower]} ip length > 1400")
+    assert "id" in d.api(leader, "runs", {"task": "record", "input": "x" * 9000, "in": "1h"})
+    d.await_problem(follower, "not_ready")
+    d.await_problem(leader, f'node "{follower}"')
+    d.net.restore()
+    d.await_ready(follower)
+
+
+@scenario
+def renewed_certificates(d: Deployment) -> None:
+    with d.pauses_below(clients=14, workers=14):
+        d.stop(*WORKERS, *CLIENTS)
+        issue_certificates()  # with a new CA, so the old ones no longer work
+        d.start_apps(*WORKERS, *CLIENTS)
+        time.sleep(15)
+
+
+@scenario
+def firewalled_leader(d: Deployment) -> None:
+    leader = d.leader_first()[0]
+    with d.pauses_below(clients=30, workers=35):
+        d.net.discard(f"ip daddr {d.net.ips[leader]} tcp dport 7400-7443")
+        time.sleep(36)
+    assert leader not in d.leaders()
+
+
+@scenario
+def one_broken_link(d: Deployment) -> None:
+    leader, follower, _ = d.leader_first()
+    d.net.separate(leader, follower)
+    d.await_problem(follower, f"unable to reach the leader, {leader}")
+    d.await_problem(leader, f"last connection error: {follower} at {follower}.test")
+    assert "recover" not in d.problems(follower)
+
+
+@scenario
+def long_pauses(d: Deployment) -> None:
+    for paused in (d.leader_first()[:1], NODES):
+        for sent, seconds in ((signal.SIGSTOP, 20), (signal.SIGCONT, 5)):
+            for node in paused:
+                d.processes[node].send_signal(sent)
+            time.sleep(seconds)
+        expect_no_reaction(d)
+
+
+@scenario
+def rolling_upgrade(d: Deployment) -> None:
+    with d.pauses_below(clients=5, workers=14):
+        restart_nodes(d, interval=12)
+        restart_nodes(d)
+
+
+def restart_nodes(d: Deployment, interval: float = 0) -> None:
+    for node in NODES:
+        d.stop(node)
+        d.start_node(node)
+        time.sleep(interval)
+        expect_no_reaction(d)
+
+
+def expect_no_reaction(d: Deployment) -> None:
+    d.await_ready(*NODES)
+    for node in NODES:
+        reported = d.problems(node) + Path(f"{node}.log").read_text()
+        for text in ("node_duplicated", "node_lagging", "followers cannot connect", "node halted"):
+            assert text not in reported, f"{node}: {text}"
+
+
+def main() -> None:
+    if len(sys.argv) == 1:
+        sys.stdout.write("".join(f"{name}\n" for name in SCENARIOS))
+        return
+    binaries, name = sys.argv[1:]
+    inject = SCENARIOS[name]
+    d = Deployment(Path(binaries), "previous" if name == "rolling_upgrade" else "escapement")
+    inject(d)
+    d.net.restore()
+    d.verify()
+
+
+if __name__ == "__main__":
+    main()
