@@ -231,7 +231,8 @@ func TestLongFollower_HaltsBeforeReplacingAppliedEntry(t *testing.T) {
 			var resp raft.AppendEntriesResponse
 			err := c.nodes[c.other].RawTransport().AppendEntries(raft.ServerID(s.ID), raft.ServerAddress(s.ID), &raft.AppendEntriesRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(c.other), Addr: []byte(c.other)},
-				Term:      term, Entries: []*raft.Log{{Index: s.Applied, Term: term, Type: raft.LogNoop}},
+				Term:      term, PrevLogEntry: s.Applied - 1, PrevLogTerm: min(term, s.Term),
+				Entries: []*raft.Log{{Index: s.Applied, Term: term, Type: raft.LogNoop}},
 			}, &resp)
 			return err == nil && resp.Success
 		}

@@ -21,7 +21,7 @@ import (
 //  1. the connection in use, which responds if the calls are only slow
 //  2. a new connection to the same address, which responds if the first one is
 //     broken or full
-//  3. all other addresses
+//  3. all other addresses, which must also be in contact with the leader
 //
 // The first to respond gets the next calls. If none does, nothing changes.
 const (
@@ -89,7 +89,7 @@ func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.T
 			if err != nil {
 				return // newFailoverConn validated the address
 			}
-			if from := probeNode(ctx, conn, needQuorum); from != nil {
+			if from := probeNode(ctx, conn, needQuorum || index != l.index); from != nil {
 				finish()
 				if n.replace(l, since, index, conn, from) {
 					return

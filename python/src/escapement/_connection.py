@@ -339,12 +339,10 @@ class Connection:
 
         Args:
             need_quorum: Read a run that does not exist, which a node cannot do while it is
-                cut off from the leader.
+                cut off from the leader. Other addresses are always probed in this way.
         """
-        path, data = _PROBE, b""
-        if need_quorum:
-            path = "/escapement.v1.Runs/Get"
-            data = pb.RunRequest(run=os.urandom(16)).SerializeToString()
+        read = ("/escapement.v1.Runs/Get", pb.RunRequest(run=os.urandom(16)).SerializeToString())
+        own = read if need_quorum else (_PROBE, b"")
         start = now() + (_RECONNECT_DELAY if node.connected() else 0)
         due = {a: start + (0 if a == node.address else _FAILOVER_DELAY) for a in self._addresses}
         probes: dict[_Node, Any] = {}
@@ -356,7 +354,7 @@ class Connection:
                     if node is not link.node or node.has_stream or node.silence.since != since:
                         return
                     if not probes:
-                        probes[node] = self._send(node, path, data, _CALL_TIMEOUT)
+                        probes[node] = self._send(node, *own, _CALL_TIMEOUT)
                     if responder := next((n for n, f in probes.items() if _responded(f)), None):
                         selected = responder
                         self._replace(link, node, responder)
@@ -364,6 +362,7 @@ class Connection:
                 for address in [a for a, at in due.items() if at <= now()]:
                     del due[address]
                     other = self._new_node(link, address)
+                    path, data = own if address == node.address else read
                     probes[other] = self._send(other, path, data, _CALL_TIMEOUT)
                 node.closed.wait(POLL)
         finally:
