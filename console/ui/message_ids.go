@@ -11,14 +11,15 @@ import (
 )
 
 var (
-	catalogFile = regexp.MustCompile(`[/\\]messages_(gen|zh)\.ts$`)
-	// catalogID matches an ID in messages_gen.ts or messages_zh.ts, with the text around it.
-	catalogID  = regexp.MustCompile(`(?m)^(  \{ id: '|  )([A-Z]\w*)(',|:)`)
+	catalogFile = regexp.MustCompile(`[/\\](messages_gen|messages_zh|problems_gen)\.ts$`)
+	// catalogID matches an ID in one of those files, with the text around it.
+	catalogID  = regexp.MustCompile(`(?m)^(  \{ id: '|  '[^']+': '|  )([A-Z]\w*)(',|:)`)
 	identifier = regexp.MustCompile(`\w+`)
 )
 
 // shortenMessageIDs shrinks the Chinese translation bundle by numbering the message IDs that
-// only link a pattern to its translation. An ID that any other source mentions is kept.
+// only link a pattern or a health problem to its translation. An ID that any other source
+// mentions is kept.
 func shortenMessageIDs(build api.PluginBuild) {
 	short, idsErr := shortMessageIDs()
 	build.OnLoad(api.OnLoadOptions{Filter: catalogFile.String()}, func(file api.OnLoadArgs) (api.OnLoadResult, error) {
