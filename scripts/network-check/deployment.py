@@ -47,19 +47,20 @@ def issue_certificates() -> None:
 
 
 class Deployment:
-    def __init__(self, binaries: Path, server: str) -> None:
+    def __init__(self, binaries: Path) -> None:
         self.net = Network([*NODES, "spare", "apps"])
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self._binaries = binaries
+        self.binaries = binaries
+        """The directory from which the next Go processes start."""
         issue_certificates()
         for node in NODES:
-            self.start_node(node, server=server)
+            self.start_node(node)
         self.await_ready(*NODES)
         self.start_apps(*WORKERS, *CLIENTS)
         wait_for("the first runs", lambda: all(map(journal, WORKERS)))
         time.sleep(3)
 
-    def start_node(self, node: str, host: str = "", server: str = "escapement") -> None:
+    def start_node(self, node: str, host: str = "") -> None:
         host = host or node
         peers = ",".join(f"{n}={n}.test:7400" for n in NODES)
         flags = f"""serve --node-id {node} --data-dir {host} --http-addr :8080
@@ -67,10 +68,10 @@ class Deployment:
             --grpc-addr :7443 --grpc-tls-cert {node}.pem --grpc-tls-key {node}.key
             --tasks record,flow,python"""
         env = {"CLUSTER_SECRET": SECRET, "CONSOLE_TOKEN": SECRET}
-        self._start(host, host, [str(self._binaries / server), *flags.split()], env)
+        self._start(host, host, [str(self.binaries / "escapement"), *flags.split()], env)
 
     def start_apps(self, *names: str) -> None:
-        go, python = str(self._binaries / "app"), str(Path(__file__).with_name("app.py"))
+        go, python = str(self.binaries / "app"), str(Path(__file__).with_name("app.py"))
         commands = {
             "go-client": [go, "client"],
             "go-worker": [go, "--mode", "worker", "--grpc-tls-ca", "ca.pem"],

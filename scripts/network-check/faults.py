@@ -194,7 +194,8 @@ def main() -> None:
         return
     binaries, name = sys.argv[1:]
     inject = SCENARIOS[name]
-    d = Deployment(Path(binaries), "previous" if name == "rolling_upgrade" else "escapement")
+    d = Deployment(Path(binaries, "previous" if name == "rolling_upgrade" else ""))
+    d.binaries = Path(binaries)
     inject(d)
     d.net.restore()
     d.verify()

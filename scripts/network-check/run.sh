@@ -6,7 +6,7 @@
 # link to the machine's network. Requires Linux, root, iproute2, nftables, dnsmasq, OpenSSL 3
 # and Python. Logs stay in .cache/network.
 #
-# BINARIES names a directory that already has the programs escapement, previous and app.
+# BINARIES names a directory that already has escapement and app, and those of RELEASE in previous/.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 here=$PWD/scripts/network-check cache=$PWD/.cache/network
@@ -19,7 +19,8 @@ if [ -z "${BINARIES:-}" ]; then
   release=$(mktemp -d)
   trap 'rm -rf "$release"' EXIT
   git archive "$1" | tar -x -C "$release"
-  "${GO:-go}" -C "$release" build -o "$bin/previous" ./cmd/escapement
+  "${GO:-go}" -C "$release" build -o "$bin/previous/escapement" ./cmd/escapement
+  "${GO:-go}" -C "$release" build -o "$bin/previous/app" "$here/testdata/app.go"
 fi
 if ! "$python" -c 'import escapement' 2>/dev/null; then
   python3 -m venv "$cache/venv"
