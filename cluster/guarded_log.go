@@ -150,13 +150,10 @@ func (s *failStopLogStore) StoreLogs(logs []*raft.Log) error {
 func (s *failStopLogStore) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
 func (s *failStopLogStore) DeleteRange(lo, hi uint64) error {
-	if err := s.awaitWritable(); err != nil {
-		return err
-	}
-
 	// Compaction and snapshots delete from the first entry. Anything else is a
-	// conflict with the leader's log.
-	if s.checkReplace != nil && lo > 0 && s.startsAtOrBefore(lo-1) {
+	// conflict with the leader's log, unless GetLog substituted the entry.
+	conflict := lo > 0 && !s.readsDisabled.Load() && s.startsAtOrBefore(lo-1)
+	if conflict && s.checkReplace != nil {
 		if err := s.checkReplace(lo); err != nil {
 			return err
 		}

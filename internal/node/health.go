@@ -177,7 +177,7 @@ func votingObserver(members []cluster.Member, self string) []health.Problem {
 
 // unreachableVoters reports voters out of contact with the leader, and any risk to
 // the quorum.
-func unreachableVoters(members []cluster.Member) (problems []health.Problem) {
+func (n *Node) unreachableVoters(members []cluster.Member) (problems []health.Problem) {
 	const threshold = 10 * time.Second // tolerates restarts during a deploy
 
 	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return !m.Voter })
@@ -189,6 +189,7 @@ func unreachableVoters(members []cluster.Member) (problems []health.Problem) {
 		}
 	}
 	for i := range problems {
+		problems[i] = n.withDialError(problems[i])
 		if tolerableFailures <= 0 {
 			problems[i] = problems[i].With(message.QuorumAtRisk)
 		}

@@ -11,15 +11,7 @@ import (
 
 // peerProblems reports the members that are unreachable, lagging or duplicated.
 func (n *Node) peerProblems(members []cluster.Member) []health.Problem {
-	problems := unreachableVoters(slices.Clone(members))
-	for i := range problems {
-		p := &problems[i]
-		if cause := storebridge.FaultsOfPeer(n.Replica.Raft(), p.Subject).DialError; cause != "" {
-			p.Text = health.Join(p.Text, health.Detail(message.LastDialError, cause))
-			p.Reason = p.Text.English
-		}
-	}
-
+	problems := n.unreachableVoters(slices.Clone(members))
 	for _, m := range members {
 		faults := storebridge.FaultsOfPeer(n.Replica.Raft(), m.ID)
 		if faults.Lagging && m.Voter {
@@ -30,4 +22,13 @@ func (n *Node) peerProblems(members []cluster.Member) []health.Problem {
 		}
 	}
 	return problems
+}
+
+// withDialError adds the last connection error, if any, to the problem of a member.
+func (n *Node) withDialError(p health.Problem) health.Problem {
+	if cause := storebridge.FaultsOfPeer(n.Replica.Raft(), p.Subject).DialError; cause != "" {
+		p.Text = health.Join(p.Text, health.Detail(message.LastDialError, cause))
+		p.Reason = p.Text.English
+	}
+	return p
 }

@@ -231,7 +231,7 @@ func attributes(t *testing.T, m metricdata.Metrics) string {
 		}
 	}
 	var in []string
-	for _, key := range []string{"task", "queue", "state", "outcome", "node", "destination", "schedule"} {
+	for _, key := range []string{"task", "queue", "state", "outcome", "node", "destination", "listener", "schedule"} {
 		if keys[key] {
 			in = append(in, key)
 			delete(keys, key)
