@@ -15,7 +15,7 @@ RELEASE := $(firstword $(BASELINE))
 
 # Users import the public modules. The others contain tests and tools.
 PUBLIC_MODULES := . ai
-MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser integration outbox/outboxtest scripts/compat
+MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser examples/webapp integration outbox/outboxtest scripts/compat
 
 FIRST_TARGETS := demo test test-long fmt lint generate check stress compat bench
 
@@ -166,6 +166,10 @@ stress: ## repeat the tests changed since the release, or RUN in PACKAGES, for R
 .PHONY: browser-short
 browser-short: ## run a sample of the browser tests (needs Chromium)
 	$(GO) -C console/browser test -count 1 -run '^Test(Pages_Escape|Runs_|Workflow_)' .
+
+.PHONY: webapp
+webapp: ## test examples/webapp on SQLite and PostgreSQL (needs PostgreSQL)
+	@scripts/webapp-check.sh
 
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed

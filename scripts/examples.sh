@@ -13,6 +13,7 @@ if command -v timeout >/dev/null; then limit='timeout -k 10 120'; fi
 for module in . ai; do
   $GO -C $module build -o "$work/bin/" ./examples/...
 done
+$GO -C examples/webapp build -o "$work/bin/" .
 
 failed=
 for program in "$work"/bin/*; do

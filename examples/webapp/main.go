@@ -24,7 +24,7 @@ import (
 var (
 	addr    = flag.String("addr", "localhost:8080", "address to listen on")
 	dataDir = flag.String("data", "data", "directory for the scheduler and SQLite")
-	once    = flag.Bool("once", false, "exit as soon as the service is ready")
+	once    = flag.Bool("once", false, "exit as soon as the scheduler is ready")
 )
 
 func main() {
@@ -70,14 +70,14 @@ func run(ctx context.Context) error {
 
 // serve handles requests until ctx is done, and then lets those in flight finish.
 func serve(ctx context.Context, handler http.Handler) error {
+	if *once {
+		return nil
+	}
 	listener, err := net.Listen("tcp", *addr)
 	if err != nil {
 		return err
 	}
 	log.Printf("the console is at http://%s/admin/jobs/", listener.Addr())
-	if *once {
-		return listener.Close()
-	}
 
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	failed := make(chan error, 1)
