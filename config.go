@@ -57,7 +57,8 @@ type schedulerConfig struct {
 
 	router Router
 
-	checkWorkflows bool // see WithWorkflowCheck
+	checkWorkflows bool     // see WithWorkflowCheck
+	accepted       []string // see WithAcceptedFindings
 }
 
 const (

@@ -72,7 +72,8 @@
 //     [Scheduler.Lint], [Scheduler.CompareWithLastSuccess], [WithMeterProvider],
 //     [WithTracerProvider], [SharedTrace]
 //   - Before a deploy: [Check] finds the stored work that a build would break, and with
-//     [WithWorkflowCheck] replays its workflows; see docs/changing.md
+//     [WithWorkflowCheck] replays its workflows; see also [Scheduler.Check],
+//     [WithAcceptedFindings] and docs/changing.md
 //   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]

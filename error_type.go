@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/payload"
@@ -30,7 +31,11 @@ type ErrorType[T any] struct{ name string }
 
 // NewError declares an error type. The name identifies it in stored runs, so keep it
 // stable and unique. Names that start with "$" are reserved.
-func NewError[T any](name string) ErrorType[T] { return ErrorType[T]{strings.Clone(name)} }
+func NewError[T any](name string) ErrorType[T] {
+	name = strings.Clone(name)
+	typederr.Declare(name, reflect.TypeFor[T]())
+	return ErrorType[T]{name}
+}
 
 // Name returns the name that was passed to [NewError].
 func (t ErrorType[T]) Name() string { return t.name }
@@ -73,6 +78,9 @@ func (t ErrorType[T]) encode(value T) (typederr.Set, error) {
 // that would take their total size over 2 KiB.
 func (t ErrorType[T]) Match(err error) (payload T, ok bool) {
 	data, found := typederr.Of(err)[t.name]
+	if found {
+		typederr.NoteMatch(err, t.name, reflect.TypeFor[T]())
+	}
 	if !found || json.Unmarshal(data, &payload) != nil {
 		var zero T
 		return zero, false

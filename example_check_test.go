@@ -46,3 +46,21 @@ func ExampleCheck() {
 	// 1 run: the handler of task "bill" ignores input fields that the last release read: Cents
 	// fails: true
 }
+
+// This build has dropped a field on purpose. Other programs handle the backup's other tasks.
+func ExampleScheduler_Check() {
+	s, err := scheduler.New(scheduler.WithTasks("summary", "collect"))
+	if err == nil {
+		err = s.Add(scheduler.WithFunc(scheduler.NewJob[struct{}]("fee"), func(context.Context, struct{}) error { return nil }))
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	result, err := s.Check(context.Background(), "docs/testdata/release.backup", scheduler.WithAcceptedFindings("input-fields:fee:Cents"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("examined:", result.Examined, "skipped:", result.Skipped)
+	// Output: examined: map[runs:1] skipped: map[runs:2 workflows:1]
+}

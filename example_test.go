@@ -26,7 +26,7 @@ func send(_ context.Context, e Email) (string, error) { return "sent to " + e.To
 
 // begin creates and starts a scheduler.
 func begin(opts ...scheduler.Option) *scheduler.Scheduler {
-	s, err := scheduler.New(opts...)
+	s, err := scheduler.New(append(opts, extraOptions...)...)
 	if err != nil {
 		log.Fatal(err)
 	}

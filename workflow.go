@@ -244,7 +244,7 @@ func runInlineStep(ctx context.Context, name string, out any, call func(context.
 			return abortUndecodable(fl, name, result.Type(), err)
 		}
 		if fl.Probed() {
-			return cmp.Or(fl.ProbeResult(ctx, name, result.Type(), outcome.Value), outcome.Err)
+			return cmp.Or(fl.ProbeResult(ctx, name, result.Type()), outcome.Err)
 		}
 	}
 	return outcome.Err

@@ -100,7 +100,9 @@ func (f *workflowAttempt) Failure(ctx context.Context, step *store.Run) (stepErr
 		ctx, cancel = f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
 		defer cancel()
 	}
-	return publicFinishedRun(step).failure(ctx, f.client)
+	failure, err := publicFinishedRun(step).failure(ctx, f.client)
+	failure.Err = f.ProbeError(failure.Err)
+	return failure, err
 }
 
 func (*workflowAttempt) ValueSpec() *store.Spec { return &inlineSettings.spec }

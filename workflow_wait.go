@@ -84,7 +84,7 @@ func waitForStep(ctx context.Context, f *workflowAttempt, id RunID, out any) err
 		request.bind(r)
 	}
 	if f.Probed() {
-		return f.ProbeResult(ctx, r.Step.Name, targetType(out), value)
+		return f.ProbeResult(ctx, r.Step.Name, targetType(out))
 	}
 	return nil
 }

@@ -316,7 +316,7 @@ func TestLongCheck_TwoReleases(t *testing.T) {
 	replayed := []string{
 		`new step "reminder" before or in place of its recorded step "first notice"` + "\n" + `  affects: 3 workflows of task "dunning"`,
 		`new step "pay" before or in place of its recorded step "charge"`,
-		`step "score" has a result that the current code cannot read`,
+		`cannot read the recorded result of step "score"`,
 	}
 	wantFaults := func(source string, faults []string, flags ...string) {
 		t.Helper()
@@ -335,9 +335,9 @@ func TestLongCheck_TwoReleases(t *testing.T) {
 		source := filepath.Join(s.dir, name)
 		wantFaults(source, stored)
 		wantFaults(source, slices.Concat(stored, replayed), "--check-workflows")
-		for _, release := range []string{"first", "careful"} {
-			if status, output := s.check(release, "--check", source, "--check-workflows"); status != "<nil>" || strings.Contains(output, "remedy:") {
-				t.Errorf("release %s on %s: got %s and\n%s\nwant no findings", release, name, status, output)
+		for release, warnings := range map[string]int{"first": 0, "careful": 1} { // it has added a field
+			if status, output := s.check(release, "--check", source, "--check-workflows"); status != "<nil>" || strings.Count(output, "remedy:") != warnings {
+				t.Errorf("release %s on %s: got %s and\n%s\nwant %d warnings", release, name, status, output, warnings)
 			}
 		}
 	}
@@ -353,5 +353,5 @@ func TestLongCheck_TwoReleases(t *testing.T) {
 	wantText(t, "Lint of the deployed release", s.serve("careless"),
 		"at least 10", "last release read: Address.Zip, Cents", "digest-0: fault: handler", "at least 4", "field Month", "payroll: fault: blocked")
 	status, output = s.check("first", "--check", filepath.Join(s.dir, "data"), "--check-workflows", "--json")
-	wantText(t, "check of the rollback", status+output, "<nil>", `{"findings":[],"ok":true}`)
+	wantText(t, "check of the rollback", status+output, "<nil>", `"findings":[],"ok":true`)
 }

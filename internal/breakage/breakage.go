@@ -13,6 +13,7 @@ import (
 // A Problem describes the fault of one stored item. The zero value means none. Its messages
 // hold names, but no values.
 type Problem struct {
+	Name          string // see [Name]; empty if it cannot be accepted
 	Severity      cron.Severity
 	Rule          cron.Rule
 	Task          string
@@ -47,6 +48,9 @@ const maxCauses = 20
 
 // A Tally groups problems into findings, in bounded memory. The zero value is empty.
 type Tally struct {
+	Examined, Skipped Counts
+
+	accepted map[string]bool // whether each acceptance has matched
 	findings map[findingKey]*Finding
 	causes   map[findingKey]int // by a key without Cause and Remedy
 }
@@ -65,11 +69,15 @@ func (t *Tally) Add(p Problem, kind Kind, id func() string) {
 		t.findings, t.causes = make(map[findingKey]*Finding), make(map[findingKey]int)
 	}
 
+	if accepted := t.useAcceptances(p.Name); accepted {
+		p.Severity = cron.Note
+	}
+
 	key := findingKey{p, kind}
 	if t.findings[key] == nil {
 		group := findingKey{Problem{Severity: p.Severity, Rule: p.Rule, Task: p.Task}, kind}
 		if t.causes[group]++; t.causes[group] > maxCauses {
-			key.Cause, key.Remedy = fmt.Sprintf(message.LintMoreCauses, p.Task), "correct those first, and check again"
+			key.Name, key.Cause, key.Remedy = "", fmt.Sprintf(message.LintMoreCauses, p.Task), "correct those first, and check again"
 		}
 	}
 	if t.findings[key] == nil {
@@ -80,12 +88,12 @@ func (t *Tally) Add(p Problem, kind Kind, id func() string) {
 
 // Findings returns the findings, the most severe first, and then by task.
 func (t *Tally) Findings() []Finding {
-	all := make([]Finding, 0, len(t.findings))
+	all := t.unusedAcceptances()
 	for _, f := range t.findings {
 		all = append(all, *f)
 	}
 	slices.SortFunc(all, func(a, b Finding) int {
-		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Task, b.Task), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Kind, b.Kind))
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Task, b.Task), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	})
 	return all
 }

@@ -16,6 +16,8 @@ const (
 	keyAsOf      = "as_of"
 	keyRuns      = "unfinished_runs"
 	keySchedules = "schedules"
+	keyExamined  = "examined"
+	keySkipped   = "skipped"
 	keyReason    = "reason"
 )
 
@@ -76,6 +78,11 @@ func (p *Progress) Loaded(wall int64, runs, schedules int, warnings []string) {
 	for _, w := range warnings {
 		p.log.Warn("the backup is incomplete", keyReason, w)
 	}
+}
+
+// Finished logs how much the check has covered.
+func (p *Progress) Finished(t *Tally) {
+	p.log.Info("stored work checked", keyExamined, t.Examined, keySkipped, t.Skipped)
 }
 
 // Stop ends the logging.

@@ -71,4 +71,12 @@ func TestLongServe_ChecksFilesAgainstStoredWork(t *testing.T) {
 			t.Errorf("with\n%s%s: got exit code %d and %s, want %d and %s", c.commands, c.schedules, code, out, c.code, c.want)
 		}
 	}
+
+	write(dump+"- {task: rotate, shell: 'true', user: nobody, params: {log: word}}\n", weekly+yearly)
+	code, out := runCLI(t.Context(), nil, "", strings.Fields("serve --check data --check-accept input-type:rotate --check-accept a,b"+files)...)
+	for _, want := range []string{`"input-type:rotate" is accepted`, `"a,b" matches no finding`, "Examined: schedules 2\nSkipped:  runs 1\n"} {
+		if code != 0 || !strings.Contains(out, want) {
+			t.Errorf("got exit code %d and %s, want 0 and %s", code, out, want)
+		}
+	}
 }

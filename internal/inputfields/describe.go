@@ -5,7 +5,6 @@ package inputfields
 
 import (
 	"cmp"
-	"encoding"
 	"encoding/json"
 	"reflect"
 	"slices"
@@ -67,6 +66,7 @@ func describe(t reflect.Type, limit int) *store.HandlerInfo {
 	for ; described < len(objects) && (limit == 0 || len(info.Fields) < limit); described++ {
 		for _, m := range members(objects[described]) {
 			info.Fields = append(info.Fields, store.InputField{Object: uint32(described + 1), Name: m.name, Value: number(m.typ)})
+			info.Nullable = append(info.Nullable, canBeNil(m.typ))
 		}
 	}
 	for i := range info.Fields {
@@ -82,8 +82,7 @@ func describe(t reflect.Type, limit int) *store.HandlerInfo {
 func objectType(t reflect.Type) reflect.Type {
 	for seen := []reflect.Type(nil); !slices.Contains(seen, t); t = t.Elem() { // as in "type T []T"
 		seen = append(seen, t)
-		p := reflect.PointerTo(t)
-		if p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
+		if decodesItself(t) {
 			return nil
 		}
 		switch t.Kind() {

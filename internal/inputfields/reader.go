@@ -11,14 +11,18 @@ import (
 
 // A Reader compares JSON documents with the description of a type. It is immutable.
 type Reader struct {
-	root    uint32
-	objects map[uint32][]store.InputField
+	root     uint32
+	objects  map[uint32][]store.InputField
+	nullable map[store.InputField]bool // lacks the fields for which it is not recorded
 }
 
 // NewReader returns the Reader of a stored description.
 func NewReader(info *store.HandlerInfo) *Reader {
-	r := &Reader{root: info.Input, objects: make(map[uint32][]store.InputField)}
-	for _, f := range info.Fields {
+	r := &Reader{root: info.Input, objects: make(map[uint32][]store.InputField), nullable: make(map[store.InputField]bool)}
+	for i, f := range info.Fields {
+		if i < len(info.Nullable) {
+			r.nullable[f] = info.Nullable[i]
+		}
 		r.objects[f.Object] = append(r.objects[f.Object], f)
 	}
 	return r
@@ -72,6 +76,20 @@ func (r *Reader) Reads(f Field) bool {
 		object, f.path[i].inMap = m.Value, f.path[i].inMap || m.Name == ""
 	}
 	return true
+}
+
+// Nullable reports whether f can be nil in r's type, and whether the description tells.
+func (r *Reader) Nullable(f Field) (nullable, known bool) {
+	object := r.root
+	for _, s := range f.path {
+		m := r.member(object, s.key)
+		if m == nil {
+			return false, object != 0
+		}
+		nullable, known = r.nullable[*m]
+		object = m.Value
+	}
+	return nullable, known
 }
 
 // Limits of the search in one document. encoding/json rejects deeper ones.

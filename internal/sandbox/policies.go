@@ -53,6 +53,7 @@ var Policies = map[string]Policy{
 	"encryption.WithBackupKeys":          Kept,
 
 	// Settings and declarations.
+	"scheduler.WithAcceptedFindings":    Kept,
 	"scheduler.WithApp":                 Kept,
 	"scheduler.WithCalendar":            Kept,
 	"scheduler.WithConcurrency":         Kept,

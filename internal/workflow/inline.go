@@ -223,7 +223,7 @@ func (t *StepTracker) replayInlineLocked(ctx context.Context, scope *inlineStepS
 	for _, id := range rec.Steps {
 		steps = append(steps, stepRef{id: id})
 	}
-	var stepErr error = rec.Error
+	stepErr := t.ProbeError(rec.Error)
 	if len(r.More.Result) == 0 {
 		// Earlier releases stored only the message and replayed it as a failed
 		// run. Do the same, since the handler may have acted on that error.

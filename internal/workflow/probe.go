@@ -3,15 +3,14 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/inputfields"
-	"github.com/escapement-go/scheduler/internal/jsonerr"
+	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -30,13 +29,16 @@ type Probe struct {
 	records []*store.Run // by step number
 	done    chan struct{}
 	end     func()
+	tracker atomic.Pointer[StepTracker]
 
 	mu        sync.Mutex
 	unreached map[store.RunID]*store.Run // the records that a replay should declare
 	unread    map[string]*store.Run      // by name: the records with a result that it may read
 	overlay   map[store.RunID]*store.Run
 	added     []addedStep
-	ignored   []IgnoredResult
+	reached   []string
+	read      ReadTypes
+	stalled   bool        // at the end, a goroutine was blocked other than in a wait
 	idle      *time.Timer // ends the replay of a handler with several goroutines
 }
 
@@ -45,12 +47,6 @@ type addedStep struct {
 	store.Step
 	task  string
 	after uint32 // the records up to this number precede it in the code
-}
-
-// An IgnoredResult is a recorded result with fields that the handler's type lacks.
-type IgnoredResult struct {
-	Step   *store.Run
-	Fields []string
 }
 
 // goroutineGrace is the time that a Probe waits for the other goroutines of a handler to reach
@@ -64,6 +60,7 @@ func NewProbe(run *store.Run, records []*store.Run, log StepLog) *Probe {
 	p := &Probe{
 		StepLog: log, run: run, records: records, done: make(chan struct{}),
 		unreached: make(map[store.RunID]*store.Run), unread: make(map[string]*store.Run), overlay: make(map[store.RunID]*store.Run),
+		read: ReadTypes{Results: make(map[uint32]reflect.Type), Errors: make(map[string]reflect.Type)},
 	}
 	p.end = sync.OnceFunc(func() { close(p.done) })
 	for _, r := range records {
@@ -124,42 +121,45 @@ func (p *Probe) Complete() bool {
 	return true
 }
 
-// IgnoredResults returns the results that the handler has read only in part.
-func (p *Probe) IgnoredResults() []IgnoredResult {
+// Reached returns the names of the recorded steps that the handler has declared, in that order.
+func (p *Probe) Reached() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Clone(p.ignored)
+	return slices.Clone(p.reached)
 }
 
 // A Divergence is a new step that would run before, or in place of, a recorded one.
 type Divergence struct {
 	Added, Recorded string // step names
-
-	// Doubtful means that Recorded predates a retry of the run, so it may be on an error path
-	// that unchanged code no longer takes.
-	Doubtful bool
+	Doubt           string // how unchanged code could cause it, if it could
 }
 
-// Divergence returns the first one that the replay has shown. Call it after End.
-func (p *Probe) Divergence() (first Divergence, found bool) {
+// Divergences returns one for each such step that the replay has shown. Call it after End.
+func (p *Probe) Divergences() (all []Divergence) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	generation := retryplan.Generation(p.run)
 	for i := range p.added {
-		for _, r := range p.records {
-			if !p.displacesLocked(&p.added[i], r) {
-				continue
-			}
-			d := Divergence{p.added[i].Name, r.Step.Name, r.ID != retryplan.StepID(p.run.ID, r.Step.Name, generation)}
-			if !d.Doubtful {
-				return d, true
-			}
-			if !found {
-				first, found = d, true
-			}
+		if d := p.divergenceLocked(&p.added[i]); d.Added != "" {
+			all = append(all, d)
 		}
 	}
-	return first, found
+	return all
+}
+
+func (p *Probe) divergenceLocked(a *addedStep) (doubtful Divergence) {
+	generation := retryplan.Generation(p.run)
+	for _, r := range p.records {
+		switch {
+		case !p.displacesLocked(a, r):
+		case p.stalled:
+			return Divergence{a.Name, r.Step.Name, "a goroutine that waits for a lock or a channel declares that"}
+		case r.ID == retryplan.StepID(p.run.ID, r.Step.Name, generation):
+			return Divergence{a.Name, r.Step.Name, ""}
+		case doubtful.Added == "": // it predates a retry
+			doubtful = Divergence{a.Name, r.Step.Name, "that was on an error path"}
+		}
+	}
+	return doubtful
 }
 
 // displacesLocked reports whether the new step a runs before the record r, or repeats it.
@@ -193,6 +193,7 @@ func (p *Probe) noteReached(r *store.Run) {
 	if p.ended() {
 		return
 	}
+	p.reached = append(p.reached, r.Step.Name)
 	if delete(p.unreached, r.ID); p.idle != nil {
 		p.idle.Reset(goroutineGrace)
 	}
@@ -206,12 +207,37 @@ func (p *Probe) noteBlocked() {
 	case !p.run.Waits().Concurrent || len(p.unreached) == 0:
 		p.end()
 	case p.idle == nil && !p.ended():
-		p.idle = time.AfterFunc(goroutineGrace, p.End)
+		p.idle = time.AfterFunc(goroutineGrace, p.endIdle)
 	}
 }
 
+// endIdle ends a replay whose goroutines have stopped short of some recorded steps. One that
+// has lost a race for a lock might have reached them.
+func (p *Probe) endIdle() {
+	t := p.tracker.Load()
+	group := t.goroutines.group()
+	group.Hide()
+	count, _ := group.Count(spawn.Query{After: spawn.Now(), Urgent: true})
+	blocked := count.Live - count.Joining
+	if !t.goroutines.handlerWaits.Load() && count.Joining == 0 { // the handler joins the others in another way
+		blocked--
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.ended() {
+		p.stalled = blocked > 0
+	}
+	p.end()
+}
+
 // UseProbe makes the attempt a dry run, unless p is nil. p must be the tracker's log.
-func (t *StepTracker) UseProbe(p *Probe) { t.probe, t.history.probe = p, p }
+func (t *StepTracker) UseProbe(p *Probe) {
+	t.probe, t.history.probe = p, p
+	if p != nil {
+		p.tracker.Store(t)
+	}
+}
 
 // Probed reports whether the attempt is a dry run.
 func (t *StepTracker) Probed() bool { return t.probe != nil }
@@ -236,35 +262,13 @@ func (t *StepTracker) probeStepLocked(found stepLookupResult, step *store.Step, 
 
 // endProbe blocks a goroutine of the handler until the replay ends, and then aborts the attempt.
 func (t *StepTracker) endProbe(ctx context.Context) error {
+	t.goroutines.group().Hide()
+	if t.attempt.OnOwnGoroutine() {
+		t.goroutines.handlerWaits.Store(true)
+	}
 	t.order.leave()
 	t.probe.noteBlocked()
 	<-t.probe.done
 	t.order.rejoin()
 	return t.abort(ctx, errProbeEnded)
-}
-
-// ProbeResult notes that the handler of a dry run has decoded the result of the named step
-// into a target. If that was the last one, it aborts the attempt, since the code that follows
-// has never been executed.
-func (t *StepTracker) ProbeResult(ctx context.Context, name string, target reflect.Type, value []byte) error {
-	p := t.probe
-	ignored := slices.DeleteFunc(inputfields.For(target).Ignored(value), func(f inputfields.Field) bool { return f.Null })
-
-	p.mu.Lock()
-	if r := p.unread[name]; r != nil && len(ignored) > 0 && !p.ended() {
-		p.ignored = append(p.ignored, IgnoredResult{r, inputfields.Names(ignored)})
-	}
-	delete(p.unread, name)
-	last := len(p.unreached) == 0 && len(p.unread) == 0
-	p.mu.Unlock()
-	if last {
-		return t.endProbe(ctx)
-	}
-	return nil
-}
-
-// AbortUndecodable is [StepTracker.AbortMismatch] for a result that a dry run cannot decode
-// into a target. The error has no values.
-func (t *StepTracker) AbortUndecodable(step string, target reflect.Type, err error) error {
-	return t.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %s", step, jsonerr.Describe(err, target)))
 }

@@ -1,5 +1,6 @@
 // Package workflowcheck compares the unfinished workflows of an offline node with the code of
-// its handlers, by replaying one workflow for each distinct position as a dry run.
+// its handlers. It replays one workflow for each distinct position as a dry run, and compares the
+// results and typed errors of all with the types that would read them.
 package workflowcheck
 
 import (
@@ -7,12 +8,15 @@ import (
 	"context"
 	"fmt"
 	"hash/maphash"
+	"reflect"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/breakage"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -23,81 +27,154 @@ const rule = "workflow"
 // maxTimeouts is the number of replays of a task that may time out before the rest are skipped.
 const maxTimeouts = 3
 
-type checker struct {
-	node *node.Node
-	pool worker.Config
+// maxCachedSteps limits the total length of the positions whose verdicts are kept.
+const maxCachedSteps = 1 << 20
 
-	seed       maphash.Seed
-	byPosition map[uint64]*breakage.Problem // nil for no problem
-	timeouts   map[string]int               // by task
+// Config describes the build.
+type Config struct {
+	Replay     bool                           // its handlers may be called
+	ResultType func(task string) reflect.Type // nil if it has no Go handler for the task
+}
+
+type checker struct {
+	Config
+	node  *node.Node
+	pool  worker.Config
+	tally *breakage.Tally
+
+	seed        maphash.Seed
+	byPosition  map[uint64]*verdict
+	cachedSteps int
+	tasks       map[string]*taskState
 
 	listed   int64 // the millisecond whose steps are in byParent
 	byParent map[store.RunID][]*store.Run
 }
 
+// A taskState holds what the replays of one task have shown and cost.
+type taskState struct {
+	timeouts  int
+	repeating time.Duration // spent in [checker.confirm]
+	varies    bool          // its steps have no fixed order
+}
+
+// A verdict is the result of replaying one of the workflows at a position.
+type verdict struct {
+	problems []breakage.Problem
+	complete bool // the replay reached the last recorded step
+	read     workflow.ReadTypes
+	values   []breakage.Problem // of the replayed workflow
+}
+
 // Run adds the workflows that n's handlers would break to tally.
-func Run(ctx context.Context, n *node.Node, tally *breakage.Tally, progress func(stage string, done, total int64)) error {
-	c := &checker{node: n, pool: n.PoolConfig(), seed: maphash.MakeSeed(), byPosition: make(map[uint64]*breakage.Problem), timeouts: make(map[string]int)}
+func Run(ctx context.Context, n *node.Node, cfg Config, tally *breakage.Tally, progress func(stage string, done, total int64)) error {
+	c := &checker{
+		Config: cfg, node: n, pool: n.PoolConfig(), tally: tally,
+		seed: maphash.MakeSeed(), byPosition: make(map[uint64]*verdict), tasks: make(map[string]*taskState),
+	}
 	var done int64
 	for run := range node.Walk(n, (*store.State).LiveRuns) {
-		if !c.replays(run) {
+		if steps := run.Steps(); steps == nil || steps.Added == 0 {
 			continue
 		}
-		progress("replaying workflows", done, 0)
+		if c.pool.Handlers[run.Spec.Task] == nil || run.AtSite() || runspec.BroadcastPolicy(run.Spec) != "" {
+			tally.Cover(breakage.Workflows, false)
+			continue
+		}
+		progress("checking workflows", done, 0)
 		done++
 
-		problem, err := c.check(ctx, run)
+		err := c.check(ctx, run)
 		if err := cmp.Or(ctx.Err(), err); err != nil {
 			return fmt.Errorf("workflow %v: %w", run.ID, err)
-		}
-		if problem != nil {
-			tally.Add(*problem, breakage.Workflow, run.ID.String)
 		}
 	}
 	return nil
 }
 
-// replays reports whether the application's code would be replayed for run.
-func (c *checker) replays(run *store.Run) bool {
-	steps := run.Steps()
-	if steps == nil || steps.Added == 0 || run.Becomes().Final() || c.pool.Handlers[run.Spec.Task] == nil {
-		return false
+func (c *checker) stateOf(task string) *taskState {
+	if c.tasks[task] == nil {
+		c.tasks[task] = new(taskState)
 	}
-	return !run.AtSite() && runspec.BroadcastPolicy(run.Spec) == ""
+	return c.tasks[task]
 }
 
-// check returns the problem of the workflows at run's position, or nil.
-func (c *checker) check(ctx context.Context, run *store.Run) (*breakage.Problem, error) {
+// check adds the problems of one workflow to the tally.
+func (c *checker) check(ctx context.Context, run *store.Run) error {
 	steps, err := c.stepsOf(ctx, run.ID)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	position, task := c.position(run, steps), run.Spec.Task
-	if problem, known := c.byPosition[position]; known {
-		return problem, nil
+	var values *valueCheck
+	v := &verdict{complete: run.Becomes().Final()} // its handler has returned, but its steps may read results
+	if v.complete || !c.Replay {
+		values = c.checkValues(ctx, run.Spec.Task, steps, v.read)
+	} else if v, values, err = c.checkPosition(ctx, run, steps); err != nil {
+		return err
 	}
-	if c.timeouts[task] >= maxTimeouts {
-		return new(timedOut(task)), nil
+
+	for _, p := range slices.Concat(v.problems, values.problems) {
+		c.tally.Add(p, breakage.Workflow, run.ID.String)
+	}
+	c.tally.Cover(breakage.Workflows, v.complete)
+	for what, n := range values.coverage.Examined {
+		c.tally.Examined.Add(what, n)
+	}
+	for what, n := range values.coverage.Skipped {
+		c.tally.Skipped.Add(what, n)
+	}
+	return nil
+}
+
+// checkPosition replays run, unless another workflow at its position can stand for it. That one
+// cannot if run's values have other problems, since its input may select other types.
+func (c *checker) checkPosition(ctx context.Context, run *store.Run, steps []*store.Run) (*verdict, *valueCheck, error) {
+	position, task := c.position(run, steps), run.Spec.Task
+	if v := c.byPosition[position]; v != nil {
+		values := c.checkValues(ctx, task, steps, v.read)
+		if slices.Equal(values.problems, v.values) || len(values.problems) == 0 && !v.read.Undecodable {
+			return v, values, nil
+		}
+	}
+
+	v, shared, err := c.replayAndJudge(ctx, run, steps)
+	if err != nil {
+		return nil, nil, err
+	}
+	values := c.checkValues(ctx, task, steps, v.read)
+	if !shared {
+		return v, values, nil
+	}
+	c.cachedSteps += len(steps)
+	if c.cachedSteps > maxCachedSteps {
+		clear(c.byPosition)
+		c.cachedSteps = 0
+	}
+	v.values, c.byPosition[position] = values.problems, v
+	return v, values, nil
+}
+
+// replayAndJudge returns the verdict on run, and whether it applies to others at its position.
+func (c *checker) replayAndJudge(ctx context.Context, run *store.Run, steps []*store.Run) (_ *verdict, shared bool, err error) {
+	task := run.Spec.Task
+	if c.stateOf(task).timeouts >= maxTimeouts {
+		return &verdict{problems: []breakage.Problem{timedOut(task)}}, false, nil
 	}
 	run, err = c.node.Runs.Load(run)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 
 	result, err := c.replay(ctx, run, steps)
 	if err != nil || result.outcome == store.OutcomeUnreadable { // the check of inputs reports that
-		return nil, err
+		return new(verdict), false, err
 	}
 	if result.timedOut {
-		c.timeouts[task]++
+		c.stateOf(task).timeouts++
 	}
-	var problem *breakage.Problem
-	if p := c.judge(task, result); p.Found() {
-		problem = &p
-	}
-	c.byPosition[position] = problem
-	return problem, nil
+	diverged, err := c.confirm(ctx, run, steps, result.probe)
+	return &verdict{problems: judge(task, result, diverged), complete: result.probe.Complete(), read: result.probe.ReadTypes()}, true, err
 }
 
 // stepsOf returns the steps of a workflow by number. Finding them reads all runs whose IDs
@@ -144,7 +221,7 @@ func (c *checker) position(run *store.Run, steps []*store.Run) uint64 {
 
 func timedOut(task string) breakage.Problem {
 	return breakage.Problem{
-		Severity: cron.Warning, Rule: rule, Task: task,
+		Name: breakage.Name("replay-timeout", task), Severity: cron.Warning, Rule: rule, Task: task,
 		Cause:  fmt.Sprintf("workflows of task %q were not checked, because a replay took more than %v", task, timeLimit),
 		Remedy: "move slow or blocking code into steps",
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"strings"
 	"sync"
 	"time"
 
@@ -88,50 +87,45 @@ func asLeased(run *store.Run) *store.Run {
 
 const guardRemedy = "restore the step's name and place, or put the change behind scheduler.Version"
 
-// judge returns the most serious problem that a replay has shown. It quotes no error of the
-// application, which may hold values.
-func (c *checker) judge(task string, r replayResult) breakage.Problem {
-	problem := func(severity cron.Severity, remedy, format string, args ...any) breakage.Problem {
-		cause := fmt.Sprintf("a workflow of task %q ", task) + fmt.Sprintf(format, args...)
-		return breakage.Problem{Severity: severity, Rule: rule, Task: task, Cause: cause, Remedy: remedy}
-	}
-	const diverges = "would run the new step %q before or in place of its recorded step %q"
-	const ignores = "would ignore fields of the recorded result of step %q: %.200s"
-	const fieldRemedy = "keep each field's JSON name in a struct tag, or read the old name in an UnmarshalJSON method"
+// problem returns a problem of the workflows of a task.
+func problem(severity cron.Severity, task, name, remedy, format string, args ...any) breakage.Problem {
+	cause := fmt.Sprintf("a workflow of task %q ", task) + fmt.Sprintf(format, args...)
+	return breakage.Problem{Name: name, Severity: severity, Rule: rule, Task: task, Cause: cause, Remedy: remedy}
+}
 
-	d, diverged := r.probe.Divergence()
-	panicked, isPanic := errors.AsType[*worker.PanicError](r.err)
-	switch {
-	case diverged && !d.Doubtful:
-		return problem(cron.Fault, guardRemedy, diverges, d.Added, d.Recorded)
-	case r.outcome == store.OutcomeMisfit:
-		return problem(cron.Fault, "keep the step's task, signal and result type, or put the change behind scheduler.Version", "cannot continue: %s", r.reason)
-	case isPanic && !r.probe.Complete():
-		return problem(cron.Fault, "correct the code outside its steps, which a check executes without Setup", "panics when it is replayed: %s", describePanic(panicked.Value))
+// judge returns the problems that a replay has shown, apart from those of values. It returns all,
+// since one may be accepted. It quotes no error of the application, which may hold values.
+func judge(task string, r replayResult, diverged []workflow.Divergence) (problems []breakage.Problem) {
+	report := func(severity cron.Severity, name, remedy, format string, args ...any) {
+		problems = append(problems, problem(severity, task, name, remedy, format, args...))
 	}
-
-	// The application wrote the results of its own steps with its own types. Another
-	// program's result, or a signal, may always have had more fields.
-	var doubtful breakage.Problem
-	for _, result := range r.probe.IgnoredResults() {
-		step, fields := result.Step, strings.Join(result.Fields, ", ")
-		if step.Step.Kind == store.StepValue || step.Step.Kind == store.StepTask && c.pool.Handlers[step.Spec.Task] != nil {
-			return problem(cron.Fault, fieldRemedy, ignores, step.Step.Name, fields)
+	for _, d := range diverged {
+		var unless string
+		if d.Doubt != "" {
+			unless = ", unless " + d.Doubt
 		}
-		doubtful = problem(cron.Warning, fieldRemedy, ignores, step.Step.Name, fields)
+		report(faultIf(d.Doubt == ""), breakage.Name("new-step", task, d.Added), guardRemedy,
+			"would run the new step %q before or in place of its recorded step %q%s", d.Added, d.Recorded, unless)
 	}
 
-	switch {
-	case diverged:
-		return problem(cron.Warning, guardRemedy, diverges+", unless that was on an error path", d.Added, d.Recorded)
-	case r.timedOut && !r.probe.Complete():
-		return timedOut(task)
+	panicked, isPanic := errors.AsType[*worker.PanicError](r.err)
+	switch complete := r.probe.Complete(); {
+	case r.probe.ReadTypes().Undecodable: // the comparison of values reports that
+	case r.outcome == store.OutcomeMisfit:
+		report(cron.Fault, breakage.Name("step-mismatch", task),
+			"keep the step's task, signal and result type, or put the change behind scheduler.Version", "cannot continue: %s", r.reason)
+	case isPanic && !complete:
+		report(cron.Fault, breakage.Name("replay-panic", task),
+			"correct the code outside its steps, which a check executes without Setup", "panics when it is replayed: %s", describePanic(panicked.Value))
+	case r.timedOut && !complete:
+		problems = append(problems, timedOut(task))
 	case isPanic:
-		return problem(cron.Warning, "correct the code after its recorded steps", "panics after its replay: %s", describePanic(panicked.Value))
-	case r.err != nil && !r.probe.Complete():
-		return problem(cron.Warning, "move calls that can fail into steps", "was not checked, because its handler failed before reaching its last recorded step")
+		report(cron.Warning, breakage.Name("later-panic", task), "correct the code after its recorded steps", "panics after its replay: %s", describePanic(panicked.Value))
+	case r.err != nil && !complete:
+		report(cron.Warning, breakage.Name("replay-error", task),
+			"move calls that can fail into steps", "was not checked, because its handler failed before reaching its last recorded step")
 	}
-	return doubtful
+	return problems
 }
 
 func describePanic(value any) string {

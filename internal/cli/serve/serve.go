@@ -64,7 +64,7 @@ func (a *app) serveCommand(invocation string, svc *Service) *cobra.Command {
 		switch {
 		case err != nil:
 			return exit.WithCode(err, exit.Usage)
-		case check.source != "" || check.workflows:
+		case check.source != "" || check.workflows || len(check.accepted) > 0:
 			return a.check(ctx, svc, cfg, env, check)
 		case probe:
 			return service.CheckReady(ctx, cfg.HTTPAddr)

@@ -49,6 +49,14 @@ func (r *Reconciler) Check(ctx context.Context, tally *breakage.Tally, progress 
 		}
 	}
 
+	failed, err := r.node.Runs.Count(ctx, &store.Query{States: store.StatesOf(store.Failed)}, store.ByState)
+	if err != nil {
+		return err
+	}
+	for _, counted := range failed {
+		tally.Skipped.Add(breakage.FailedRuns, int(counted.N))
+	}
+
 	scan := &runScan{plan: p, tally: tally}
 	return scan.run(ctx, func(done int) { progress("checking runs", int64(done), int64(runs)) })
 }
@@ -74,7 +82,7 @@ func (p *Plan) countRejections(tally *breakage.Tally) {
 		if f.Rule != forecast.RuleRefused || next == nil {
 			continue
 		}
-		problem := breakage.Problem{Severity: f.Severity, Rule: f.Rule, Task: next.Spec.Task, Cause: f.Text, Remedy: "correct the declaration"}
+		problem := breakage.Problem{Name: breakage.Name("declaration", next.Spec.Task), Severity: f.Severity, Rule: f.Rule, Task: next.Spec.Task, Cause: f.Text, Remedy: "correct the declaration"}
 		if p.stored.cfg.Authoritative { // a schedule may precede its task
 			problem.Severity = cron.Warning
 		}
@@ -103,10 +111,13 @@ func (c *scheduleCheck) add(sc *store.Schedule) {
 
 	problems := []breakage.Problem{c.lintTrigger(sc)}
 	for i := range calls {
-		if p := c.work.lintCall(&calls[i]); !slices.Contains(problems, p) {
-			problems = append(problems, p)
+		for _, p := range c.work.checkCall(&calls[i]) {
+			if !slices.Contains(problems, p) {
+				problems = append(problems, p)
+			}
 		}
 	}
+	c.tally.Cover(breakage.Schedules, c.work.examines(sc.Spec))
 	for _, p := range problems {
 		c.tally.Add(p, breakage.Schedule, func() string { return sc.ID })
 	}
@@ -132,9 +143,11 @@ func (c *scheduleCheck) lintTrigger(sc *store.Schedule) breakage.Problem {
 	switch missing := errors.Is(err, triggereval.ErrMissing); {
 	case err == nil, missing && c.work.taskOwners().ofTrigger(sc) == foreign:
 	case missing:
+		p.Name = breakage.Name("trigger", p.Task, t.Name)
 		p.Cause = fmt.Sprintf("the application no longer has the custom trigger %q", t.Name)
 		p.Remedy = "keep it registered with WithTrigger until its schedules have another trigger"
 	default:
+		p.Name = breakage.Name("trigger-parameters", p.Task, t.Name)
 		p.Cause = fmt.Sprintf("the custom trigger %q rejects the stored parameters, panics or hangs", t.Name)
 		p.Remedy = "accept the stored parameters too, or register the changed trigger under a new name"
 	}

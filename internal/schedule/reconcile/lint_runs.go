@@ -65,6 +65,7 @@ func (s *runScan) run(ctx context.Context, progress func(done int)) error {
 				return err
 			}
 		}
+		s.cover(r)
 		if !needsHandler(r) || s.plan.supersedes(r) {
 			continue
 		}
@@ -72,7 +73,7 @@ func (s *runScan) run(ctx context.Context, progress func(done int)) error {
 		task := r.Spec.Task
 		switch t := l.rules(task); {
 		case t.lost.Found():
-			s.add(t.lost, r)
+			s.add(r, t.lost)
 		case t.defaults == nil && task != StepsTask:
 		case !l.deployed:
 			s.batch = append(s.batch, r)
@@ -82,6 +83,17 @@ func (s *runScan) run(ctx context.Context, progress func(done int)) error {
 		}
 	}
 	return s.checkBatch(ctx)
+}
+
+// cover counts a run as examined or skipped.
+func (s *runScan) cover(r *store.Run) {
+	if s.plan.work.deployed || r.Step != nil && r.Step.Kind != store.StepTask {
+		return
+	}
+	s.tally.Cover(breakage.Runs, !r.AtSite() && s.plan.work.examines(r.Spec))
+	if steps := r.Steps(); steps != nil {
+		s.tally.Skipped.Add(breakage.UnreadSignals, len(steps.Signals))
+	}
 }
 
 // needsHandler reports whether a process of this cluster may still call r's handler.
@@ -125,6 +137,12 @@ func (s *runScan) checkBatch(ctx context.Context) error {
 
 func (s *runScan) checkInput(ctx context.Context, r *store.Run) error {
 	l, task := s.plan.work, r.Spec.Task
+	if r.More != nil && len(r.More.Checkpoint) > 0 {
+		s.tally.Cover(breakage.Checkpoints, false)
+	}
+	if l.rules(task).opaque {
+		s.tally.Cover(breakage.CustomDecoders, false)
+	}
 	source, payload, err := l.stored.node.Workflows.StoredInput(r)
 	if source == nil {
 		return err
@@ -139,15 +157,17 @@ func (s *runScan) checkInput(ctx context.Context, r *store.Run) error {
 	input, err := decodePayload(ctx, l.cfg.Codec, source, payload)
 	switch {
 	case err != nil: // its text may quote the payload
-		s.add(breakage.Problem{
+		s.add(r, breakage.Problem{
+			Name:     breakage.Name("input-codec", task),
 			Severity: cron.Fault, Rule: forecast.RuleInput, Task: task, Cause: fmt.Sprintf(message.InputCodecFailed, task),
 			Remedy: "give this build the codec and the keys with which the input was stored",
-		}, r)
+		})
 	case task != StepsTask:
-		s.add(l.rules(task).lintInput(task, input, encoded && l.deployed), r)
+		found := l.rules(task).lintInput(task, input, encoded && l.deployed)
+		s.add(r, l.withGaps(found, task, input)...)
 	case r.Steps() == nil: // otherwise its steps are runs by now
 		for _, call := range callsOf(r.Spec, input) {
-			s.add(l.lintCall(&call), r)
+			s.add(r, l.checkCall(&call)...)
 		}
 	}
 	return nil
@@ -168,10 +188,12 @@ func decodePayload(ctx context.Context, codec worker.Codec, r *store.Run, payloa
 	return worker.Open(ctx, codec, r, payload)
 }
 
-func (s *runScan) add(p breakage.Problem, r *store.Run) {
+func (s *runScan) add(r *store.Run, problems ...breakage.Problem) {
 	kind := breakage.Run
 	if r.Step != nil && !s.plan.work.deployed {
 		kind = breakage.Step
 	}
-	s.tally.Add(p, kind, func() string { return r.ID.String() })
+	for _, p := range problems {
+		s.tally.Add(p, kind, func() string { return r.ID.String() })
+	}
 }

@@ -37,6 +37,10 @@ type taskRules struct {
 	last    []*inputfields.Reader // of the releases that the build replaces
 	earlier []*inputfields.Reader // of any others
 	unknown bool                  // one that it replaces has recorded no fields
+
+	opaque        bool // the build's input type decodes itself
+	fieldsChanged bool // one that it replaces read other fields
+	nullsChanged  bool // in one that it replaces, other fields may have been pointers
 }
 
 func newWorkLinter(stored *Reconciler, c *Config, deployed bool) *workLinter {
@@ -70,6 +74,7 @@ func (l *workLinter) rules(task string) *taskRules {
 	switch local := l.cfg.localTask(task); {
 	case local != nil && local.InputType != nil:
 		build, t.reads = inputfields.Describe(local.InputType), inputfields.For(local.InputType)
+		t.opaque = local.Command == nil && inputfields.Opaque(local.InputType)
 	case !l.deployed || len(versions.All) == 0:
 		return t
 	case versions.All[0].Defaults.Handler != nil:
@@ -107,10 +112,19 @@ func (l *workLinter) addReleases(t *taskRules, versions store.TaskVersions, buil
 			t.unknown = t.unknown || replaced
 		case replaced:
 			t.last = append(t.last, inputfields.NewReader(h))
+			t.fieldsChanged = t.fieldsChanged || !h.Equal(build)
+			t.nullsChanged = t.fieldsChanged || t.nullsChanged || !slices.Equal(h.Nullable, build.Nullable)
 		default:
 			t.earlier = append(t.earlier, inputfields.NewReader(h))
 		}
 	}
+	t.nullsChanged = t.nullsChanged || t.unknown
+}
+
+// examines reports whether the rules apply to a call, rather than leave it to another program.
+func (l *workLinter) examines(spec *store.Spec) bool {
+	t := l.rules(spec.Task)
+	return !runspec.RequiresSite(spec.Labels) && (t.lost.Found() || t.defaults != nil || spec.Task == StepsTask)
 }
 
 func (l *workLinter) lostProblem(task string) breakage.Problem {
@@ -118,7 +132,7 @@ func (l *workLinter) lostProblem(task string) breakage.Problem {
 	if l.deployed {
 		judge = l.taskOwners().ofUnhandled
 	}
-	p := breakage.Problem{Rule: ruleHandler, Task: task}
+	p := breakage.Problem{Name: breakage.Name("handler", task), Rule: ruleHandler, Task: task}
 	p.Remedy = "keep a handler under this name until its work has finished or moved; if another program handles it, name it in --tasks (in Go, WithTasks)"
 	switch judge(task) {
 	case own:
@@ -145,6 +159,7 @@ func (t *taskRules) lintInput(task string, input []byte, secret bool) breakage.P
 	default:
 		p.Remedy = "accept the stored form too, with an UnmarshalJSON method"
 	}
+	p.Name = breakage.Name("input-type", task)
 	return p
 }
 
@@ -169,12 +184,15 @@ func (t *taskRules) lintFields(task string, input []byte, secret bool) breakage.
 	p := breakage.Problem{Rule: forecast.RuleInput, Task: task}
 	switch all := slices.Concat(dropped, doubtful); {
 	case t.defaults.Strict && len(all) > 0:
+		p.Name = breakage.FieldsName("input-strict", task, inputfields.Names(all))
 		p.Severity, p.Cause = cron.Fault, fmt.Sprintf(message.InputFieldsUnknown, task, joinFields(all))
 		p.Remedy = "declare each field under its stored JSON name, or do without WithStrictInputs"
 	case len(dropped) > 0:
+		p.Name = breakage.FieldsName("input-fields", task, inputfields.Names(dropped))
 		p.Severity, p.Cause = cron.Fault, fmt.Sprintf(message.InputFieldsDropped, task, joinFields(dropped))
 		p.Remedy = "keep each field's JSON name in a struct tag, or read the old name in an UnmarshalJSON method"
 	case len(doubtful) > 0:
+		p.Name = breakage.FieldsName("input-fields", task, inputfields.Names(doubtful))
 		p.Severity, p.Cause = cron.Warning, fmt.Sprintf(message.InputFieldsIgnored, task, joinFields(doubtful))
 		p.Remedy = "if a field was renamed, keep its JSON name in a struct tag"
 	}

@@ -107,7 +107,7 @@ func TestLongCheck_ComparesInputsWithLastRelease(t *testing.T) {
 		}
 
 		wantCheck(t, dir, build(handles[feeV1]("fee")))
-		wantCheck(t, dir, build(handles[feeTagged]("fee")))
+		wantCheck(t, dir, build(handles[feeTagged]("fee")), "warning fee 3 run ~ lack: Added", "warning fee 1 schedule ~ lack: Added")
 		wantCheck(t, dir, build(handles[*feeCustom]("fee")))
 		wantCheck(t, dir, build(handles[struct{ feeV1 }]("fee")))
 		wantCheck(t, dir, build(handles[map[string]any]("fee")))
@@ -235,7 +235,7 @@ func TestLongCheck_ReadsStepsThroughCodec(t *testing.T) {
 
 		wantCheck(t, dir, append(common, codec, handles[feeV1]("fee")))
 		wantCheck(t, dir, append(common, codec, handles[feeRenamed]("fee")), "fault fee 2 step ~ read: Cents")
-		wantCheck(t, dir, append(common, handles[feeV1]("fee")), "fault fee 2 step ~ codec")
+		wantCheck(t, dir, append(common, handles[feeV1]("fee")), "fault fee 2 step ~ codec", "warning flow 1 workflow ~ codec")
 	})
 }
 

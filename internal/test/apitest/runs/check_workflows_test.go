@@ -142,7 +142,8 @@ func TestLongCheck_ReplaysWorkflows(t *testing.T) {
 					f := new(scriptedFlow)
 					wantCheck(t, dir, f.options(script), slices.DeleteFunc([]string{want}, func(s string) bool { return s == "" })...)
 					apitest.WantEqual(t, "executed steps", f.executed.Load(), 0)
-					if !strings.Contains(stored, "|") { // goroutines number their steps in any order
+					// Goroutines number their steps in any order, and a replay that finds a new step is repeated.
+					if !strings.Contains(stored, "|") && !strings.Contains(want, `"z"`) {
 						apitest.WantEqual(t, "replays", f.replays.Load(), 1)
 					}
 				}
