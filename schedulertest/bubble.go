@@ -24,7 +24,7 @@ func runInBubble(t *testing.T, begin time.Time, f func(*testing.T, *Scheduler), 
 }
 
 // bubbleMode is the [timeMode] in which package testing/synctest moves the clock.
-type bubbleMode struct{ t *testing.T }
+type bubbleMode struct{ t testing.TB }
 
 func (bubbleMode) now() time.Time                       { return time.Now() }
 func (bubbleMode) options() []scheduler.Option          { return nil }

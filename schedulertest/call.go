@@ -17,25 +17,28 @@ var errHandlerFailed = errors.New("handler returned an error")
 
 // Call runs one attempt of a handler and returns its result and error. The input
 // and result pass through JSON, and [scheduler.Current], inline steps, progress and
-// checkpoints all work. It can be used inside or outside [Run].
+// checkpoints all work. It can be used inside or outside [Run]. Inside, it skips the
+// handler's waits; with [RealIO], that does not move [Scheduler.Now].
 func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, error), in In, opts ...scheduler.RunOption) (Out, error) {
 	tb.Helper()
 	var handlerErr error // the run stores only the message
 	task := scheduler.NewTask[In, Out]("call", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(task, func(ctx context.Context, in In) (Out, error) {
+	mode := modeForCall(tb)
+	s, err := scheduler.New(append(mode.options(), scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(task, func(ctx context.Context, in In) (Out, error) {
 		out, err := f(ctx, in)
 		if handlerErr = err; err != nil {
 			err = errHandlerFailed
 		}
 		return out, err
-	}))
+	}))...)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	if err := s.Start(tb.Context()); err != nil {
+	if err := mode.start(s); err != nil {
 		tb.Fatal(err)
 	}
 	defer func() {
+		mode.stop()
 		if err := s.Shutdown(context.WithoutCancel(tb.Context())); err != nil {
 			tb.Errorf("shutdown: %v", err)
 		}

@@ -82,7 +82,9 @@ func (r *trial) run(test func(ctx context.Context), opts ...scheduler.Option) {
 	}))
 	outer := r.t
 	schedulertest.Run(outer, func(t *testing.T, s *schedulertest.Scheduler) {
+		r.mu.Lock() // sleeping in a bubble does not synchronize with handlers
 		r.t, r.s = t, s
+		r.mu.Unlock()
 		test(t.Context())
 		s.Advance(0)
 		for run, err := range s.Runs(t.Context(), scheduler.RunFilter{}) {
@@ -324,6 +326,21 @@ var scripts = map[string]func(r *trial){
 		if !slices.ContainsFunc(r.history, func(line string) bool { return strings.Contains(line, "firing") }) {
 			r.t.Error("no alert was sent")
 		}
+	},
+	"stubs, Add and Call": func(r *trial) {
+		var woke time.Time
+		r.run(func(ctx context.Context) {
+			r.note(valueOf(subject.Enqueue(ctx, r.s, 0, scheduler.In(time.Hour))).Wait(ctx))
+			end := r.s.Now().Add(3 * time.Hour)
+			err := schedulertest.CallFunc(r.t, func(ctx context.Context, d time.Duration) error {
+				err := scheduler.Sleep(ctx, "pause", d)
+				woke = valueOf(scheduler.Now(ctx, "now"))
+				return errors.Join(err, r.io(ctx))
+			}, 2*time.Hour)
+			r.s.Advance(end.Sub(r.s.Now()))
+			r.note(r.format(woke), err)
+		}, schedulertest.Stub(withSubject(r.io)),
+			schedulertest.BeforeStart(func(s *scheduler.Scheduler) error { return s.Add(withSubject(blockUntilCanceled)) }))
 	},
 	"deadlock": func(r *trial) {
 		r.run(func(ctx context.Context) {

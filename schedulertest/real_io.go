@@ -3,6 +3,7 @@ package schedulertest
 import (
 	"context"
 	"fmt"
+	"runtime/debug"
 	"runtime/pprof"
 	"sync"
 	"sync/atomic"
@@ -50,11 +51,31 @@ func runWithRealIO(t *testing.T, begin time.Time, f func(*testing.T, *Scheduler)
 		m := &realIOMode{t: t}
 		m.ctx, m.label = labelTest(context.WithoutCancel(t.Context()))
 		m.clock.Store(timeskip.New(begin))
+		realIOTests.Store(m, nil)
+		t.Cleanup(func() { realIOTests.Delete(m) })
 		run(t, m, f, opts)
 	})
 	if !passed {
 		t.FailNow() // as synctest.Test does
 	}
+}
+
+// realIOTests has the *realIOMode of each running test as a key.
+var realIOTests sync.Map
+
+// modeForCall returns the mode for a scheduler of [Call]. Under [RealIO] that skips
+// time on a copy of the test's clock. Otherwise it uses package time, in a bubble or not.
+func modeForCall(tb testing.TB) timeMode {
+	tb.Helper()
+	caller := parseGoroutine(string(debug.Stack()))
+	for key := range realIOTests.Range {
+		if test := key.(*realIOMode); caller.isTest() && caller.hasLabel(test.label) {
+			m := &realIOMode{t: test.t, ctx: test.ctx, label: test.label}
+			m.clock.Store(timeskip.New(test.now()))
+			return m
+		}
+	}
+	return bubbleMode{tb}
 }
 
 // realIOMode is the [timeMode] of [RealIO]. Each scheduler gets a new clock, so
