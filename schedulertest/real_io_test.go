@@ -141,6 +141,23 @@ func TestRealIO_TickDoesNotRaceWithHandler(t *testing.T) {
 		}))
 }
 
+// On a busy machine, the dispatcher's request for a log entry can arrive after a jump.
+func TestRealIO_LateKickChangesNoTimes(t *testing.T) {
+	var expired []time.Time
+	for _, kick := range []func(*schedulertest.Scheduler){func(*schedulertest.Scheduler) {}, schedulertest.Kick} {
+		schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+			runs := valueOf(subject.EnqueueMany(t.Context(), s, make([]int, 6), scheduler.InQueue("slow"), scheduler.ExpireAfter(200*time.Second)))
+			s.Advance(200 * time.Second)
+			kick(s)
+			s.Advance(time.Second)
+			expired = append(expired, valueOf(s.Get(t.Context(), runs[5].ID())).Finished)
+		}, schedulertest.RealIO(), withSubject(succeed), scheduler.WithQueue("slow", scheduler.Queue{Rate: scheduler.Rate{N: 1, Per: time.Minute}}))
+	}
+	if expired[0].IsZero() || !expired[0].Equal(expired[1]) {
+		t.Errorf("the run expired at %v, want the same time twice", expired)
+	}
+}
+
 func TestRealIO_AdvanceAfterShutdown(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		begin := s.Now()

@@ -185,10 +185,12 @@ func TestLongSandbox_KeepsReplacedDefaultTransport(t *testing.T) {
 	original := http.DefaultTransport
 	defer func() { http.DefaultTransport = original }()
 	var posts atomic.Int32
-	schedulertest.Run(t, func(_ *testing.T, s *schedulertest.Scheduler) {
+	replaceLate := schedulertest.BeforeStart(func(*scheduler.Scheduler) error {
 		http.DefaultTransport = inProcess(func(http.ResponseWriter, *http.Request) { posts.Add(1) })
-		s.Advance(3 * time.Minute)
-	}, console.WithWebhook(console.Webhook{URL: "http://" + productionHost}),
+		return nil
+	})
+	schedulertest.Run(t, func(_ *testing.T, s *schedulertest.Scheduler) { s.Advance(3 * time.Minute) },
+		replaceLate, console.WithWebhook(console.Webhook{URL: "http://" + productionHost}),
 		scheduler.WithCron("broken", "* * * * *", func(context.Context) error { return scheduler.Permanent(errFlaky) }))
 	if posts.Load() == 0 {
 		t.Error("no alert was posted")

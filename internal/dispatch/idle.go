@@ -1,6 +1,10 @@
 package dispatch
 
-import "time"
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
 
 // IdleFor replaces Config.Alarm for a clock that a test moves. It starts the work
 // that is due, and returns the time until there is more. The result is zero or less
@@ -22,4 +26,19 @@ func (d *Dispatcher) IdleFor() time.Duration {
 		d.wakeUp()
 	}
 	return sleep
+}
+
+// PrepareIfDue replaces [Dispatcher.Prepare] for a clock that a test moves. It ignores
+// a call of Config.Kick that arrives after its work is done. The clock may have jumped
+// since, and timers that are being gathered would fire early, depending on the load.
+func (d *Dispatcher) PrepareIfDue(b *store.Batch, st *store.State) {
+	if len(b.Commands) > 0 || d.isDue() {
+		d.Prepare(b, st)
+	}
+}
+
+func (d *Dispatcher) isDue() bool {
+	d.mu.Lock()
+	defer d.unlock()
+	return d.nextLocked(d.cfg.now()) <= 0
 }

@@ -157,6 +157,9 @@ func (n *Node) setup() cluster.Setup {
 			},
 		},
 	}
+	if timeskip.Of(n.cfg.Clock) != nil {
+		setup.Prepare = n.dispatch.PrepareIfDue
+	}
 	setup.FindPayloads = n.Storage.FindPayloads
 	if n.cfg.Backups.Dir != "" {
 		setup.Archived = n.Storage.Backups.Archived
