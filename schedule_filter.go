@@ -179,6 +179,11 @@ func changeSchedules(
 		return counts, err
 	}
 	ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())
+	if action == reconcile.Delete && f.Limit == 0 {
+		if err := deleteAgain(ctx, s, &f, operation); err != nil {
+			return counts, err
+		}
+	}
 
 	size := node.BulkSize{Total: f.Limit}
 	f.Limit = 0

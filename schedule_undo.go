@@ -54,10 +54,22 @@ func joinOperation(ctx context.Context, s *Scheduler, c *store.Command) (_ conte
 	return componentsOf(s).node.Replica.PartOfOperation(ctx, store.RunID(id)), err
 }
 
+// deleteAgain keeps the undo of an earlier deletion from restoring the schedules that match f.
+func deleteAgain(ctx context.Context, s *Scheduler, f *ScheduleFilter, operation store.RunID) error {
+	r := componentsOf(s).reconciler
+	deleted, err := r.AlreadyDeleted(ctx, f.query(), f.Failing)
+	if err != nil {
+		return err
+	}
+	return r.DeleteAgain(ctx, deleted, operation)
+}
+
 // UndoSchedules reverts a bulk pause or deletion of schedules, made through any node and any
 // interface; see [AsOperation]. It changes only what the operation changed and nobody has
 // changed since. So a schedule stays paused if it was paused before the operation, or was
-// paused by ID or edited after it. It stays deleted if it was also deleted by ID.
+// paused by ID or edited after it. It stays deleted if it was also deleted by ID, or if a later
+// [Scheduler.DeleteSchedules] without After or Limit selected a part of the operation's schedules
+// by tenant, prefix or text. To restore those too, undo the later operation first.
 //
 // A deleted schedule returns with its version, its pause, and the ticks that were postponed or
 // queued. That is possible for a day, unless [Scheduler.PurgeSchedules] or a shorter retention

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -86,9 +87,31 @@ func (h *bulkActionHTTPHandler) previewSchedules(q *apiRequest, in scheduleBulkQ
 			out.Schedules = append(out.Schedules, s.Schedule)
 		}
 	}
+
+	// Clients do not send a request that would change nothing.
+	if in.Action == "delete" && out.Will == 0 {
+		deleted, err := h.alreadyDeleted(q.ctx(), q.http, q.scope, &in.schedulesFilter)
+		if err != nil {
+			return out, err
+		}
+		out.Matching, out.Will = out.Matching+len(deleted), len(deleted)
+	}
 	out.PausedBy = pauses.largest()
 	out.conclude(q, ChangeSchedule, in.asTarget(), skipped)
 	return out, nil
+}
+
+// alreadyDeleted returns the part of [reconcile.Reconciler.AlreadyDeleted] that request r may delete.
+func (h *bulkActionHTTPHandler) alreadyDeleted(ctx context.Context, r *http.Request, scope Scope, filter *schedulesFilter) ([]reconcile.Subject, error) {
+	f, canMatch := filter.within(scope)
+	if !canMatch {
+		return nil, nil
+	}
+	query := store.ScheduleQuery{Tenants: f.Tenants, Tasks: f.Tasks, Queues: f.Queues, Prefix: f.Prefix, Text: f.Text, Paused: f.Paused}
+	deleted, err := internals.Reconciler(h.sched).AlreadyDeleted(ctx, query, f.Failing)
+	return slices.DeleteFunc(deleted, func(s reconcile.Subject) bool {
+		return h.scheduleSkipReason(r, "delete", reconcile.Outline{Subject: s}) != ""
+	}), err
 }
 
 func (h *bulkActionHTTPHandler) pauseSchedules(q *apiRequest, in scheduleBulkInput) (Operation, error) {
@@ -130,7 +153,32 @@ func (h *bulkActionHTTPHandler) changeSchedules(q *apiRequest, action string, in
 	op.state.Expected = preview.Will
 	op.state.Undoable = action != "resume" && internals.Reconciler(h.sched).RecordsOperations()
 	detached, scope := q.http.WithContext(context.WithoutCancel(q.ctx())), q.scope // the operation outlives the request
-	return h.launch(q, op, func() error { return h.applyToSchedules(op, detached, scope, action, &in.schedulesFilter) })
+	return h.launch(q, op, func() error {
+		if action == "delete" && op.state.Undoable {
+			return h.applyDeletion(op, detached, scope, &in.schedulesFilter)
+		}
+		return h.applyToSchedules(op, detached, scope, action, &in.schedulesFilter)
+	})
+}
+
+// applyDeletion also covers the schedules that another operation has deleted. Like the preview,
+// it counts them only if there are no others.
+func (h *bulkActionHTTPHandler) applyDeletion(op *bulkOperation, r *http.Request, scope Scope, f *schedulesFilter) error {
+	deleted, err := h.alreadyDeleted(op.ctx, r, scope, f)
+	if err == nil {
+		err = internals.Reconciler(h.sched).DeleteAgain(op.ctx, deleted, store.RunID(op.state.ID))
+	}
+	if err == nil {
+		err = h.applyToSchedules(op, r, scope, "delete", f)
+	}
+	if err != nil {
+		return cmp.Or(context.Cause(op.ctx), err)
+	}
+
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	op.state.Done = cmp.Or(op.state.Done, len(deleted))
+	return nil
 }
 
 func (h *bulkActionHTTPHandler) applyToSchedules(op *bulkOperation, r *http.Request, scope Scope, action string, f *schedulesFilter) error {

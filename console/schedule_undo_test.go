@@ -104,3 +104,16 @@ func TestScheduleUndo_KeepsDeletionsByIDWithinScope(t *testing.T) {
 		w.wantSchedules("tenant=acme", "acme-1")
 	})
 }
+
+func TestScheduleUndo_KeepsALaterDeletionOfATenant(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		w.addSchedules("acme", 2)
+		w.addSchedules("zeta", 1)
+		deletion := w.operate("POST schedules/delete?task=greet")
+		if op := w.operate("POST schedules/delete?tenant=acme"); op.Expected != 2 || op.Done != 2 {
+			t.Errorf("got %+v, want 2 schedules expected and done", op)
+		}
+		w.operate("POST schedules/undo?operation=" + deletion.ID.String())
+		w.wantSchedules("task=greet", "zeta-0")
+	})
+}

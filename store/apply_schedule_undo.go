@@ -61,13 +61,28 @@ func (h *scheduleCommandHandler) takeOverPause(sc *Schedule, p *PauseSchedule, b
 	h.schedules.publish(&n)
 }
 
-// takeOverDeletion handles a deletion by ID of a schedule that a bulk operation has deleted, as
+// takeOverDeletion handles the deletion of a schedule that a bulk operation may have deleted, as
 // when a customer leaves during an incident. Undoing the operation then leaves it deleted.
-func (h *scheduleCommandHandler) takeOverDeletion(d *DeleteSchedule, operation RunID) {
-	byID := d.App == "" && operation.IsZero()
-	if tombstone := h.schedules.DeletedSchedule(d.ID); tombstone != nil && byID && format.DeletionEndsUndo.Open(h) {
-		h.forgetUndo(tombstone)
+func (h *scheduleCommandHandler) takeOverDeletion(d *DeleteSchedule, operation RunID) Result {
+	switch tombstone := h.schedules.DeletedSchedule(d.ID); {
+	case tombstone.operation().IsZero() || d.App != "":
+	case operation.IsZero():
+		if format.DeletionEndsUndo.Open(h) {
+			h.forgetUndo(tombstone)
+		}
+	case format.NestedDeletions.Open(h) && !slices.Contains(tombstone.DeletedBy.operations(), operation):
+		h.setOperations(tombstone, operation, tombstone.DeletedBy.operations())
+		return Result{}
 	}
+	return Result{Code: CodeNotFound, Text: d.ID}
+}
+
+// setOperations replaces the bulk operations that keep a schedule deleted.
+func (h *scheduleCommandHandler) setOperations(tombstone *Schedule, latest RunID, earlier []RunID) {
+	n := *tombstone
+	n.DeletedBy = new(*tombstone.DeletedBy)
+	n.DeletedBy.Operation, n.DeletedBy.Earlier = latest, append([]RunID(nil), earlier...)
+	h.schedules.set(&n)
 }
 
 // recordDeletion completes the tombstone sc, which replaces old. operation may be zero.
@@ -77,7 +92,8 @@ func (sc *Schedule) recordDeletion(old *Schedule, operation RunID, owed *OwedTic
 		return
 	}
 	sc.Succeeded = old.Succeeded
-	sc.DeletedBy = &BulkDeletion{operation, PrunedSchedule{Spec: old.Spec, Input: old.Input, Meta: old.Meta, Canary: old.Canary, Next: old.Next}, owed}
+	saved := PrunedSchedule{Spec: old.Spec, Input: old.Input, Meta: old.Meta, Canary: old.Canary, Next: old.Next}
+	sc.DeletedBy = &BulkDeletion{Operation: operation, Saved: saved, Owed: owed}
 }
 
 // owedTicks returns the ticks that deleting sc drops, or nil. overdue are the rows that the
@@ -149,6 +165,9 @@ func (h *scheduleCommandHandler) undo(u *UndoSchedule) Result {
 		return Result{Code: CodeConflict, Text: "the schedule was edited since, or deleted too long ago"}
 	case sc.Deleted == 0:
 		return h.pause(&PauseSchedule{ID: u.ID})
+	case len(sc.DeletedBy.Earlier) > 0:
+		h.setOperations(sc, sc.DeletedBy.Earlier[0], sc.DeletedBy.Earlier[1:])
+		return Result{N: 1}
 	}
 	return h.undelete(sc, u.Next)
 }

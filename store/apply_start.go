@@ -256,8 +256,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID,
 	old := s.schedules.Schedule(d.ID)
 	switch {
 	case old == nil:
-		s.scheduleHandler.takeOverDeletion(d, operation)
-		return Result{Code: CodeNotFound, Text: d.ID}
+		return s.scheduleHandler.takeOverDeletion(d, operation)
 	case d.App != "" && (d.App != old.App || d.Gen < old.Gen):
 		return Result{Code: CodeConflict, Text: "the schedule was declared by another application, or a later generation"}
 	}

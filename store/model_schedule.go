@@ -258,6 +258,10 @@ type BulkDeletion struct {
 	Operation RunID          `msg:"o"`
 	Saved     PrunedSchedule `msg:"s"`
 	Owed      *OwedTicks     `msg:"w,omitempty" json:",omitempty"` // nil if there were none; level 8
+
+	// Earlier lists the operations that had already deleted the schedule, the latest first. An
+	// [UndoSchedule] then only makes that one the Operation, and sets Result.N to 1. Level 8.
+	Earlier []RunID `msg:"eo,omitempty" json:",omitempty"`
 }
 
 // OwedTicks holds the paused and queued ticks that a [BulkDeletion] has dropped.

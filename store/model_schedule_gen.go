@@ -10,12 +10,16 @@ import (
 func (z *BulkDeletion) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Owed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Earlier == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -45,6 +49,18 @@ func (z *BulkDeletion) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Owed.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Owed")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "eo"
+			o = append(o, 0xa2, 0x65, 0x6f)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Earlier)))
+			for za0001 := range z.Earlier {
+				o, err = z.Earlier[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Earlier", za0001)
 					return
 				}
 			}
@@ -100,6 +116,25 @@ func (z *BulkDeletion) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "eo":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Earlier")
+				return
+			}
+			if cap(z.Earlier) >= int(zb0002) {
+				z.Earlier = (z.Earlier)[:zb0002]
+			} else {
+				z.Earlier = make([]RunID, zb0002)
+			}
+			for za0001 := range z.Earlier {
+				bts, err = z.Earlier[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Earlier", za0001)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -119,6 +154,10 @@ func (z *BulkDeletion) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Owed.Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0001 := range z.Earlier {
+		s += z.Earlier[za0001].Msgsize()
 	}
 	return
 }

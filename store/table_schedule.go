@@ -26,6 +26,7 @@ type scheduleTable struct {
 	index       scheduleIndex
 	byOperation operationIndex
 	byKeepUntil keepUntilIndex
+	restorable  restorableIndex
 	graph       scheduleDependencyGraph
 	attention   *attention.Index
 
@@ -37,7 +38,7 @@ func newScheduleTable(shared *stateMachineContext, defaults *taskDefaultsTable) 
 	return &scheduleTable{
 		stateMachineContext: shared, defaults: defaults, slots: slots, decoded: make(map[schedtable.Ref]*Schedule),
 		index: newScheduleIndex(slots), byOperation: make(operationIndex), attention: attention.New(slots),
-		prunedDependents: make(map[string]struct{}), byKeepUntil: make(keepUntilIndex),
+		prunedDependents: make(map[string]struct{}), byKeepUntil: make(keepUntilIndex), restorable: newRestorableIndex(),
 	}
 }
 
@@ -60,6 +61,7 @@ func (t *scheduleTable) set(sc *Schedule) {
 	}
 	t.retainFlushedSchedule(sc.Number, &old)
 	was, now := old.keys(), sc.keys()
+	t.indexRestorable(ref, old.bulkDeletion(), sc.DeletedBy)
 
 	t.decoded[ref] = sc
 	if was.exists {

@@ -229,7 +229,12 @@ func (t *scheduleTable) matches(q *ScheduleQuery, ref schedtable.Ref, id string)
 	if q.Text == "" && len(q.Tenants)+len(q.Tasks)+len(q.Queues) == 0 {
 		return true
 	}
+	e := t.entry(ref)
+	return q.matchesNames(id, t.defaults.currentNames(&e))
+}
 
+// matchesNames evaluates the lists and the text of q.
+func (q *ScheduleQuery) matchesNames(id string, spec scheduleNames) bool {
 	among := func(names []string, name string) bool {
 		_, found := slices.BinarySearch(names, name)
 		return found || len(names) == 0
@@ -237,7 +242,5 @@ func (t *scheduleTable) matches(q *ScheduleQuery, ref schedtable.Ref, id string)
 	hasText := func(s string) bool {
 		return q.Text == "" || strings.Contains(strings.ToLower(s), strings.ToLower(q.Text))
 	}
-	e := t.entry(ref)
-	spec := t.defaults.currentNames(&e)
 	return among(q.Tenants, spec.Tenant) && among(q.Tasks, spec.Task) && among(q.Queues, spec.Queue) && (hasText(id) || hasText(spec.Task))
 }

@@ -58,6 +58,7 @@ func (t *scheduleTable) buildIndexes() {
 	for ref := range t.slots.All() {
 		e := t.entry(ref)
 		t.byKeepUntil.set(ref, &e, true)
+		t.indexRestorable(ref, nil, e.bulkDeletion())
 		class := scheduleClass{keys: e.keys(), operation: e.operation()}
 		if class.keys.exists {
 			members[ref].tenant = t.index.byTenant.ensure(class.keys.Tenant)

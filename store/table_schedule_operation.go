@@ -55,12 +55,11 @@ func (e *scheduleEntry) operation() RunID {
 // is empty only at the end. A tombstone has the names with which it would return.
 func (t *scheduleTable) OperationPage(operation RunID, after string) (page []ScheduleRef) {
 	for ref := range t.slots.Union(after+"\x00", t.byOperation[operation]) {
-		if e := t.entry(ref); e.flags&schedtable.Deleted == 0 {
+		if t.slots.Flags(ref)&schedtable.Deleted == 0 {
 			page = append(page, t.ref(ref))
 		} else {
-			e.sc = e.schedule()
-			names := t.defaults.currentNames(&scheduleEntry{sc: &Schedule{Spec: e.sc.DeletedBy.Saved.Spec}})
-			page = append(page, ScheduleRef{e.sc.ID, &e, names})
+			e, names := t.decodeRestorable(ref)
+			page = append(page, ScheduleRef{e.sc.ID, e, names})
 		}
 		if len(page) == schedulePageSize.Get() {
 			break

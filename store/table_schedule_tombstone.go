@@ -67,6 +67,7 @@ func (t *scheduleTable) forgetDeleted(id string) {
 	e := t.entry(ref)
 	t.retainFlushedSchedule(e.rec.Number, &e)
 	t.byOperation.move(t.slots, ref, e.operation(), RunID{})
+	t.indexRestorable(ref, e.bulkDeletion(), nil)
 	t.deleted.Set(ref, false)
 	t.byKeepUntil.set(ref, &e, false)
 	delete(t.prunedDependents, id)

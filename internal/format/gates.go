@@ -389,6 +389,10 @@ const UndoRestoresTicks Gate = 8
 // and an undo restored the schedule.
 const DeletionEndsUndo Gate = 8
 
+// NestedDeletions lets a second bulk deletion keep a schedule deleted until it is undone too.
+// Before, undoing the first one restored the schedule.
+const NestedDeletions Gate = 8
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7

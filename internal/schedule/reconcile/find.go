@@ -100,8 +100,13 @@ func prepareQuery(q store.ScheduleQuery, onlyFailing bool) store.ScheduleQuery {
 	return q
 }
 
+// matchesNothing reports whether q.Text is too long for any name. Each comparison would cost its length.
+func matchesNothing(q *store.ScheduleQuery) bool {
+	return utf8.RuneCountInString(q.Text) > runspec.MaxName
+}
+
 func (r *Reconciler) findPage(q *store.ScheduleQuery, onlyFailing bool) (page []store.ScheduleRef, next string) {
-	if utf8.RuneCountInString(q.Text) > runspec.MaxName { // no name contains it, and each comparison would cost its length
+	if matchesNothing(q) {
 		return nil, ""
 	}
 

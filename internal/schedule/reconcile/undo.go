@@ -91,6 +91,9 @@ func (u *Undo) propose(ctx context.Context, c *store.UndoSchedule) error {
 	if err != nil {
 		return err
 	}
+	if res.Code == store.OK && res.N > 0 { // an earlier operation has deleted it too
+		return store.ErrConflict
+	}
 	err = nodeerr.ResultError(res)
 	if !slices.Contains([]store.Code{store.CodeQuota, store.CodeInvalid, store.CodeUnknownTask, store.CodeCycle}, res.Code) {
 		return err

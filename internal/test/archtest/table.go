@@ -140,6 +140,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/schedfile", May: []string{"internal/inputlimit", "internal/schedule/yamlblank", "internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
+			"internal/storebridge",
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/node/replica", "internal/jsonerr",
 			"worker", "internal/breakage", "internal/inputfields", "internal/inputlimit", "internal/threshold",

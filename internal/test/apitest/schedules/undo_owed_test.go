@@ -120,3 +120,36 @@ func TestUndoSchedules_KeepsDeletionsByID(t *testing.T) {
 		})
 	}
 }
+
+func TestUndoSchedules_KeepsLaterDeletionsByFilter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := scheduler.WithDataDir(t.TempDir())
+		s, ctx := apitest.Start(t, handlesEcho, dir), t.Context()
+		remove := func(f scheduler.ScheduleFilter, want int) scheduler.RunID {
+			id := scheduler.NewRunID()
+			counts, err := s.DeleteSchedules(scheduler.AsOperation(ctx, id), f)
+			apitest.NoError(t, err)
+			apitest.WantEqual(t, "deleted", counts.Changed, want)
+			apitest.Shutdown(t, s)
+			s = apitest.Start(t, handlesEcho, dir)
+			return id
+		}
+		for _, tenant := range []string{"ash", "elm", "fir", "oak", "yew"} {
+			scheduleFor(t, s, tenant, "bill-"+tenant)
+		}
+		scheduleFor(t, s, "yew", "digest-yew")
+
+		remove(scheduler.ScheduleFilter{Tenants: []string{"yew"}}, 2)
+		mistake := remove(scheduler.ScheduleFilter{Prefix: "bill-"}, 4)
+		departure := remove(scheduler.ScheduleFilter{Tenants: []string{"ash"}}, 0)
+		remove(scheduler.ScheduleFilter{Prefix: "bill-elm"}, 0)
+		remove(scheduler.ScheduleFilter{Prefix: "bill-"}, 0) // a repetition
+		apitest.NoError(t, apitest.ErrOf(s.EraseTenant(ctx, "fir")))
+		wantUndo(t, s, mistake, scheduler.ScheduleCounts{Changed: 1})
+		apitest.WantLines(t, "restored", foundIDs(t, s, scheduler.ScheduleFilter{}), "bill-oak")
+
+		wantUndo(t, s, departure, scheduler.ScheduleCounts{})
+		wantUndo(t, s, mistake, scheduler.ScheduleCounts{Changed: 1})
+		apitest.WantLines(t, "both undone", foundIDs(t, s, scheduler.ScheduleFilter{}), "bill-ash", "bill-oak")
+	})
+}
