@@ -159,6 +159,8 @@ func (s *State) execute(c *Command) Result {
 		return s.acceptRuns(c.Accept)
 	case KindSetDefaults:
 		return s.applyDefaults(c.Defaults)
+	case KindSettleVarying:
+		return s.settleVarying(c.Varying)
 	case KindEndSession:
 		return s.sessionTable.end(c.End)
 	case KindLoseSession:

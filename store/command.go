@@ -89,6 +89,7 @@ const (
 	KindAcquit
 	KindClaimRuns
 	KindUndoSchedule
+	KindSettleVarying
 	kindEnd
 )
 
@@ -155,6 +156,7 @@ type Command struct {
 	Acquit     *Acquit         `msg:"aq,omitempty"`
 	Claim      *ClaimRuns      `msg:"cr,omitempty" json:",omitempty"`
 	Undo       *UndoSchedule   `msg:"us,omitempty" json:",omitempty"`
+	Varying    *SettleVarying  `msg:"sv,omitempty" json:",omitempty"`
 
 	// SiteOffline makes KindRemoveSite spare older copies of the site's disk. It requires level 6.
 	SiteOffline bool `msg:"so,omitempty" json:",omitempty"`
@@ -506,7 +508,7 @@ type PauseSchedule struct {
 // a [PutSchedule] with that App within an hour restores the schedule and its next tick.
 //
 // From level 8, deleting a tombstone without App or an operation makes its bulk deletion
-// final. The result is still [CodeNotFound].
+// final. The result is still [CodeNotFound]. With an operation, see [BulkDeletion].Earlier.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
@@ -758,7 +760,7 @@ func (c *Command) hasBody() bool {
 
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil, KindLoseSession: c.Lose != nil,
-		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
+		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil, KindSettleVarying: c.Varying != nil,
 		KindAppendItems: c.Append != nil, KindLateResult: c.LateResult != nil, KindMove: c.Move != nil,
 		KindAcceptRuns: c.Accept != nil, KindRemoveSite: c.RemoveSite != "", KindAcquit: c.Acquit != nil, KindClaimRuns: c.Claim != nil,
 		KindRefused: c.Refused != nil && c.By != nil,

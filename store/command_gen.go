@@ -473,8 +473,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(51)
-	var zb0001Mask uint64 /* 51 bits */
+	zb0001Len := uint32(52)
+	var zb0001Mask uint64 /* 52 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -672,9 +672,13 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000000
 	}
-	if z.SiteOffline == false {
+	if z.Varying == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000000
+	}
+	if z.SiteOffline == false {
+		zb0001Len--
+		zb0001Mask |= 0x8000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1490,6 +1494,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
+			// string "sv"
+			o = append(o, 0xa2, 0x73, 0x76)
+			if z.Varying == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Varying.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Varying")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8000000000000) == 0 { // if not omitted
 			// string "so"
 			o = append(o, 0xa2, 0x73, 0x6f)
 			o = msgp.AppendBool(o, z.SiteOffline)
@@ -2749,6 +2766,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "sv":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Varying = nil
+			} else {
+				if z.Varying == nil {
+					z.Varying = new(SettleVarying)
+				}
+				bts, err = z.Varying.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Varying")
+					return
+				}
+			}
 		case "so":
 			z.SiteOffline, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -3029,6 +3063,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Undo.ID) + 2 + z.Undo.Operation.Msgsize() + 2 + msgp.Int64Size
+	}
+	s += 3
+	if z.Varying == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Varying.Msgsize()
 	}
 	s += 3 + msgp.BoolSize
 	return

@@ -86,6 +86,7 @@ var features = append([]versionGatedFeature{
 	{"recording the schedule of a copied input", format.InputSchedule.Level(), func(c *Command) bool {
 		return c.Enqueue != nil && slices.ContainsFunc(c.Enqueue.Runs, func(n NewRun) bool { return n.InputSchedule != "" })
 	}},
+	{"confirming that a task varies by process", format.VaryingPlacement.Level(), func(c *Command) bool { return c.Kind == KindSettleVarying }},
 	{"copying the tick of a run", format.InheritedTicks.Level(), copiesTick},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},

@@ -23,6 +23,10 @@ func format8Records() map[string]record {
 		Recent:  []store.TaskVersion{{Defaults: store.TaskDefaults{Task: "t", Meta: region}, App: "shop", Gen: 1}},
 		Varying: []string{"requires=region", "tenant"},
 	}
+	records["unconfirmed-task"] = &store.TaskVersions{
+		All: []store.TaskVersion{{ID: 1}}, Varying: []string{"tenant"}, Unconfirmed: []string{"tenant"},
+	}
+	records["nested-deletion"] = &store.BulkDeletion{Operation: id(2), Earlier: []store.RunID{id(1)}}
 
 	tick := &store.RunTick{At: 1, Zone: "Australia/Sydney"}
 	records["inherited-tick"] = &store.RunMore{Tick: tick, OncePer: true}
@@ -38,6 +42,9 @@ func format8Records() map[string]record {
 
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level8
+	batch.Commands = append(batch.Commands, store.Command{
+		Kind: store.KindSettleVarying, Varying: &store.SettleVarying{Task: "t", Confirmed: []string{"tenant"}, Withdrawn: []string{"requires=region"}},
+	})
 
 	return records
 }

@@ -98,6 +98,17 @@ type TaskVersions struct {
 	// "tenant", or a label such as "requires=region". Schedules do not follow the task in
 	// those; see [CallerOptions]. Level 8.
 	Varying []string `msg:"p,omitempty" json:",omitempty"`
+
+	// Unconfirmed lists the entries of Varying that await a [SettleVarying]. Level 8.
+	Unconfirmed []string `msg:"u,omitempty" json:",omitempty"`
+}
+
+// SettleVarying is the leader's decision on entries of [TaskVersions].Varying. It requires
+// format level 8.
+type SettleVarying struct {
+	Task      string   `msg:"t"`
+	Confirmed []string `msg:"c,omitempty"` // connected processes disagree on these
+	Withdrawn []string `msg:"w,omitempty"` // the process that disagreed was gone; ignored once confirmed
 }
 
 // A TaskVersion is a task's defaults as one release of an application declares them.

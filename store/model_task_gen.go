@@ -876,6 +876,136 @@ func (z *SetDefaults) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *SettleVarying) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Confirmed == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Withdrawn == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "t"
+		o = append(o, 0xa1, 0x74)
+		o = msgp.AppendString(o, z.Task)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Confirmed)))
+			for za0001 := range z.Confirmed {
+				o = msgp.AppendString(o, z.Confirmed[za0001])
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Withdrawn)))
+			for za0002 := range z.Withdrawn {
+				o = msgp.AppendString(o, z.Withdrawn[za0002])
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *SettleVarying) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "t":
+			z.Task, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Task")
+				return
+			}
+		case "c":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Confirmed")
+				return
+			}
+			if cap(z.Confirmed) >= int(zb0002) {
+				z.Confirmed = (z.Confirmed)[:zb0002]
+			} else {
+				z.Confirmed = make([]string, zb0002)
+			}
+			for za0001 := range z.Confirmed {
+				z.Confirmed[za0001], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Confirmed", za0001)
+					return
+				}
+			}
+		case "w":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Withdrawn")
+				return
+			}
+			if cap(z.Withdrawn) >= int(zb0003) {
+				z.Withdrawn = (z.Withdrawn)[:zb0003]
+			} else {
+				z.Withdrawn = make([]string, zb0003)
+			}
+			for za0002 := range z.Withdrawn {
+				z.Withdrawn[za0002], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Withdrawn", za0002)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *SettleVarying) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Confirmed {
+		s += msgp.StringPrefixSize + len(z.Confirmed[za0001])
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Withdrawn {
+		s += msgp.StringPrefixSize + len(z.Withdrawn[za0002])
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -1459,8 +1589,8 @@ func (z *TaskVersion) Msgsize() (s int) {
 func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.First == nil {
 		zb0001Len--
@@ -1477,6 +1607,10 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Varying == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Unconfirmed == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1536,6 +1670,14 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Varying)))
 			for za0004 := range z.Varying {
 				o = msgp.AppendString(o, z.Varying[za0004])
+			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Unconfirmed)))
+			for za0005 := range z.Unconfirmed {
+				o = msgp.AppendString(o, z.Unconfirmed[za0005])
 			}
 		}
 	}
@@ -1653,6 +1795,25 @@ func (z *TaskVersions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "u":
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unconfirmed")
+				return
+			}
+			if cap(z.Unconfirmed) >= int(zb0006) {
+				z.Unconfirmed = (z.Unconfirmed)[:zb0006]
+			} else {
+				z.Unconfirmed = make([]string, zb0006)
+			}
+			for za0005 := range z.Unconfirmed {
+				z.Unconfirmed[za0005], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Unconfirmed", za0005)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1688,6 +1849,10 @@ func (z *TaskVersions) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0004 := range z.Varying {
 		s += msgp.StringPrefixSize + len(z.Varying[za0004])
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0005 := range z.Unconfirmed {
+		s += msgp.StringPrefixSize + len(z.Unconfirmed[za0005])
 	}
 	return
 }

@@ -30,6 +30,8 @@ type taskDefaultsTable struct {
 	recent  map[string][]TaskVersion // likewise
 	varying map[string][]string      // likewise
 
+	unconfirmed map[string][]string // likewise
+
 	contested map[string]struct{}      // the tasks whose first version awaits a takeover
 	replaced  map[string]*TaskDefaults // by task, before the current command; empty between commands
 
@@ -45,7 +47,7 @@ func newTaskDefaultsTable(shared *stateMachineContext) *taskDefaultsTable {
 		byTask:              make(map[string][]TaskVersion), taskOf: make(map[uint64]string), holders: make(map[uint64]int),
 		first:   make(map[string]*TaskVersion),
 		earlier: make(map[string][]TaskVersion), recent: make(map[string][]TaskVersion), varying: make(map[string][]string),
-		contested: make(map[string]struct{}), replaced: make(map[string]*TaskDefaults),
+		contested: make(map[string]struct{}), replaced: make(map[string]*TaskDefaults), unconfirmed: make(map[string][]string),
 	}
 }
 
@@ -54,7 +56,7 @@ func (t *taskDefaultsTable) load(r *Record) error {
 	if _, err := versions.UnmarshalMsg(r.Data); err != nil || len(versions.All) == 0 {
 		return fmt.Errorf("%w: defaults of task %q: %v", ErrFormat, r.Key, err)
 	}
-	t.recent[r.Key], t.varying[r.Key] = versions.Recent, versions.Varying
+	t.recent[r.Key], t.varying[r.Key], t.unconfirmed[r.Key] = versions.Recent, versions.Varying, versions.Unconfirmed
 	t.index(r.Key, versions.All)
 	if versions.First != nil {
 		t.first[r.Key] = versions.First
@@ -186,7 +188,8 @@ func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
 }
 
 func (t *taskDefaultsTable) taskDefaultsRecord(task string, all []TaskVersion) *Record {
-	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task], Recent: t.recent[task], Varying: t.varying[task]}
+	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task]}
+	versions.Recent, versions.Varying, versions.Unconfirmed = t.recent[task], t.varying[task], t.unconfirmed[task]
 	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode(versions.MarshalMsg(nil))}
 }
 

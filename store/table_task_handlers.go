@@ -82,7 +82,7 @@ func (h *HandlerInfo) Equal(other *HandlerInfo) bool {
 func (t *taskDefaultsTable) TaskVersions(task string, now int64) TaskVersions {
 	stored := t.byTask[task]
 	versions := TaskVersions{All: afterTakeover(stored, max(now, t.meta.Elapsed)), First: t.first[task], Earlier: t.earlier[task]}
-	versions.Recent, versions.Varying = t.recent[task], t.varying[task]
+	versions.Recent, versions.Varying, versions.Unconfirmed = t.recent[task], t.varying[task], t.unconfirmed[task]
 	if len(versions.All) < len(stored) {
 		versions.Earlier = withRetired(versions.Earlier, stored[0])
 		versions.Recent = withRecent(versions.Recent, stored[0])

@@ -47,10 +47,9 @@ func (d *TaskDefaults) inheritedLabels(own *Spec) []Pair {
 }
 
 // comparePlacements records in what the placements of the tasks of ses differ from those of
-// the other live processes. Another generation of the same application is a deploy, and
-// does not count.
+// the other sessions, until the leader decides; see [SettleVarying].
 func (t *sessionTable) comparePlacements(ses *Session) {
-	if !format.VaryingPlacement.Open(t) || !ses.declaresPlacement() {
+	if !format.VaryingPlacement.Open(t) || !ses.declaresPlacement() || ses.Lost {
 		return
 	}
 	for _, id := range ses.Defaults {
@@ -63,7 +62,7 @@ func (t *sessionTable) comparePlacements(ses *Session) {
 
 		own := &all[i].Defaults
 		for _, other := range all {
-			if other.App == ses.App && other.Gen != ses.Gen {
+			if other.isOtherGeneration(&all[i]) {
 				continue
 			}
 			options := slices.DeleteFunc(placementDifferences(own.options(), other.Defaults.options()), own.varies)
@@ -74,6 +73,11 @@ func (t *sessionTable) comparePlacements(ses *Session) {
 	}
 }
 
+// isOtherGeneration reports whether a difference between v and other is a deploy.
+func (v *TaskVersion) isOtherGeneration(other *TaskVersion) bool {
+	return v.App == other.App && v.Gen != other.Gen
+}
+
 // compareAllPlacements covers the sessions that were opened at an earlier format level.
 func (t *sessionTable) compareAllPlacements() {
 	for _, ses := range t.byID { // order does not matter
@@ -82,12 +86,11 @@ func (t *sessionTable) compareAllPlacements() {
 }
 
 // declaresPlacement is false for a site, since the schedules of sites do not follow their tasks.
-// A lost session counts, since its region may only be disconnected.
 func (ses *Session) declaresPlacement() bool { return !ses.Ended && !ses.Stops && ses.Site == nil }
 
 func (t *sessionTable) hasLiveHolder(version uint64) bool {
 	for _, ses := range t.byID { // order does not matter
-		if _, holds := slices.BinarySearch(ses.Defaults, version); holds && ses.declaresPlacement() {
+		if _, holds := slices.BinarySearch(ses.Defaults, version); holds && ses.declaresPlacement() && !ses.Lost {
 			return true
 		}
 	}
@@ -95,9 +98,11 @@ func (t *sessionTable) hasLiveHolder(version uint64) bool {
 }
 
 func (t *taskDefaultsTable) markVarying(task string, options []string) {
-	options = slices.Concat(t.varying[task], options)
-	slices.Sort(options)
-	t.varying[task] = slices.Compact(options)
+	t.setVarying(task, withOptions(t.varying[task], options), withOptions(t.unconfirmed[task], options))
+}
+
+func (t *taskDefaultsTable) setVarying(task string, varying, unconfirmed []string) {
+	t.varying[task], t.unconfirmed[task] = varying, unconfirmed
 	t.completed = nil
 	t.store(task, slices.Clone(t.byTask[task]))
 }

@@ -84,6 +84,9 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		}
 	case c.Defaults != nil, c.Open != nil, c.End != nil:
 		d.timers.ticks.checkSoon()
+		d.placements.follow(st)
+	case c.Cluster != nil, c.Varying != nil:
+		d.placements.follow(st)
 	case c.Rearm != nil:
 		d.timers.rearmRejected(st, c.Rearm)
 	case c.Record != nil && c.Record.Record.Space == Canaries:

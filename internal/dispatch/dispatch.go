@@ -47,6 +47,7 @@ type Dispatcher struct {
 	trials       trialPlanner
 	quarantines  quarantineIndex
 	takeover     takeoverTimer
+	placements   placementReviewer
 	pruner       historyPruner
 	shards       broadcastShardTracker
 	stalls       stallDetector
@@ -131,6 +132,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.limits.slots = st.Slots()
 	d.canaries.load(st)
 	d.takeover.follow(st)
+	d.placements.follow(st)
 	d.trials.follow(st, now.elapsed)
 	d.canaries.watchAll(st, now.elapsed)
 	d.timers.lead(st, now)
@@ -205,6 +207,7 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 	d.mu.Lock()
 	defer d.unlock()
 	d.tracker.attach(&workerState{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
+	d.placements.reviewSoon()
 	d.quarantines.stale = true
 	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
@@ -334,6 +337,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.nextPreempt(now, sleep)
 	sleep = d.index.failures.sleep(now.elapsed, d.canaries.sleep(now.elapsed, sleep))
 	sleep = d.takeover.sleep(now.elapsed, sleep)
+	sleep = d.placements.sleep(now.elapsed, sleep)
 	sleep = d.audits.sleep(now.elapsed, sleep)
 	if len(d.ready.partitions)+len(d.stalls.suspects) > 0 {
 		sleep = min(sleep, d.stalls.next-now.elapsed)

@@ -67,6 +67,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	d.tracker.judgeOverdue(e)
 	d.canaries.propose(e)
 	d.takeover.propose(e)
+	d.placements.propose(e, &d.tracker)
 	d.index.failures.review(e.elapsed)
 	d.updateQuotaReservations(st, e.clockReading)
 	d.trials.plan(e)

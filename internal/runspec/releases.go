@@ -14,7 +14,7 @@ import (
 // Options are named as by [RunTemplate.SetOptions].
 type Releases struct{ Versions store.TaskVersions }
 
-const optionTenant, optionRequires = "tenant", "requires"
+const optionTenant, optionRequires, optionQueue = "tenant", "requires", "queue"
 
 // InForce returns the defaults that apply, or nil if the task was never registered.
 func (r Releases) InForce() *store.TaskDefaults {
@@ -45,6 +45,11 @@ func (r Releases) OwnForm(t RunTemplate, o Origin) RunTemplate {
 		}
 	}
 
+	if !own.Sets(optionQueue) && r.isRegionalQueue(t) {
+		own = OptionValues{optionQueue: t.Queue}.ApplyOwn(own)
+		caller.Kept = append(caller.Kept, optionQueue)
+	}
+
 	own = own.Indexed(r.InForce())
 	if t.Tenant != "" {
 		own.Tenant = t.Tenant
@@ -65,6 +70,39 @@ func (r Releases) inherits(t RunTemplate, option string) bool {
 		})
 	}
 	return declares(versions, t, option)
+}
+
+// isRegionalQueue reports whether the definition t has the current queue of its region, and the
+// same generation has another queue in another region. A region is a placement that varies.
+func (r Releases) isRegionalQueue(t RunTemplate) bool {
+	if len(r.Versions.Varying) == 0 {
+		return false
+	}
+	versions := slices.Concat(r.Versions.All, r.Versions.Recent)
+	if own := r.latestInRegion(versions, t); own == nil || TemplateOf(&own.Defaults).Queue != t.Queue {
+		return false
+	}
+
+	return slices.ContainsFunc(versions, func(v store.TaskVersion) bool {
+		other := TemplateOf(&v.Defaults)
+		if other.Queue == t.Queue || TemplateOf(&r.latestInRegion(versions, other).Defaults).Queue != other.Queue {
+			return false
+		}
+		peers := filter(versions, func(peer store.TaskVersion) bool { return peer.App != v.App || peer.Gen == v.Gen })
+		own := r.latestInRegion(peers, t)
+		return own != nil && TemplateOf(&own.Defaults).Queue != other.Queue
+	})
+}
+
+// latestInRegion returns the first of the versions that agrees with t on all that varies, or nil.
+func (r Releases) latestInRegion(versions []store.TaskVersion, t RunTemplate) *store.TaskVersion {
+	for i := range versions {
+		other := TemplateOf(&versions[i].Defaults)
+		if !slices.ContainsFunc(r.Versions.Varying, func(option string) bool { return !t.sameValue(other, option) }) {
+			return &versions[i]
+		}
+	}
+	return nil
 }
 
 // A Replacement describes what a definition that only names its task replaces.
@@ -143,14 +181,18 @@ func (r Releases) unnamed(t RunTemplate) []string {
 // Disputed lists the options on which the current processes disagree, and that the own form t
 // does not set.
 func (r Releases) Disputed(t RunTemplate) []string {
-	return filter(r.unnamed(t), func(option string) bool {
+	options := r.unnamed(t)
+	if d := r.InForce(); d != nil && !t.Sets(optionQueue) && r.isRegionalQueue(TemplateOf(d)) {
+		options = append(options, optionQueue)
+	}
+	return filter(options, func(option string) bool {
 		return slices.ContainsFunc(r.Versions.All, func(v store.TaskVersion) bool {
 			return !TemplateOf(&v.Defaults).sameValue(TemplateOf(r.InForce()), option)
 		})
 	})
 }
 
-// Unplaced lists the [Releases.Disputed] labels for which t has recorded no value either. Its
+// Unplaced lists the [Releases.Disputed] options for which t has recorded no value either. Its
 // runs go wherever the defaults in force send them.
 func (r Releases) Unplaced(t RunTemplate) []string {
 	return filter(r.Disputed(t), func(option string) bool { return !t.records(option) })

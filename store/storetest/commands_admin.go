@@ -378,7 +378,7 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 	return c
 }
 
-func (g *Generator) endSession() store.Command {
+func (g *Generator) endSession(s *store.State) store.Command {
 	e := &store.EndSession{ID: uint64(g.rng.IntN(40))} // usually a deleted or ended session
 	if g.oneIn(4) {
 		e.ID = g.pickSession()
@@ -386,6 +386,10 @@ func (g *Generator) endSession() store.Command {
 	kind := store.KindEndSession
 	if g.oneIn(2) {
 		kind = store.KindStopSession
+	}
+	if _, exists := s.Session(e.ID); !exists && e.ID%2 == 0 && format.VaryingPlacement.Open(s) {
+		verdict := &store.SettleVarying{Task: tasks[0], Confirmed: []string{"requires=zone"}, Withdrawn: []string{"tenant"}}
+		return store.Command{Kind: store.KindSettleVarying, Varying: verdict}
 	}
 	return store.Command{Kind: kind, End: e}
 }

@@ -277,7 +277,7 @@ func (g *Generator) command(s *store.State) store.Command {
 	case n < 96:
 		return g.openSession()
 	case n < 97:
-		return g.endSession()
+		return g.endSession(s)
 	case n < 98 && g.Prune:
 		return g.prune(s)
 	}

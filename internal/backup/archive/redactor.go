@@ -59,6 +59,7 @@ var fieldRules = map[string]redactionRule{
 	"Quarantine.Task": keepField, "ProcessExit.Task": keepField, "ProcessExit.Queue": keepField, "KeptResultNotice.Task": keepField,
 	"SessionUpdate.Tasks": keepField, "SessionUpdate.Asks": keepField, "SessionUpdate.Uses": keepField,
 	"LastHandler.Peers": keepField, "Spec.AssumedEntries": keepField, "Spec.Caller": keepField, "TaskVersions.Varying": keepField,
+	"TaskVersions.Unconfirmed": keepField, "SettleVarying.Task": keepField, "SettleVarying.Confirmed": keepField, "SettleVarying.Withdrawn": keepField,
 	"OpenSession.Labels": keepField, "OpenSession.Resources": keepField,
 	"Session.Tasks": keepField, "Session.App": keepField, "Session.Labels": keepField, "Session.Resources": keepField,
 }

@@ -311,3 +311,46 @@ func TestSchedule_RollbackFreesUnstartedRuns(t *testing.T) {
 		apitest.WantState(t, s, run, scheduler.Succeeded)
 	})
 }
+
+func TestSchedule_KeepsItsRegionsQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		pools := workerPools(t, s)
+		start := func(region string) func() {
+			return pools(withIdleTask("invoice", scheduler.Requires("region", region), scheduler.InQueue(region)))
+		}
+		set := func(region string) { setOutcome(t, s, region, invoiceIn(region, scheduler.InQueue(region)).With(nil)) }
+
+		stop := start("eu")
+		set("eu")
+		start("us")
+		set("us")
+		wantTaskFinding(t, s, "differ in queue", `(1, such as "eu")`)
+		set("eu")
+		apitest.WantEqual(t, "queue", sampleRun(t, s, "eu").Queue, "eu")
+
+		stop()
+		set("us")
+		start("eu")
+		apitest.WantEqual(t, "queue", sampleRun(t, s, "us").Queue, "us")
+		apitest.WantLines(t, "findings", taskOptionFindings(t, s))
+	})
+}
+
+func TestSchedule_FollowsAQueueThatRegionsShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		pools := workerPools(t, s)
+		regions := []string{"eu", "us"}
+		for gen, queue := range []string{"old", "new", "newer"} {
+			for _, region := range regions {
+				pools(scheduler.WithApp("shop", uint64(gen+1)), withIdleTask("invoice", scheduler.Requires("region", region), scheduler.InQueue(queue)))
+				for _, caller := range regions {
+					setOutcome(t, s, queue+region+caller, invoiceIn(caller, scheduler.InQueue("old")).With(nil))
+				}
+				setOutcome(t, s, queue+region, invoiceIn(region, scheduler.InQueue(queue)).With(nil))
+			}
+		}
+		apitest.WantLines(t, "pinned", foundIDs(t, s, scheduler.ScheduleFilter{Queues: []string{"old", "new"}}))
+	})
+}
