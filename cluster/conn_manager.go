@@ -40,7 +40,7 @@ type connManager struct {
 	open       connSet // raw connections, since closing TLS can block
 	names      dial.Resolver
 	registry   processRegistry
-	dialErrors sync.Map // by node ID, the error of the last dial if it did not reach that node
+	dialErrors sync.Map // by node ID, a dialFailure if the last dial failed
 
 	mu         sync.Mutex
 	advertised map[string]string         // self-reported address by node ID
@@ -157,13 +157,14 @@ func (m *connManager) dial(ctx context.Context, id string, kind streamKind) (net
 		var conn net.Conn
 		var resp handshakeResponse
 		conn, resp, err = m.dialAddress(ctx, address, id, kind)
+		if err == nil || errors.Is(err, ErrNotLeader) {
+			m.dialErrors.Delete(id)
+		} else if !errors.Is(ctx.Err(), context.Canceled) {
+			m.recordDialError(id, err)
+		}
 
 		if resp.From == id && !errors.Is(err, errDuplicateProcess) { // right node, even if it rejected the connection
-			m.dialErrors.Delete(id)
 			return conn, err
-		}
-		if !errors.Is(ctx.Err(), context.Canceled) {
-			m.dialErrors.Store(id, err)
 		}
 		m.mu.Lock()
 		m.failed[id] = address
@@ -201,6 +202,15 @@ func (m *connManager) dialAddress(ctx context.Context, address, id string, kind 
 	}
 	if err == nil && kind != streamProbe {
 		err = m.registry.admit(ctx, dataDirectory{resp.From, resp.Incarnation}, resp.Process, progressOf(conn), func() bool { return true })
+	}
+	host, _, _ := net.SplitHostPort(address) // a custom Network may have no names
+	if resp.From == "" || resp.Rejection == rejectedNode || resp.Rejection == rejectedCluster || errors.Is(err, errDuplicateProcess) {
+		m.names.Reject(host, conn.RemoteAddr())
+	} else if err == nil && kind != streamProbe {
+		m.names.Confirm(host, conn.RemoteAddr())
+	}
+	if resp.Cloned && err != nil {
+		_ = m.node.haltDurably(err) // the supervisor steps down
 	}
 	if resp.Rejection == rejectedReplaced {
 		m.node.fence(resp.Text)

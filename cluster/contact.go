@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"encoding/binary"
-	"errors"
 	"io"
 	"net"
 	"sync"
@@ -69,7 +68,9 @@ func (m *connManager) maintainContacts() {
 			}
 			dialers.Go(func() {
 				defer active.Delete(id)
-				m.dialContact(id)
+				if conn, err := m.dial(n.ctx, id, streamContact); err == nil {
+					m.serveContact(conn)
+				}
 				clock.Sleep(n.ctx, contactInterval)
 			})
 		}
@@ -92,18 +93,6 @@ func (n *Node) contactPeers() (ids []string) {
 		}
 	}
 	return ids
-}
-
-// dialContact blocks for the life of one contact. It halts this node if the peer
-// has proof that it is a duplicate.
-func (m *connManager) dialContact(id string) {
-	n := m.node
-	conn, err := m.dial(n.ctx, id, streamContact)
-	if err == nil {
-		m.serveContact(conn)
-	} else if errors.Is(err, errCloned) {
-		n.stepDown(n.haltState.halt(err))
-	}
 }
 
 // serveContact runs either end of a contact, and closes conn. A node that has

@@ -1,11 +1,16 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // nodeHaltState records whether and why a node has halted permanently ("parked").
@@ -59,6 +64,35 @@ func (n *Node) haltIfApplied(index uint64) error {
 	if index > applied {
 		return nil
 	}
-	return n.haltState.halt(fmt.Errorf("the leader lacks entries %d to %d, which this node has applied, so a node was cloned or rolled back; "+
+	return n.haltDurably(fmt.Errorf("the leader lacks entries %d to %d, which this node has applied, so a node was cloned or rolled back; "+
 		"copy this data directory, which may hold the only record of acknowledged writes, and then replace this node", index, applied))
+}
+
+// haltedFile holds the reason of haltDurably.
+const haltedFile = "halted"
+
+// haltDurably also keeps the node from starting again. Otherwise a supervisor would
+// restart a clone until it is accepted, or let Raft replace entries that are not flushed.
+func (n *Node) haltDurably(cause error) error {
+	n.durableHaltOnce.Do(func() {
+		if n.cfg.Dir != "" {
+			cause = errors.Join(cause, disk.WriteFile(filepath.Join(n.cfg.Dir, haltedFile), strings.NewReader(cause.Error())))
+		}
+	})
+	return n.haltState.halt(cause)
+}
+
+// checkNotHalted returns [ErrParked] if an earlier process of a member called haltDurably.
+func (n *Node) checkNotHalted() error {
+	if n.cfg.Dir == "" || n.cfg.Cluster == nil {
+		return nil
+	}
+	file := filepath.Join(n.cfg.Dir, haltedFile)
+	reason, err := os.ReadFile(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: %s; to start with this data anyway, delete %s", ErrParked, reason, file)
 }

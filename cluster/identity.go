@@ -26,7 +26,7 @@ func (m *connManager) admit(ctx context.Context, conn *progressConn, req *handsh
 	})
 	if errors.Is(err, errDuplicateProcess) {
 		m.node.log.Warn("refused a second process with a copy of a node's data", keyPeer, req.From, keyAddress, conn.remoteHost())
-		text := fmt.Sprintf("node %q is connected to another process of node %q, with the same data; to move a node, stop it and start its successor with an empty data directory", m.node.cfg.ID, req.From)
+		text := fmt.Sprintf("node %q is connected to another process of node %q, with the same data; one of them is a copy, so keep both directories until you know which", m.node.cfg.ID, req.From)
 		return handshakeResponse{From: m.node.cfg.ID, Rejection: rejectedDuplicate, Cloned: true, Text: text}, nil
 	}
 	return resp, err
@@ -132,17 +132,11 @@ func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorde
 
 const probeTimeout = time.Second
 
-// errCloned is the [ErrDuplicateID] of a process that a [processRegistry] refused.
-var errCloned = fmt.Errorf("%w", ErrDuplicateID)
-
 func (r *handshakeResponse) err(address string) error {
 	switch r.Rejection {
 	case accepted:
 		return nil
 	case rejectedDuplicate:
-		if r.Cloned {
-			return fmt.Errorf("%w: %s", errCloned, r.Text)
-		}
 		return fmt.Errorf("%w: %s", ErrDuplicateID, r.Text)
 	case rejectedCluster, rejectedReplaced:
 		return fmt.Errorf("%w: %s", ErrOtherCluster, r.Text)

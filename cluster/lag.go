@@ -12,6 +12,7 @@ type lagTimer struct {
 	behind  bool
 	sampled time.Time
 	stuck   time.Duration
+	target  uint64 // the leader's index when the timer last expired; it stays expired until that is applied
 }
 
 // sample records both nodes' applied indexes. A gap between samples counts for at
@@ -23,10 +24,13 @@ func (t *lagTimer) sample(applied, leaderApplied uint64, now time.Time) {
 	} else {
 		t.stuck = 0
 	}
+	if t.stuck >= lagTimeout {
+		t.target = leaderApplied
+	}
 	t.applied, t.behind, t.sampled = applied, behind, now
 }
 
-func (t *lagTimer) expired() bool { return t.stuck >= lagTimeout }
+func (t *lagTimer) expired() bool { return t.applied < t.target }
 
 // recordLeaderApplied updates this follower's lag. Only the connection to the leader calls it.
 func (n *Node) recordLeaderApplied(index uint64) {
@@ -38,9 +42,9 @@ func (n *Node) recordLeaderApplied(index uint64) {
 	n.lag.Store(&t)
 }
 
-// lagging reports whether this follower is behind and not advancing, other than
-// because of a disk fault.
+// lagging reports whether this follower stopped advancing and has not caught up
+// since. A disk fault is reported instead.
 func (n *Node) lagging() bool {
 	t := n.lag.Load()
-	return t != nil && t.expired() && t.applied == n.Applied() && n.health.fault() == nil
+	return t != nil && n.Applied() < t.target && n.health.fault() == nil
 }

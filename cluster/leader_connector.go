@@ -9,10 +9,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/dial"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
@@ -276,7 +274,7 @@ func (c *leaderConnector) explainNoLeader(failures map[string]error) nodeUnavail
 		if leader, ok := errors.AsType[*leaderUnreachableError](err); ok {
 			return nodeUnavailableReason{health.Detail(message.LeaderUnreachable, leader.cause), waitWarnDelay}
 		}
-		if voters[id] && mayBeRunning(err) {
+		if voters[id] && !errors.Is(err, errPeerLostData) { // even a refused connection may be a firewall's
 			unknown++
 		}
 		missing[id] = describeUnreachable(id, err)
@@ -304,11 +302,6 @@ func (c *leaderConnector) explainNoLeader(failures map[string]error) nodeUnavail
 		remedy = health.Plain(message.QuorumElsewhere)
 	}
 	return nodeUnavailableReason{health.Join(health.Detail(message.AwaitingQuorum, reachable), remedy), waitWarnDelay}
-}
-
-// mayBeRunning reports whether a peer that failed with err may still be part of a quorum.
-func mayBeRunning(err error) bool {
-	return !errors.Is(err, errPeerLostData) && !errors.Is(err, syscall.ECONNREFUSED) && !dial.IsUnknownName(err)
 }
 
 // latestVoters returns the voters of the latest configuration, committed or not,

@@ -52,5 +52,11 @@ func TestLagTimer_ExpiresOnlyWithoutProgress(t *testing.T) {
 		if got := timer.expired(); got != tc.want {
 			t.Errorf("%s: expired() = %t, want %t", name, got, tc.want)
 		}
+		for _, applied := range []uint64{999, 1000} {
+			timer.sample(applied, 2000, timer.sampled)
+			if got, want := timer.expired(), tc.want && applied < tc.leader; got != want {
+				t.Errorf("%s, then at %d: expired() = %t, want %t", name, applied, got, want)
+			}
+		}
 	}
 }

@@ -99,6 +99,7 @@ func (c *namedCluster) startOn(host, id, dir string) *cluster.Node {
 func (c *namedCluster) startClone(id string) *cluster.Node {
 	synctest.Wait()
 	dir := c.t.TempDir()
+	c.dirs["clone"] = dir
 	noError(c.t, os.CopyFS(dir, os.DirFS(c.dirs[id])))
 	return c.startOn("clone", id, dir)
 }
@@ -107,6 +108,17 @@ func (c *namedCluster) cut(host string, others ...string) {
 	for _, other := range others {
 		c.net.SetCut(host, other, true)
 		c.net.SetCut(other, host, true)
+	}
+}
+
+func (c *namedCluster) wantNoRestart(n *cluster.Node, host string) {
+	c.t.Helper()
+	shutdown(c.t, n)
+	st := storage(c.t, c.dirs[host])
+	defer st.Close()
+	cfg := withSecret(cluster.Config{Bind: host + ":1", Peers: c.peers, Network: c.hosts[host]})
+	if _, err := cluster.Open(deadline(c.t), cluster.Setup{ID: n.Status().ID, Dir: c.dirs[host], Storage: st, Cluster: cfg}); !errors.Is(err, cluster.ErrParked) {
+		c.t.Fatalf("restart: got %v, want %v", err, cluster.ErrParked)
 	}
 }
 
@@ -142,6 +154,7 @@ func TestLongClone_IsRefused(t *testing.T) {
 				if got := storebridge.FaultsOfPeer(c.nodes[c.other], id).Duplicate; got != "clone" {
 					t.Errorf("reported a duplicate on %q, want clone", got)
 				}
+				c.wantNoRestart(clone, "clone")
 				c.call(c.nodes[id], enqueue(1, 10))
 				c.awaitConvergence(1)
 			})
@@ -244,6 +257,7 @@ func TestLongFollower_HaltsBeforeReplacingAppliedEntry(t *testing.T) {
 			t.Fatal("the entry was replaced")
 		}
 		awaitParked(t, n, cluster.ErrParked)
+		c.wantNoRestart(n, s.ID)
 	})
 }
 

@@ -83,6 +83,7 @@ type Node struct {
 	membership   *membershipManager
 
 	replacedClusters []string // see FenceCluster
+	durableHaltOnce  sync.Once
 	fenceOnce        sync.Once
 
 	ctx          context.Context //nolint:containedctx // canceled by Shutdown
@@ -132,6 +133,9 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 		}
 	}
 	if err := n.loadFences(); err != nil {
+		return nil, err
+	}
+	if err := n.checkNotHalted(); err != nil {
 		return nil, err
 	}
 	if err := n.flusher.load(); err != nil {

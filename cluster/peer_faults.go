@@ -13,8 +13,9 @@ func (n *Node) peerFaults(id string) (f storebridge.PeerFaults) {
 		return f
 	}
 
-	if err, ok := n.conns.dialErrors.Load(id); ok {
-		f.DialError = describeUnreachable(id, err.(error)).English
+	if last, ok := n.conns.dialErrors.Load(id); ok {
+		failure := last.(dialFailure)
+		f.DialError, f.FailingFor = describeUnreachable(id, failure.err).English, failure.latest.Sub(failure.first)
 	}
 	rec, _ := n.replica.meta().Node(id)
 	f.Duplicate = n.conns.registry.duplicateOf(dataDirectory{id, rec.Incarnation})
@@ -22,4 +23,19 @@ func (n *Node) peerFaults(id string) (f storebridge.PeerFaults) {
 		f.Lagging = last.lag.expired() && !last.status.DiskFails && time.Since(last.at) < contactTimeout
 	}
 	return f
+}
+
+// A dialFailure describes consecutive failed dials to one node.
+type dialFailure struct {
+	err           error
+	first, latest time.Time
+}
+
+func (m *connManager) recordDialError(id string, err error) {
+	now := time.Now()
+	failure := dialFailure{err, now, now}
+	if last, ok := m.dialErrors.Load(id); ok {
+		failure.first = last.(dialFailure).first
+	}
+	m.dialErrors.Store(id, failure)
 }

@@ -52,7 +52,7 @@ func Presented(ctx context.Context, cfg *tls.Config, name string) (leaf *x509.Ce
 	near, far := net.Pipe()
 	var server sync.WaitGroup
 	server.Go(func() {
-		_ = tls.Server(far, cfg).HandshakeContext(ctx) // the client aborts it
+		_ = tls.Server(loopbackPipe{far}, cfg).HandshakeContext(ctx) // the client aborts it
 		_ = far.Close()
 	})
 
@@ -68,3 +68,9 @@ func Presented(ctx context.Context, cfg *tls.Config, name string) (leaf *x509.Ce
 	server.Wait()
 	return leaf
 }
+
+// A loopbackPipe has TCP addresses, which callbacks may expect.
+type loopbackPipe struct{ net.Conn }
+
+func (loopbackPipe) LocalAddr() net.Addr    { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+func (p loopbackPipe) RemoteAddr() net.Addr { return p.LocalAddr() }

@@ -132,7 +132,7 @@ func lostQuorum(o *operator, wiped bool) {
 	c.Stop("b")
 	c.Stop("c")
 	for _, id := range []string{"b", "c"} {
-		if wiped {
+		if wiped || id == "b" { // two silent nodes could still be a quorum
 			apitest.NoError(o.T, os.RemoveAll(c.Dirs[id]))
 			s := c.NewNode(id)
 			c.Nodes[id] = s

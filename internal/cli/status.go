@@ -193,7 +193,7 @@ func (a *app) awaitHealthy(ctx context.Context, wait time.Duration, strict bool)
 }
 
 // splitProblems returns the reasons of the errors and warnings in a health report, and
-// the kinds of its notices.
+// the kinds of its notices, with the cause of a connection failure.
 func splitProblems(doc json.RawMessage) (reasons, notices []string) {
 	var h scheduler.Health
 	_ = json.Unmarshal(doc, &h) // a missing report has no problems
@@ -201,7 +201,9 @@ func splitProblems(doc json.RawMessage) (reasons, notices []string) {
 		return slices.DeleteFunc(h.Reasons, func(r string) bool { return health.FromReason(r).Severity == health.Info }), nil
 	}
 	for _, p := range h.Problems {
-		if p.Severity == string(health.Info) {
+		if p.Kind == health.ConnectionFailing.Kind() {
+			notices = append(notices, p.Kind+" ("+p.Reason+")")
+		} else if p.Severity == string(health.Info) {
 			notices = append(notices, p.Kind)
 		} else {
 			reasons = append(reasons, p.Reason)

@@ -19,7 +19,7 @@ type Func func(ctx context.Context, address string) (net.Conn, error)
 
 // Dial resolves "host:port" and returns the first connection that connect makes
 // to one of its addresses. They may be outdated, so the caller must verify the
-// peer's identity.
+// peer's identity, and then call Confirm or Reject.
 func (r *Resolver) Dial(ctx context.Context, address string, connect Func) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !IsName(host) {
@@ -30,7 +30,7 @@ func (r *Resolver) Dial(ctx context.Context, address string, connect Func) (net.
 	if len(ips) == 0 {
 		return nil, lookupErr
 	}
-	conn, err := connectAny(ctx, ips, port, connect)
+	conn, err := connectAny(ctx, r.candidates(host, ips), port, connect)
 	if err != nil && lookupErr != nil {
 		return nil, fmt.Errorf("%w; last known address: %v", lookupErr, err)
 	}

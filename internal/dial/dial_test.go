@@ -65,3 +65,25 @@ func TestResolver_DialsThroughDNSFaults(t *testing.T) {
 		}
 	})
 }
+
+func TestResolver_KeepsAddressThatWorked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var answer string
+		r := &dial.Resolver{LookupHost: func(context.Context, string) ([]string, error) { return []string{answer}, nil }}
+		defer r.Close()
+
+		const first, stranger, moved = "127.0.0.1", "127.0.0.2", "127.0.0.3"
+		for i, step := range [][2]string{{first, first}, {"silent", first}, {stranger, stranger}, {stranger, first}, {moved, moved}, {"silent", moved}} {
+			answer = step[0]
+			conn, err := r.Dial(t.Context(), "node.test:1", connect)
+			if got, _ := conn.(fakeConn); got.address != step[1]+":1" {
+				t.Fatalf("dial %d: got %q, %v; want %s", i, got.address, err, step[1])
+			}
+			report := r.Confirm
+			if step[1] == stranger {
+				report = r.Reject
+			}
+			report("node.test", &net.TCPAddr{IP: net.ParseIP(step[1])})
+		}
+	})
+}

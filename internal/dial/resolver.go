@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -19,7 +20,8 @@ const (
 
 // A Resolver looks up a name on every use, and keeps the last answer in case the
 // next lookup fails or is slow. A lookup outlasts its caller, so that a slow
-// answer serves the next one.
+// answer serves the next one. It also keeps the last address that worked, in case
+// an answer is wrong.
 //
 // The zero value is ready, and safe for concurrent use.
 type Resolver struct {
@@ -28,10 +30,12 @@ type Resolver struct {
 
 	running sync.WaitGroup
 
-	mu      sync.Mutex
-	closed  bool
-	known   map[string][]string // the last answer by name
-	lookups map[string]*lookup  // in progress, by name
+	mu       sync.Mutex
+	closed   bool
+	known    map[string][]string // the last answer by name
+	lookups  map[string]*lookup  // in progress, by name
+	worked   map[string]string   // see Confirm
+	rejected map[string]string   // see Reject
 }
 
 type lookup struct {
@@ -66,6 +70,49 @@ func (r *Resolver) Resolve(ctx context.Context, host string) ([]string, error) {
 // Prefetch looks up host in the background, for a later call of Resolve.
 func (r *Resolver) Prefetch(ctx context.Context, host string) { r.start(ctx, host) }
 
+// Confirm records that the expected peer responded at an address of host. It ignores
+// an address that no lookup returned, such as that of a proxy.
+func (r *Resolver) Confirm(host string, peer net.Addr) {
+	ip, _, _ := net.SplitHostPort(peer.String())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.Contains(r.known[host], ip) || r.known[host] == nil && r.lookups[host] != nil {
+		r.worked[host] = ip
+	}
+}
+
+// Reject records that something else accepted a connection for host. The next Dial
+// skips that address, unless there is no other.
+func (r *Resolver) Reject(host string, peer net.Addr) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.known[host] != nil {
+		r.rejected[host], _, _ = net.SplitHostPort(peer.String())
+	}
+}
+
+// LastWorking returns the last confirmed IP address of host, or "".
+func (r *Resolver) LastWorking(host string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.worked[host]
+}
+
+// candidates returns the addresses for one Dial, in order.
+func (r *Resolver) candidates(host string, answer []string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	ips := slices.Clone(answer)
+	if ip := r.worked[host]; ip != "" && !slices.Contains(ips, ip) {
+		ips = append(ips, ip)
+	}
+	if i := slices.Index(ips, r.rejected[host]); i >= 0 && len(ips) > 1 {
+		ips = slices.Delete(ips, i, i+1)
+	}
+	delete(r.rejected, host)
+	return ips
+}
+
 // Close cancels the lookups in progress and waits for them.
 func (r *Resolver) Close() {
 	r.mu.Lock()
@@ -89,6 +136,7 @@ func (r *Resolver) start(ctx context.Context, host string) *lookup {
 	}
 	if r.lookups == nil {
 		r.known, r.lookups = make(map[string][]string), make(map[string]*lookup)
+		r.worked, r.rejected = make(map[string]string), make(map[string]string)
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTimeout)

@@ -24,6 +24,7 @@ var (
 
 // The network between nodes. The subject of a certificate's problem is its listener.
 var (
+	ConnectionFailing   = define("connection_failing", Info, Peer, message.ConnectionFailing)
 	NodeLagging         = define("node_lagging", Warning, Peer, message.NodeLagging)
 	NodeDuplicated      = define("node_duplicated", Warning, Peer, message.NodeDuplicated)
 	CertificateExpiring = define("certificate_expiring", Warning, Self, message.CertificateExpiring)

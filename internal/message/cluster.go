@@ -5,12 +5,13 @@ const AwaitingPromotion = "catching up with the leader before becoming a voting 
 
 // Faults of the network between nodes.
 const (
-	AwaitingEntries    = "behind the leader, and no log entry has been applied for 5 seconds; check the link to the leader and this node's disk"
+	AwaitingEntries    = "behind the leader after replication stalled; check the link to the leader and this node's disk"
 	LeaderNotConnected = "the leader, %q, has not connected to this node, which listens on %s and advertises %s"
-	QuorumElsewhere    = "the other nodes may still have a quorum: check their health and the network, and see the runbook if they are permanently lost"
+	QuorumElsewhere    = "the other nodes may still have a quorum: check the network, start any that are stopped (after a scale-down, restore the replica count), and see the runbook if they are permanently lost"
 	LastDialError      = "last connection error: %s"
+	ConnectionFailing  = "this node cannot connect to node %s"
 	NodeLagging        = "node %q is behind the leader and not advancing; restart no other node until it has caught up"
-	NodeDuplicated     = "a second process, on %s, has a copy of the data of node %q and was refused; stop it, and make sure that the node's address leads to the original"
+	NodeDuplicated     = "a second process, on %s, has a copy of the data of node %q and was refused; find out which of the two is the original, and stop the other"
 )
 
 // Certificates that a node presents.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -9,11 +10,18 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
+// dialFailureDelay tolerates restarts during a deploy.
+const dialFailureDelay = 10 * time.Second
+
 // peerProblems reports the members that are unreachable, lagging or duplicated.
 func (n *Node) peerProblems(members []cluster.Member) []health.Problem {
 	problems := n.unreachableVoters(slices.Clone(members))
 	for _, m := range members {
 		faults := storebridge.FaultsOfPeer(n.Replica.Raft(), m.ID)
+		reported := slices.ContainsFunc(problems, func(p health.Problem) bool { return p.Subject == m.ID })
+		if faults.FailingFor >= dialFailureDelay && !reported {
+			problems = append(problems, health.ConnectionFailing.New(m.ID, faults.DialError))
+		}
 		if faults.Lagging && m.Voter {
 			problems = append(problems, health.NodeLagging.New(m.ID, m.ID))
 		}

@@ -6,15 +6,24 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// Readiness returns the main reason why the node is unhealthy, or nil.
+// Readiness returns the main reason why the node is unhealthy, or nil. It adds what the
+// node waits for, which names the peers' connection errors.
 func (n *Node) Readiness() error {
-	if h := n.BasicHealth(); !h.OK {
-		return errors.New(h.Problems[0].Reason)
+	h := n.BasicHealth()
+	if h.OK {
+		return nil
 	}
-	return nil
+	reason := h.Problems[0].Reason
+	for _, p := range h.Problems[1:] {
+		if p.Is(health.NodeWaiting) {
+			reason += "; " + p.Reason
+		}
+	}
+	return errors.New(reason)
 }
 
 // Liveness returns an error if the node has stopped permanently.

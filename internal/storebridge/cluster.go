@@ -1,10 +1,13 @@
 package storebridge
 
+import "time"
+
 // PeerFaults is what a node has observed of another member.
 type PeerFaults struct {
-	DialError string // with the member's ID and address, or "" if the last dial reached it
-	Duplicate string // host of a recently refused process with a copy of its data, or ""
-	Lagging   bool   // it is behind and not advancing; only the leader measures this
+	DialError  string        // with the member's ID and address, or "" if the last dial succeeded
+	FailingFor time.Duration // from the first failed dial in a row to the last
+	Duplicate  string        // host of a recently refused process with a copy of its data, or ""
+	Lagging    bool          // it is behind and not advancing; only the leader measures this
 }
 
 var peerFaults func(node any, id string) PeerFaults

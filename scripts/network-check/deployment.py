@@ -9,7 +9,7 @@ import os
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -41,7 +41,7 @@ def issue_certificates() -> None:
     new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1"
     leaf = "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:"
     for name in ["ca", *NODES]:
-        extra = "" if name == "ca" else f"{leaf}{name}.test"
+        extra = "" if name == "ca" else f"{leaf}{name}.test,DNS:all.test"
         command = f"{new} -subj /CN={name} -keyout {name}.key -out {name}.pem {extra}"
         subprocess.run(command.split(), check=True, capture_output=True)
 
@@ -70,7 +70,7 @@ class Deployment:
         env = {"CLUSTER_SECRET": SECRET, "CONSOLE_TOKEN": SECRET}
         self._start(host, host, [str(self.binaries / "escapement"), *flags.split()], env)
 
-    def start_apps(self, *names: str) -> None:
+    def start_apps(self, *names: str, nodes: Sequence[str] = NODES) -> None:
         go, python = str(self.binaries / "app"), str(Path(__file__).with_name("app.py"))
         commands = {
             "go-client": [go, "client"],
@@ -78,7 +78,7 @@ class Deployment:
             "python-client": [sys.executable, python, "client"],
             "python-worker": [sys.executable, python],
         }
-        env = {"NODES": ",".join(f"{n}.test:7443" for n in NODES)}
+        env = {"NODES": ",".join(f"{n}.test:7443" for n in nodes)}
         for name in names:
             self._start(name, "apps", commands[name], env)
 

@@ -1,5 +1,6 @@
 """Runs one scenario, given the directory of the binaries and its name, or lists them."""
 
+import concurrent.futures
 import os
 import shutil
 import signal
@@ -8,7 +9,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from deployment import CLIENTS, NODES, WORKERS, Deployment, issue_certificates, wait_for
+from deployment import CLIENTS, NODES, WORKERS, Deployment, issue_certificates, journal, wait_for
 from topology import NAME_SERVERS
 
 SCENARIOS: dict[str, Callable[[Deployment], None]] = {}
@@ -32,13 +33,61 @@ def silent_nodes(d: Deployment) -> None:
 @scenario
 def nodes_without_peers(d: Deployment) -> None:
     for node in NODES:
-        with d.pauses_below(clients=7, workers=14):
+        with d.pauses_below(clients=5, workers=14):
             d.net.separate(node, *NODES)
             time.sleep(15)
         assert "recover" not in d.problems(node)
         d.net.restore()
         d.await_ready(node)
         time.sleep(3)
+
+
+@scenario
+def shared_name(d: Deployment) -> None:
+    d.net.point("all", *NODES)
+    d.stop(*CLIENTS)
+    before = {name: journal(name) for name in CLIENTS}
+    d.start_apps(*CLIENTS, nodes=["all"])
+    wait_for("the new clients", lambda: all(journal(name) != before[name] for name in CLIENTS))
+    SCENARIOS["nodes_without_peers"](d)
+
+
+@scenario
+def wrong_answers(d: Deployment) -> None:
+    for node in NODES:
+        d.net.point(node, "spare")
+    d.net.separate("spare")
+    for node in NODES:  # breaks every connection
+        d.net.separate(node)
+    time.sleep(15)
+    d.net.restore()
+    d.net.separate("spare")
+    with d.pauses_below(clients=20, workers=25):
+        time.sleep(26)
+    d.await_ready(*NODES)
+
+
+@scenario
+def burst_over_narrow_links(d: Deployment) -> None:
+    leader, *followers = d.leader_first()
+    for node in followers:
+        d.net.limit(node, "3mbit")
+    run = {"task": "record", "input": os.urandom(100_000).hex(), "in": "1h"}
+    with d.pauses_below(clients=20, workers=25), concurrent.futures.ThreadPoolExecutor(18) as pool:
+        for _ in range(18):  # 3.6 MB, which need 10 s
+            pool.submit(d.api, leader, "runs", run)
+        time.sleep(26)
+    expect_no_reaction(d)
+
+
+@scenario
+def overloaded_machines(d: Deployment) -> None:
+    for _ in range(60):  # every process gets a quarter of the time, as under a CPU quota
+        for sent, seconds in ((signal.SIGSTOP, 0.3), (signal.SIGCONT, 0.1)):
+            for process in d.processes.values():
+                process.send_signal(sent)
+            time.sleep(seconds)
+    expect_no_reaction(d)
 
 
 @scenario
@@ -152,6 +201,7 @@ def one_broken_link(d: Deployment) -> None:
     d.net.separate(leader, follower)
     d.await_problem(follower, f"unable to reach the leader, {leader}")
     d.await_problem(leader, f"last connection error: {follower} at {follower}.test")
+    d.await_problem(follower, "connection_failing")
     assert "recover" not in d.problems(follower)
 
 

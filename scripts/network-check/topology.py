@@ -47,7 +47,7 @@ class Network:
             run(f"ip -n {host} link set lo up")
             run(f"ip -n {host} route add 198.18.0.0/16 via {gateway}")
 
-        self._names = dict(self.ips)
+        self._names = {host: [host] for host in hosts}
         self._write_names()
         flags = "--no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/test/"
         self._dns = subprocess.Popen(
@@ -55,8 +55,8 @@ class Network:
             stderr=subprocess.DEVNULL,
         )
 
-    def point(self, name: str, host: str) -> None:
-        self._names[name] = self.ips[host]
+    def point(self, name: str, *hosts: str) -> None:
+        self._names[name] = list(hosts)
         self._write_names()
         self._dns.send_signal(signal.SIGHUP)
 
@@ -78,4 +78,5 @@ class Network:
         run(f"tc qdisc add dev to-{host} root tbf rate {rate} burst 16k latency 50ms")
 
     def _write_names(self) -> None:
-        Path("names").write_text("".join(f"{ip} {n}.test\n" for n, ip in self._names.items()))
+        lines = (f"{self.ips[h]} {n}.test\n" for n, hosts in self._names.items() for h in hosts)
+        Path("names").write_text("".join(lines))

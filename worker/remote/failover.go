@@ -239,7 +239,7 @@ func (n *failoverConn) try(ctx context.Context, kind tryKind, limit time.Duratio
 
 	var reached peer.Peer // set only if the request was sent
 	if err = try.link.calls.Invoke(callCtx, method, req, res, grpc.Peer(&reached)); err == nil {
-		n.endTry(try, reached.Addr, false)
+		n.endTry(try, reached.Addr)
 		return false, nil
 	}
 	err = errorOf(err)
@@ -253,7 +253,7 @@ func (n *failoverConn) try(ctx context.Context, kind tryKind, limit time.Duratio
 	} else if ctx.Err() == nil && !expired {
 		n.failOver(try.link.calls, err)
 	}
-	n.endTry(try, responder, expired)
+	n.endTry(try, responder)
 
 	if f, ok := errors.AsType[*serverError](err); ok {
 		return f.name == unknownOutcome, err
@@ -272,11 +272,7 @@ func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration,
 	defer loop.Record(nil)
 	longPoll := limit == longPollTimeout // a healthy long poll blocks, so a recorded stall would not clear
 
-	kind := repeatableTry
-	if longPoll {
-		kind = waitingTry
-	}
-
+	kind := kindOf(method)
 	var cause error
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		maybeApplied, err := n.try(ctx, kind, limit, method, req, res)
@@ -290,8 +286,8 @@ func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration,
 		if maybeApplied && status.Code(err) == codes.DeadlineExceeded {
 			limit = min(2*limit, maxCallTimeout)
 		}
-		if maybeApplied && status.Code(err) == codes.Canceled {
-			kind = pinnedTry // its own transfer may be what delays the probes
+		if maybeApplied {
+			kind = kind.after(err)
 		}
 		if cause == nil || ctx.Err() == nil { // prefer an earlier error to one caused by ctx
 			cause = err

@@ -40,7 +40,7 @@ func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFi
 			return
 		}
 
-		l := &logReader{nodes: c.nodes, yield: yield, yielded: make(map[uint64]int64), req: &pb.LogsRequest{
+		l := &logReader{nodes: c.nodes, kind: waitingTry, yield: yield, yielded: make(map[uint64]int64), req: &pb.LogsRequest{
 			Run: id[:], Attempt: uint32(min(f.Attempt, math.MaxInt32)), Last: uint32(min(f.Last, math.MaxInt32)), Follow: f.Follow,
 		}}
 		for {
@@ -62,6 +62,7 @@ func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFi
 // A logReader reads one run's log across node failovers.
 type logReader struct {
 	nodes *failoverConn
+	kind  tryKind // of the next try
 	req   *pb.LogsRequest
 	yield func(scheduler.LogLine, error) bool
 
@@ -74,11 +75,11 @@ type logReader struct {
 func (l *logReader) read(ctx context.Context) error {
 	callCtx, end := context.WithCancel(ctx)
 	defer end()
-	try, err := l.nodes.beginTry(ctx, waitingTry, end)
+	try, err := l.nodes.beginTry(ctx, l.kind, end)
 	if err != nil {
 		return err
 	}
-	defer l.nodes.endTry(try, nil, false)
+	defer l.nodes.endTry(try, nil)
 	conn := try.link.calls
 	watch := time.AfterFunc(2*logKeepalive, end)
 	defer watch.Stop()
@@ -99,6 +100,7 @@ func (l *logReader) read(ctx context.Context) error {
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
+	l.kind = l.kind.after(err)
 	if err = errorOf(err); shouldFailOver(err) && ctx.Err() == nil {
 		l.nodes.failOver(conn, err)
 	}

@@ -6,7 +6,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/status"
+
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
 // A nodeLink holds the connections to one address, and the tries in flight on them.
@@ -18,9 +22,10 @@ type nodeLink struct {
 	// The rest is guarded by failoverConn.mu.
 	work        *grpc.ClientConn // created lazily
 	tries       map[*callTry]struct{}
+	waits       int                // tries of kind waitingTry
 	peer        net.Addr           // sender of the last response, or nil
 	silentSince time.Time          // zero unless a try has awaited a response since the last one
-	missed      bool               // a caller's deadline has passed since the last response
+	unserved    bool               // one of those tries was not a wait
 	stopWatch   context.CancelFunc // nil unless failoverConn.watch is running
 }
 
@@ -39,8 +44,25 @@ const (
 	pinnedTry     tryKind = iota // none, once it may have been sent
 	repeatableTry                // those from a node that stopped responding
 	waitingTry                   // all, because it only waits for an event
-	noTry                        // above all kinds
 )
+
+// kindOf returns the kind of a repeatable call's first try.
+func kindOf(method string) tryKind {
+	switch method {
+	case pb.Runs_Await_FullMethodName, pb.RunLookup_Watch_FullMethodName, pb.Streams_ReadStream_FullMethodName, pb.WorkflowUpdates_AwaitReply_FullMethodName:
+		return waitingTry
+	}
+	return repeatableTry
+}
+
+// after returns the kind of the try that follows err. Each interruption makes the next
+// less likely, because the call's own transfer may be what delays the probes.
+func (k tryKind) after(err error) tryKind {
+	if k > pinnedTry && status.Code(err) == codes.Canceled {
+		return k - 1
+	}
+	return k
+}
 
 // beginTry registers a try on the selected node. The caller must call endTry.
 func (n *failoverConn) beginTry(ctx context.Context, kind tryKind, cancel context.CancelFunc) (*callTry, error) {
@@ -53,6 +75,10 @@ func (n *failoverConn) beginTry(ctx context.Context, kind tryKind, cancel contex
 
 	try := &callTry{l, kind, cancel}
 	l.tries[try] = struct{}{}
+	if kind == waitingTry {
+		l.waits++
+	}
+	l.unserved = l.unserved || kind != waitingTry
 	if l.silentSince.IsZero() {
 		l.silentSince = time.Now()
 	}
@@ -70,17 +96,21 @@ func (n *failoverConn) recordProgress(try *callTry) {
 }
 
 // endTry unregisters a try. from is the sender of its response, or nil.
-func (n *failoverConn) endTry(try *callTry, from net.Addr, missedDeadline bool) {
+func (n *failoverConn) endTry(try *callTry, from net.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := try.link
 	delete(l.tries, try)
+	if try.kind == waitingTry {
+		l.waits--
+	}
 	if from != nil {
+		if l.peer == nil {
+			n.confirm(l.calls, from)
+		}
 		l.peer = from
 		delete(n.failures, l.index)
 		l.resetSilenceLocked()
-	} else if missedDeadline && try.kind != waitingTry {
-		l.missed = true
 	}
 	if l != n.selected && len(l.tries) == 0 {
 		n.closeLinkLocked(l)
@@ -88,7 +118,7 @@ func (n *failoverConn) endTry(try *callTry, from net.Addr, missedDeadline bool) 
 }
 
 func (l *nodeLink) resetSilenceLocked() {
-	l.silentSince, l.missed = time.Time{}, false
+	l.silentSince, l.unserved = time.Time{}, len(l.tries) > l.waits
 	if len(l.tries) > 0 {
 		l.silentSince = time.Now()
 	}

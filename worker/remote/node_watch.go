@@ -21,14 +21,24 @@ import (
 //  1. the connection in use, which responds if the calls are only slow
 //  2. a new connection to the same address, which responds if the first one is
 //     broken or full
-//  3. all other addresses, which must also be in contact with the leader
+//  3. all other addresses or, if there is only one, more connections to it,
+//     since a name or a load balancer may lead to other nodes
 //
 // The first to respond gets the next calls. If none does, nothing changes.
 const (
 	silenceLimit   = 1500 * time.Millisecond // before step 1
 	reconnectDelay = time.Second             // from step 1 to 2, if connected
 	failoverDelay  = 750 * time.Millisecond  // from step 2 to 3
+
+	// switchDelay lets the connection in use respond too, as it does when an election ends.
+	switchDelay = 250 * time.Millisecond
+
+	redials        = 8 // of a single address
+	redialInterval = 200 * time.Millisecond
 )
+
+// probeRun is the zero ID, which no run has. Reading it needs no authorization.
+var probeRun scheduler.RunID
 
 // pingMethod changes nothing, whether or not a server has it.
 const pingMethod = "/grpc.health.v1.Health/Check"
@@ -46,7 +56,7 @@ func (n *failoverConn) startWatchLocked(ctx context.Context, l *nodeLink) {
 func (n *failoverConn) watch(ctx context.Context, l *nodeLink) {
 	for wait := silenceLimit; clock.Sleep(ctx, wait); {
 		n.mu.Lock()
-		since, missed := l.silentSince, l.missed
+		since, unserved := l.silentSince, l.unserved
 		if since.IsZero() || l.work != nil {
 			l.stopWatch = nil
 			n.mu.Unlock()
@@ -56,7 +66,7 @@ func (n *failoverConn) watch(ctx context.Context, l *nodeLink) {
 
 		wait = silenceLimit - time.Since(since)
 		if wait <= 0 {
-			n.probeNodes(ctx, l, since, missed)
+			n.probeNodes(ctx, l, since, unserved)
 			wait = silenceLimit
 		}
 	}
@@ -73,8 +83,13 @@ func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.T
 			finish()
 		}
 	})
-	for index, address := range n.addresses {
-		var delay time.Duration
+	count := len(n.addresses)
+	if count == 1 {
+		count += redials
+	}
+	for i := range count {
+		index := i % len(n.addresses)
+		address, delay := n.addresses[index], time.Duration(i-index)*redialInterval
 		if l.calls.GetState() == connectivity.Ready {
 			delay += reconnectDelay
 		}
@@ -89,7 +104,8 @@ func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.T
 			if err != nil {
 				return // newFailoverConn validated the address
 			}
-			if from := probeNode(ctx, conn, needQuorum || index != l.index); from != nil {
+			from := probeNode(ctx, conn, needQuorum || index != l.index)
+			if from != nil && clock.Sleep(ctx, switchDelay) {
 				finish()
 				if n.replace(l, since, index, conn, from) {
 					return
@@ -102,7 +118,7 @@ func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.T
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if needQuorum || !l.missed { // otherwise the stricter probe is still due
+	if needQuorum || !l.unserved { // otherwise the stricter probe is still due
 		l.resetSilenceLocked()
 	}
 }
@@ -116,14 +132,15 @@ func (n *failoverConn) replace(l *nodeLink, since time.Time, index int, conn *gr
 		return false
 	}
 
-	sameNode := index == l.index && (l.peer == nil || l.peer.String() == from.String())
+	sameNode := index == l.index && l.peer != nil && l.peer.String() == from.String()
 	if sameNode {
-		n.retireLocked(noTry) // a large message may be crossing a slow link
+		n.retireLocked(waitingTry) // a large message may be crossing a slow link
 	} else {
 		n.retireLocked(repeatableTry)
 	}
 	n.selectLocked(index, conn)
 	n.selected.peer = from
+	n.confirm(conn, from)
 	return true
 }
 
@@ -133,8 +150,7 @@ func (n *failoverConn) replace(l *nodeLink, since time.Time, index int, conn *gr
 func probeNode(ctx context.Context, conn *grpc.ClientConn, needQuorum bool) net.Addr {
 	method, req := pingMethod, new(pb.RunRequest)
 	if needQuorum {
-		id := scheduler.NewRunID()
-		method, req.Run = pb.Runs_Get_FullMethodName, id[:]
+		method, req.Run = pb.Runs_Get_FullMethodName, probeRun[:]
 	}
 
 	var from peer.Peer

@@ -89,17 +89,36 @@ func TestClient_LeavesVanishedNode(t *testing.T) {
 }
 
 func TestClient_LeavesNodeThatServesNothing(t *testing.T) {
-	for _, timeout := range []time.Duration{200 * time.Millisecond, 3 * time.Second} {
+	for _, timeout := range []time.Duration{200 * time.Millisecond, 2 * time.Second, 4 * time.Second, time.Minute} {
 		t.Run(timeout.String(), func(t *testing.T) {
 			withNode(t, func(t *testing.T, w *fixture) {
 				c := w.watchedClient(func(ctx context.Context, _ string) error {
 					<-ctx.Done()
 					return ctx.Err()
 				})
-				c.wantResponse(timeout, 5*time.Second)
+				c.wantResponse(timeout, 4*time.Second)
 			})
 		})
 	}
+}
+
+// The first four connections to the only address reach a node that serves nothing.
+func TestClient_LeavesNodeBehindOneName(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		c, host := w.watchedClient(func(ctx context.Context, _ string) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}), w.net.Host("client")
+		cfg := w.config("client", "nodes")
+		cfg.Dial = []grpc.DialOption{grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			if c.dials.Add(1) <= 4 {
+				return host.Dial(ctx, "first:rpc")
+			}
+			return host.Dial(ctx, "a:rpc")
+		})}
+		c.Client = w.clientWith(cfg)
+		c.wantResponse(time.Minute, 4*time.Second)
+	})
 }
 
 func slowSignals(ctx context.Context, method string) error {

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc/peer"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/session"
@@ -55,6 +57,10 @@ func (w *workerProcess) dial(ctx context.Context) (session.Conn, error) {
 		end()
 		w.client.nodes.failOver(conn, err)
 		return nil, errorOf(err)
+	}
+
+	if from, ok := peer.FromContext(stream.Context()); ok {
+		w.client.nodes.confirm(conn, from.Addr)
 	}
 
 	decoder := &frameDecoder{siteCalls: w.siteCalls}

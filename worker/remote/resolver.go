@@ -3,9 +3,11 @@ package remote
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/resolver"
 
 	"github.com/escapement-go/scheduler/internal/clock"
@@ -36,12 +38,15 @@ func (b *fallbackBuilder) Build(target resolver.Target, cc resolver.ClientConn, 
 	}
 
 	updates := &fallbackUpdates{ClientConn: cc}
+	verified := opts.DialCreds != nil && opts.DialCreds.Info().SecurityProtocol == "tls"
+	if ip := b.names.LastWorking(host); ip != "" && verified {
+		updates.lastWorking = net.JoinHostPort(ip, port)
+	}
 	inner, err := b.Builder.Build(target, updates, opts)
 	if err != nil {
 		cancel()
 		return nil, err
 	}
-	verified := opts.DialCreds != nil && opts.DialCreds.Info().SecurityProtocol == "tls"
 	r := &fallbackResolver{Resolver: inner, cancel: cancel}
 	r.running.Go(func() {
 		ips, err := b.names.Resolve(ctx, host)
@@ -78,6 +83,7 @@ func (r *fallbackResolver) Close() {
 // resolver take precedence, and its failures are dropped in favor of the fallback's.
 type fallbackUpdates struct {
 	resolver.ClientConn
+	lastWorking string // "ip:port", or ""
 
 	mu       sync.Mutex
 	resolved bool // by gRPC's resolver
@@ -90,7 +96,7 @@ func (u *fallbackUpdates) UpdateState(state resolver.State) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.resolved = true
-	return u.ClientConn.UpdateState(state)
+	return u.ClientConn.UpdateState(u.withLastWorking(state))
 }
 
 func (*fallbackUpdates) ReportError(error) {}
@@ -108,6 +114,27 @@ func (u *fallbackUpdates) fallBack(ips []string, port string, err error) {
 	case len(ips) == 0:
 		u.ClientConn.ReportError(err)
 	default:
-		_ = u.ClientConn.UpdateState(state) // calls report the failure
+		_ = u.ClientConn.UpdateState(u.withLastWorking(state)) // calls report the failure
+	}
+}
+
+// withLastWorking adds the last address that worked as a second choice. gRPC shuffles
+// endpoints, but tries the addresses within one in order.
+func (u *fallbackUpdates) withLastWorking(state resolver.State) resolver.State {
+	listed := slices.ContainsFunc(state.Addresses, func(a resolver.Address) bool { return a.Addr == u.lastWorking })
+	if u.lastWorking == "" || listed || len(state.Addresses) == 0 {
+		return state
+	}
+	state.Endpoints = nil
+	for _, a := range state.Addresses {
+		state.Endpoints = append(state.Endpoints, resolver.Endpoint{Addresses: []resolver.Address{a, {Addr: u.lastWorking}}})
+	}
+	return state
+}
+
+// confirm records the address at which a node responded on conn.
+func (n *failoverConn) confirm(conn *grpc.ClientConn, from net.Addr) {
+	if host, _, ok := splitName(conn.Target()); ok {
+		n.names.Confirm(host, from)
 	}
 }

@@ -144,7 +144,13 @@ func readSpecs(encoded [][]byte) ([]string, error) {
 }
 
 func (r runsServer) Get(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
-	if err := r.admit(ctx, ""); err != nil {
+	var err error
+	if string(q.Run) == string(probeRun[:]) {
+		err = r.checkConn(ctx) // a denial would hide whether the node can serve
+	} else {
+		err = r.admit(ctx, "")
+	}
+	if err != nil {
 		return nil, statusOf(err)
 	}
 	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)

@@ -16,6 +16,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'clock_offset': 'ClockOffset',
   'node_unreachable': 'NodeUnreachable',
   'observer_votes': 'ObserverVotes',
+  'connection_failing': 'ConnectionFailing',
   'node_lagging': 'NodeLagging',
   'node_duplicated': 'NodeDuplicated',
   'certificate_expiring': 'CertificateExpiring',

@@ -6,6 +6,7 @@ import contextlib
 import functools
 import ipaddress
 import logging
+import math
 import os
 import random
 import threading
@@ -42,6 +43,8 @@ _PROBE = "/grpc.health.v1.Health/Check"  # changes nothing, whether or not a ser
 _SILENCE_LIMIT = 1.5
 _RECONNECT_DELAY = 1.0  # if connected
 _FAILOVER_DELAY = 0.75
+_SWITCH_DELAY = 0.25  # lets the connection in use respond too, as it does when an election ends
+_REDIALS, _REDIAL_INTERVAL = 8, 0.2  # a single address may lead to other nodes
 
 _CHANNEL_OPTIONS = (
     ("grpc.max_receive_message_length", MAX_MESSAGE),
@@ -93,8 +96,8 @@ class _Node:
     ) -> None:
         _fork.note_channel()
         self.address, self.silence, self.closed = address, Silence(), threading.Event()
-        self.watched = self.has_stream = False
-        self.interrupts = Kind.NONE
+        self.watched = self.confirmed = self.has_stream = False
+        self.interrupts = Kind.WAITING
         """After a failover, the node is closed once it has no try of a lower kind."""
 
         options = [*_CHANNEL_OPTIONS]
@@ -102,6 +105,7 @@ class _Node:
             options.append(("grpc.enable_http_proxy", 0))
         elif name and (fallback := name.fallback(verified=tls is not None)):
             address = fallback  # TLS still verifies the name
+            options = [o for o in options if o[0] != "grpc.service_config"]  # keeps the order
             options += [("grpc.default_authority", name.authority), ("grpc.enable_http_proxy", 0)]
         self.calls, self.stream = (
             grpc.insecure_channel(address, options)
@@ -223,11 +227,13 @@ class Connection:
 
         return node, invoke
 
-    def end_try(self, node: _Node, kind: Kind, *, answered: bool, expired: bool = False) -> None:
+    def end_try(self, node: _Node, kind: Kind, *, answered: bool) -> None:
         """Record the end of a try from start or prepare."""
         link = self._link()
         with link.lock:
-            node.silence.end(kind, answered=answered, expired=expired)
+            node.silence.end(kind, answered=answered)
+            if answered and not node.confirmed and (name := link.names.get(node.address)):
+                node.confirmed = name.confirm()
         if link.retired:
             link.close_drained()
 
@@ -319,7 +325,7 @@ class Connection:
         wait = _SILENCE_LIMIT
         while not node.closed.wait(wait):
             with link.lock:
-                since, missed = node.silence.since, node.silence.missed
+                since, unserved = node.silence.since, node.silence.unserved
                 if since is None or node.has_stream or node is not link.node:
                     node.watched = False
                     return
@@ -328,9 +334,9 @@ class Connection:
                 continue
 
             with _fork.calling():
-                self._probe_nodes(link, node, since, need_quorum=missed)
+                self._probe_nodes(link, node, since, need_quorum=unserved)
             with link.lock:
-                if missed or not node.silence.missed:  # otherwise the stricter probe is still due
+                if unserved or not node.silence.unserved:  # or else a stricter probe is due
                     node.silence.reset()
             wait = _SILENCE_LIMIT
 
@@ -341,10 +347,14 @@ class Connection:
             need_quorum: Read a run that does not exist, which a node cannot do while it is
                 cut off from the leader. Other addresses are always probed in this way.
         """
-        read = ("/escapement.v1.Runs/Get", pb.RunRequest(run=os.urandom(16)).SerializeToString())
+        read = ("/escapement.v1.Runs/Get", pb.RunRequest(run=bytes(16)).SerializeToString())
         own = read if need_quorum else (_PROBE, b"")
         start = now() + (_RECONNECT_DELAY if node.connected() else 0)
-        due = {a: start + (0 if a == node.address else _FAILOVER_DELAY) for a in self._addresses}
+        due = [(start + (0 if a == node.address else _FAILOVER_DELAY), a) for a in self._addresses]
+        if len(due) == 1:
+            due += [(start + (i + 1) * _REDIAL_INTERVAL, node.address) for i in range(_REDIALS)]
+        due.sort()
+        switch_at = math.inf
         probes: dict[_Node, Any] = {}
         selected = node
 
@@ -356,11 +366,13 @@ class Connection:
                     if not probes:
                         probes[node] = self._send(node, *own, _CALL_TIMEOUT)
                     if responder := next((n for n, f in probes.items() if _responded(f)), None):
-                        selected = responder
-                        self._replace(link, node, responder)
-                        return
-                for address in [a for a, at in due.items() if at <= now()]:
-                    del due[address]
+                        switch_at = min(switch_at, now() + _SWITCH_DELAY)
+                        if responder is node or now() >= switch_at:
+                            selected = responder
+                            self._replace(link, node, responder)
+                            return
+                while due and due[0][0] <= now():
+                    _, address = due.pop(0)
                     other = self._new_node(link, address)
                     path, data = own if address == node.address else read
                     probes[other] = self._send(other, path, data, _CALL_TIMEOUT)
@@ -378,7 +390,7 @@ class Connection:
         # On the same node, a large message may be crossing a slow link.
         name = link.names.get(node.address)
         same_node = responder.address == node.address and not (name and len(name.addresses) > 1)
-        link.retire(node, Kind.NONE if same_node and node.connected() else Kind.REPEATABLE)
+        link.retire(node, Kind.WAITING if same_node and node.connected() else Kind.REPEATABLE)
         link.node = responder
         index = self._addresses.index(responder.address)
         self._addresses = [*self._addresses[index:], *self._addresses[:index]]
@@ -454,9 +466,6 @@ class Call(Generic[M]):
                 response = self._response.FromString(answer())
                 self.uncertain, answered = was_uncertain, True
                 return response
-            except TimeoutError:  # from check
-                expired = True
-                raise
             except ValueError as closed:  # another thread closed the channel before the try
                 if not node.closed.is_set():
                     raise
@@ -473,11 +482,11 @@ class Call(Generic[M]):
                 if failure.code() == grpc.StatusCode.DEADLINE_EXCEEDED:  # the link may be slow
                     self._timeout = min(2 * self._timeout, _MAX_CALL_TIMEOUT)
             finally:
-                self._connection.end_try(node, kind, answered=answered, expired=expired)
+                self._connection.end_try(node, kind, answered=answered)
 
             self.failure = error
             if error.code == "cancelled":  # its own transfer may be what delays the probes
-                kind = Kind.PINNED
+                kind = Kind(max(kind - 1, Kind.PINNED))
             if not expired:
                 self._connection.fail_over(node)
             backoff.wait(error, check)

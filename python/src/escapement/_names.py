@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ipaddress
 import os
+import random
 import re
 import socket
 import threading
@@ -11,6 +12,7 @@ import threading
 from ._blocking import now, spawn
 
 _LOOKUP_PATIENCE = 0.25  # seconds before the previous answer is used
+_MAX_WORKED = 16
 _NAME = re.compile(r"(?:dns:///)?(?!unix:|unix-abstract:)([\w.-]+):(\d+)")
 
 
@@ -22,6 +24,7 @@ class Name:
         self.authority = f"{host}:{port}"
         self.addresses: list[str] = []
         """The last answer."""
+        self._worked: list[str] = []
         self._error: OSError | None = None
         self._lookup: threading.Thread | None = None
         self._started = 0.0
@@ -43,25 +46,37 @@ class Name:
         if not (self._lookup and self._lookup.is_alive()):
             self._started, self._lookup = now(), spawn("lookup", self._look_up)
 
+    def confirm(self) -> bool:
+        """Record that a new connection worked, and report whether any address is known.
+
+        grpcio does not reveal which address it used, so all candidates are kept.
+        """
+        self._worked = list(dict.fromkeys(self.addresses + self._worked))[:_MAX_WORKED]
+        return bool(self._worked)
+
     def fallback(self, *, verified: bool) -> str | None:
         """Return a target with the last known addresses, or None if gRPC should use the name.
 
         It waits briefly for the lookup of the last refresh.
 
         Args:
-            verified: TLS would detect that the address of a deleted name has a new owner.
+            verified: TLS would detect that a former address has a new owner.
         """
         lookup = self._lookup
         if not (lookup and self.addresses):
             return None
         lookup.join(max(0, self._started + _LOOKUP_PATIENCE - now()))
-        if not lookup.is_alive():
+        answer = self.addresses
+        earlier = [a for a in self._worked if verified and a not in answer]
+        if not lookup.is_alive() and not earlier:
             error = self._error
             if error is None or (error.errno == socket.EAI_NONAME and not verified):
                 return None
 
         # A target has one family, and gRPC dials a mapped address over IPv4.
-        mapped = (a if ":" in a else f"::ffff:{a}" for a in self.addresses)
+        mapped = (
+            a if ":" in a else f"::ffff:{a}" for a in random.sample(answer, len(answer)) + earlier
+        )
         return "ipv6:" + ",".join(f"[{a}]:{self._port}" for a in mapped)
 
     def _look_up(self) -> None:

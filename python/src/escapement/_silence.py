@@ -13,7 +13,6 @@ class Kind(enum.IntEnum):
     PINNED = 0  # none
     REPEATABLE = 1  # those from a node that stopped responding
     WAITING = 2  # all, because it only waits for an event
-    NONE = 3  # above all kinds
 
 
 class Silence:
@@ -23,20 +22,20 @@ class Silence:
         self.tries: list[Kind] = []
         self.since: float | None = None
         """None unless a try has awaited a response since the last one."""
-        self.missed = False
-        """A caller's deadline has passed since the last response."""
+        self.unserved = False
+        """One of those tries was not a wait."""
 
     def begin(self, kind: Kind) -> None:
         self.tries.append(kind)
+        self.unserved |= kind != Kind.WAITING
         if self.since is None:
             self.since = now()
 
-    def end(self, kind: Kind, *, answered: bool, expired: bool) -> None:
+    def end(self, kind: Kind, *, answered: bool) -> None:
         self.tries.remove(kind)
         if answered:
             self.reset()
-        elif expired and kind != Kind.WAITING:
-            self.missed = True
 
     def reset(self) -> None:
-        self.since, self.missed = now() if self.tries else None, False
+        self.since = now() if self.tries else None
+        self.unserved = any(kind != Kind.WAITING for kind in self.tries)
