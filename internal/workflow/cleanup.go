@@ -90,8 +90,14 @@ func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	if (interrupted || t.keepsWork()) && !t.mismatch {
 		ctx, cancel := FinalContext(ctx)
 		defer cancel()
-		if t.discardLocked(); len(t.batch.steps) > 0 {
-			_ = t.flushFinalLocked(ctx) // the attempt already has its outcome
-		}
+		t.storeKeptWorkLocked(ctx)
+	}
+}
+
+// storeKeptWorkLocked stores the buffered inline results and cleanup steps, and drops the rest.
+func (t *StepTracker) storeKeptWorkLocked(ctx context.Context) {
+	t.discardLocked()
+	if len(t.batch.steps) > 0 {
+		_ = t.flushFinalLocked(ctx) // the attempt already has its outcome
 	}
 }

@@ -68,6 +68,12 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	t.mu.Lock() // the handler may have left goroutines behind
 	defer t.mu.Unlock()
 
+	if err == nil && t.abortErr == nil {
+		err = t.abandonIfRepeatedLocked(ctx)
+		if errors.Is(err, errAbandoned) {
+			t.storeKeptWorkLocked(ctx)
+		}
+	}
 	if t.abandoned.Load() != nil && t.attempt.Ended() { // its result must not count
 		err = context.Cause(t.attempt.Context()) //nolint:contextcheck // the attempt's context, not the caller's
 	}

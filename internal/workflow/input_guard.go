@@ -19,13 +19,15 @@ var maxUndecodedBytes = threshold.New(8<<20, 64)
 // Inputs that merely change, or trade places among recorded steps, are accepted.
 //
 // It compares inputs as they are before the codec, and stores and reports nothing of them.
-// Recorded inputs are decoded only once the handler adds a step of the task.
+// Recorded inputs are decoded only once the handler adds a step of the task, or succeeds
+// after a step may have run early.
 type inputGuard struct {
 	undecoded []redeclaredStep
 	size      int // of their recorded inputs
 
 	displaced map[inputHash]displacedInput
-	added     map[inputHash]string // names of the new steps that preceded a recorded one
+	added     map[inputHash]string   // names of the new steps that preceded a recorded one
+	holders   map[inputHash][]string // names of the recorded steps; see repeated_inputs.go
 }
 
 type inputHash = [sha256.Size]byte
@@ -46,12 +48,20 @@ type displacedInput struct {
 // guardInputLocked passes the task step n, whose input was plain before the codec, to the
 // guard of its task. It abandons the replay if a step would repeat the work of another.
 func (t *StepTracker) guardInputLocked(ctx context.Context, found stepLookupResult, n *store.NewStep, spec *store.Spec, plain []byte) error {
-	record := found.record
-	if found.resumesInPlace(spec) { // it keeps its input
-		record = found.previous
+	if len(plain) == 0 || !t.mayAbandonLocked() {
+		return nil
 	}
+	record := found.record
+	if p := found.previous; p != nil && p.Spec.Task == spec.Task {
+		// A retried step is new work only if it gets another input.
+		if found.resumesInPlace(spec) || t.hadInputLocked(ctx, p, sha256.Sum256(plain)) {
+			record = p
+		}
+	}
+
+	t.seeksRepeats = t.seeksRepeats || t.history.generation > 0 || record != nil && t.mayHaveRunEarly(record.Step)
 	unchanged := record != nil && bytes.Equal(record.Input, n.Run.Input)
-	if unchanged || len(plain) == 0 || !t.mayAbandonLocked() {
+	if unchanged && !t.seeksRepeats {
 		return nil
 	}
 
@@ -60,15 +70,18 @@ func (t *StepTracker) guardInputLocked(ctx context.Context, found stepLookupResu
 		if t.guards == nil {
 			t.guards = make(map[string]*inputGuard)
 		}
-		g = &inputGuard{displaced: make(map[inputHash]displacedInput), added: make(map[inputHash]string)}
+		g = &inputGuard{displaced: make(map[inputHash]displacedInput), added: make(map[inputHash]string), holders: make(map[inputHash][]string)}
 		t.guards[spec.Task] = g
 	}
 	recordedInput := func(r *store.Run) (inputHash, bool) { return t.hashRecordedInputLocked(ctx, r) }
 
 	var err error
-	if record != nil {
+	switch {
+	case unchanged:
+		g.noteHolder(record, sha256.Sum256(plain))
+	case record != nil:
 		err = g.redeclare(record, plain, recordedInput)
-	} else {
+	default:
 		err = g.add(n.Step.Name, plain, t.history.last > 0, recordedInput)
 	}
 	if err != nil {
@@ -86,6 +99,11 @@ func (t *StepTracker) hashRecordedInputLocked(ctx context.Context, r *store.Run)
 		t.attempt.PoolLogger().WarnContext(ctx, "cannot decode the input of a recorded step to check that the replay does not repeat it", keyStep, r.Step.Name)
 	}
 	return sha256.Sum256(plain), err == nil && len(plain) > 0
+}
+
+func (t *StepTracker) hadInputLocked(ctx context.Context, r *store.Run, input inputHash) bool {
+	recorded, ok := t.hashRecordedInputLocked(ctx, r)
+	return ok && recorded == input
 }
 
 // An inputHasher returns the hash of a step's recorded input, if it can be read.
@@ -118,6 +136,9 @@ func (g *inputGuard) decode(recorded inputHasher) error {
 	g.undecoded, g.size = nil, 0
 	for _, s := range steps {
 		old, ok := recorded(s.record)
+		if ok {
+			g.noteHolder(s.record, old)
+		}
 		if !ok || old == s.input {
 			continue
 		}
@@ -132,6 +153,10 @@ func (g *inputGuard) decode(recorded inputHasher) error {
 		}
 	}
 	return nil
+}
+
+func (g *inputGuard) noteHolder(record *store.Run, input inputHash) {
+	g.holders[input] = append(g.holders[input], record.Step.Name)
 }
 
 func (g *inputGuard) check(added string, input inputHash) error {

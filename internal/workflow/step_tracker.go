@@ -61,6 +61,7 @@ type StepTracker struct {
 	copies     map[Dependency]store.RunID // see [StepTracker.CopyDependency]
 
 	guards            map[string]*inputGuard // by task
+	seeksRepeats      bool                   // a recorded step may have run early, so guards also note unchanged inputs
 	reportedUnguarded bool
 
 	addedWork      bool  // the handler has added or resumed a step, so it is no longer repeating itself

@@ -97,6 +97,96 @@ func TestReplay_GuardsInputsAfterManualRetry(t *testing.T) {
 	})
 }
 
+func TestReplay_RetriedStepMayKeepSharedInput(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var deployed atomic.Bool
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			if deployed.Load() {
+				_, _ = effect.Step(ctx, "remind 1", "ann, politely").Wait(ctx)
+			} else {
+				_, _ = effect.Step(ctx, "remind 1", "ann").Wait(ctx)
+				f.failSteps("ann")
+			}
+			return effect.Step(ctx, "remind 2", "ann").Wait(ctx)
+		})
+		deployed.Store(true)
+		f.retry(scheduler.Failed)
+		f.wantResult("ann")
+		f.wantEffects("ann", "ann")
+	})
+}
+
+// The handler goes on after a failed payment, so a retry pays before it declares the later steps.
+func TestLongReplay_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
+	for name, tc := range map[string]struct {
+		first, retried, want string
+		delay                time.Duration
+		stops                bool
+	}{
+		"moved":            {"ann bob cy", "ann cy bob", "ann cy cy", 0, true},
+		"moved, suspended": {"ann bob cy", "ann cy bob", "ann cy cy", long, true},
+		"corrected":        {"ann bob cy", "ann cy cy", "ann cy cy", long, false},
+		"all changed":      {"ann bob ann", "ann2 bob2 ann2", "ann ann bob2", long, false},
+		"one changed":      {"ann bob ann", "ann2 bob ann", "ann ann bob", long, false},
+	} {
+		for _, codec := range []scheduler.Codec{nil, saltingCodec{}} {
+			t.Run(fmt.Sprintf("%s/%T", name, codec), func(t *testing.T) {
+				onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+					var retried atomic.Bool
+					f.codec = codec
+					f.failSteps("bob")
+					f.run(func(ctx context.Context, _ string) (_ string, failed error) {
+						list, delay := tc.first, time.Duration(0)
+						if retried.Load() {
+							list, delay = tc.retried, tc.delay
+						}
+						for i, name := range strings.Fields(list) {
+							_, err := effect.Step(ctx, fmt.Sprint("pay ", i), name, scheduler.In(delay)).Wait(ctx)
+							failed = errors.Join(failed, err)
+						}
+						return "", failed
+					})
+					retried.Store(true)
+					f.retry(scheduler.Failed)
+					if tc.stops {
+						f.wantStoppedFor("pay 1", "pay 2")
+					} else {
+						f.wantState(scheduler.Succeeded)
+					}
+					f.wantEffects(strings.Fields(tc.want)...)
+				})
+			})
+		}
+	}
+}
+
+func TestLongGoroutine_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (_ string, err error) {
+			payments := [][2]string{{"pay 1", "bob"}, {"pay 2", "ann"}, {"pay 0", "cy"}}
+			if scheduler.Current(ctx).Attempt() == 1 {
+				payments, err = [][2]string{{"pay 0", "ann"}, {"pay 1", "bob"}}, errBroken
+			}
+			for _, p := range payments { // as if they had won a lock in this order
+				var wg sync.WaitGroup
+				wg.Go(func() { _, _ = effect.Step(ctx, p[0], p[1]).Wait(ctx) })
+				wg.Wait()
+			}
+			return "", err
+		})
+		f.wantStoppedFor("pay 2", "pay 0")
+	})
+}
+
+func (f *fixture) wantStoppedFor(repeating, repeated string) {
+	f.t.Helper()
+	time.Sleep(3 * long)
+	run, want := apitest.Get(f.t, f.s, f.id), fmt.Sprintf("%q has repeated step %q", repeating, repeated)
+	if run.State.Final() || !strings.Contains(run.Error, want) {
+		f.t.Errorf("run is %v with error %q, want it to wait because %s", run.State, run.Error, want)
+	}
+}
+
 // The new step is declared first, on a goroutine that ignores errors, during an inline step.
 func TestReplay_StartingOverKeepsInlineResult(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
