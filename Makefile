@@ -109,8 +109,8 @@ test-ai: ## run the short and the long tests of the ai module
 	$(GO) -C ai test -run . ./...
 
 .PHONY: thorough
-thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed, sites-check, mail-check and limits-check
-	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|SiteProcesses|Postfix|LargestRequest)_' ./...
+thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed, sites-check, order-check, mail-check and limits-check
+	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|SiteProcesses|Postfix|LargestRequest|GoroutinePatterns)_' ./...
 
 .PHONY: thorough-ai
 thorough-ai: ## like thorough, for the ai module
@@ -392,6 +392,10 @@ platforms: ## run the platform-dependent tests, or all of PACKAGES, on TEST_PLAT
 .PHONY: alerts-check
 alerts-check: ## test the Prometheus alerting rules (needs promtool)
 	promtool test rules deploy/monitoring/rules_test.yaml
+
+.PHONY: order-check
+order-check: ## replay each pattern of goroutines in 1,000 workflows on one CPU, and check their payments
+	ESCAPEMENT_THOROUGH=1 $(GO) test -count 1 -timeout 25m -v -run '^TestLongGoroutinePatterns_' ./internal/test/apitest/replay
 
 .PHONY: limits-check
 limits-check: ## send the largest request of every route and RPC to a node with 1 GiB of memory (needs Linux)

@@ -152,3 +152,35 @@ func TestActivityOf_FollowsDescendants(t *testing.T) {
 		t.Errorf("activity after waking a child = %v, want Runnable", got)
 	}
 }
+
+func TestActivityOf_DumpsNoStacksOfLargeProcess(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	done := make(chan struct{})
+	defer close(done)
+	for range 2001 {
+		wg.Go(func() { <-done })
+	}
+	unknown := func(string) (known, ignored bool) { return false, false }
+	before := spawn.Now()
+
+	// With one processor, this goroutine is runnable whenever the test is running.
+	var stop atomic.Bool
+	wg.Go(func() {
+		for !stop.Load() {
+			runtime.Gosched()
+		}
+	})
+	if got := spawn.ActivityOf(unknown); got != spawn.Runnable {
+		t.Errorf("got activity %d, want Runnable, since any goroutine may be the handler's", got)
+	}
+
+	stop.Store(true)
+	for spawn.ActivityOf(unknown) == spawn.Runnable {
+		runtime.Gosched()
+	}
+	if dumps := spawn.Now() - before; dumps != 0 {
+		t.Errorf("got %d dumps, want none", dumps)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
@@ -172,7 +173,7 @@ func (p *payroll) execute(ctx context.Context, s *scheduler.Scheduler, run int) 
 }
 
 // This test needs real time: in virtual time, a woken goroutine always runs before a timer fires.
-func TestLongGoroutine_PatternsPayEachInvoiceOnce(t *testing.T) {
+func TestLongGoroutinePatterns_PayEachInvoiceOnce(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	for _, pattern := range []string{"each", "errgroup", "workers", "pipeline", "consumers", "semaphore", "mutex", "pool"} {
 		for _, kind := range []string{"task", "inline"} {
@@ -209,4 +210,20 @@ func TestLongGoroutine_PatternsPayEachInvoiceOnce(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The handler is not suspended: that takes a profile if any code has started a goroutine.
+func TestReplay_WithoutGoroutinesTakesNoProfile(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		before := spawn.Now()
+		f.failSteps("cy")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_, _ = step(ctx, "ann")
+			_, _ = f.inline(ctx, "bob")
+			return step(ctx, "cy")
+		})
+		f.retry(scheduler.Failed)
+		f.wantResult("cy")
+		apitest.WantEqual(t, "profiles and stack dumps", spawn.Now()-before, 0)
+	})
 }
