@@ -17,6 +17,9 @@ func TestLongCheck_PassesUnchangedWorkflowsOfGuides(t *testing.T) {
 		invoiced  = scheduler.NewTask[string, string]("invoiced")
 		announced = scheduler.NewJob[scheduler.RunID]("announced")
 		served    = scheduler.NewTask[Cart, Cart]("served")
+		trial     = scheduler.NewTask[string, string]("trial")
+		tested    = scheduler.NewTask[string, string]("tested")
+		fulfilled = scheduler.NewTask[Order, string]("fulfilled")
 		approved  = scheduler.Approval{Approved: true}
 	)
 	shop := new(fakeShop)
@@ -25,6 +28,8 @@ func TestLongCheck_PassesUnchangedWorkflowsOfGuides(t *testing.T) {
 		scheduler.WithHandler(invoiced, payOrInvoice), scheduler.WithHandler(PayAll, payAll), scheduler.WithFunc(announced, announce),
 		scheduler.WithHandler(Collection, func(ctx context.Context, _ scheduler.None) (int, error) { return awaitPayment(ctx) }),
 		scheduler.WithHandler(Shopping, fillCart), scheduler.WithHandler(served, serveCart),
+		scheduler.WithHandler(trial, startTrial), scheduler.WithHandler(tested, testOnServer), scheduler.WithHandler(fulfilled, fulfill),
+		scheduler.WithHandler(StartServer, apitest.Echoes), scheduler.WithHandler(RunTests, apitest.Echoes), scheduler.WithHandler(StopServer, apitest.Echoes),
 	})
 
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
@@ -36,7 +41,7 @@ func TestLongCheck_PassesUnchangedWorkflowsOfGuides(t *testing.T) {
 		}
 		for _, call := range []scheduler.Call{
 			LoadAll.With([]string{"a", "b"}), PayAll.With(map[string]string{"a": "1", "b": "2"}), Purchase.With(Order{}),
-			Dispatch.With(Order{}), Nightly.With(""), invoiced.With(""),
+			Dispatch.With(Order{}), Nightly.With(""), invoiced.With(""), trial.With(""), tested.With(""), fulfilled.With(Order{}),
 		} {
 			start(call)
 		}

@@ -52,7 +52,7 @@ var (
 	RunTests    = scheduler.NewTask[string, string]("server.test")
 )
 
-var _ = func(ctx context.Context) (string, error) {
+func startTrial(ctx context.Context, _ string) (string, error) {
 	coupon, err := scheduler.Step(ctx, "create coupon", func(context.Context) (string, error) {
 		return rand.Text(), nil // recorded, so the workflow has the same code after a restart
 	})
@@ -62,7 +62,7 @@ var _ = func(ctx context.Context) (string, error) {
 	return coupon, scheduler.Sleep(ctx, "trial period", 14*24*time.Hour)
 }
 
-var _ = func(ctx context.Context) (string, error) {
+func testOnServer(ctx context.Context, _ string) (string, error) {
 	server := StartServer.Step(ctx, "start", "staging")
 	StopServer.From(ctx, "stop", server, scheduler.Finally()) // whether or not the tests pass
 	return RunTests.From(ctx, "test", server).Wait(ctx)

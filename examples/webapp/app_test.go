@@ -3,9 +3,12 @@ package main
 import (
 	"errors"
 	"net/http"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -37,6 +40,36 @@ func TestTrial_RetriesMailAndSendsItOnce(t *testing.T) {
 		s.Advance(3 * day)
 		s.WantRuns(t, "trial.reminder", 1)
 		f.mail.want(t, "ann@example.com: Welcome", "ann@example.com: Your trial ends soon")
+	})
+}
+
+func TestTrial_PassesCheckUnchanged(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		// Leave one trial at each step.
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		s.Advance(day)
+		f.post(t, "/signups", "bob@example.com", http.StatusCreated)
+		s.Advance(day - time.Minute)
+		f.mail.down.Store(true)
+		f.post(t, "/signups", "cy@example.com", http.StatusCreated)
+		s.Advance(2 * time.Minute)
+
+		backup, err := os.Create(filepath.Join(t.TempDir(), "release.backup"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		release, err := scheduler.New(f.app.Options()...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(s.Backup(t.Context(), backup), backup.Close(), f.app.AddJobs(release)); err != nil {
+			t.Fatal(err)
+		}
+
+		result, err := release.Check(t.Context(), backup.Name(), scheduler.WithWorkflowCheck())
+		if err != nil || len(result.Findings) > 0 || result.Examined["workflows"] != 3 {
+			t.Errorf("got %+v and error %v, want three workflows without findings", result, err)
+		}
 	})
 }
 
