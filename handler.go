@@ -14,10 +14,10 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/trailer"
-	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -134,7 +134,7 @@ func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in an
 
 // sealResult returns the stored form of a handler's result, given the outcome of encoding it.
 func sealResult(ctx context.Context, x *worker.Execution, e payload.Encoded) ([]byte, error) {
-	result, err := acceptValue(ctx, nil, usage.ResultChanged, x.Task(), e)
+	result, err := acceptValue(ctx, nil, message.LintResultChanged, x.Task(), e)
 	if err != nil {
 		return nil, worker.Permanent(fmt.Errorf("encode result: %w", err))
 	}
@@ -416,7 +416,7 @@ func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress
 // error, v may or may not have been stored.
 func (x *Execution) Checkpoint(v any) error {
 	e := payload.EncodeAs(x.Task(), nil, v, 0)
-	e.JSON, e.Err = acceptValue(x.attempt.Context(), nil, usage.CheckpointChanged, x.Task(), e)
+	e.JSON, e.Err = acceptValue(x.attempt.Context(), nil, message.LintCheckpointChanged, x.Task(), e)
 	err := workflow.Sync(x.attempt.Context())
 	if err == nil {
 		err = x.attempt.Checkpoint(e)

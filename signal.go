@@ -13,10 +13,10 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
-	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -218,7 +218,7 @@ func marshalSignal(ctx context.Context, c Client, sig *signalSpec, v any) ([]byt
 			v = a
 		}
 	}
-	value, err := acceptValue(ctx, c, usage.MessageChanged, sig.name, payload.EncodeAs(sig.name, sig.valueType, v, 0))
+	value, err := acceptValue(ctx, c, message.LintMessageChanged, sig.name, payload.EncodeAs(sig.name, sig.valueType, v, 0))
 	if err != nil {
 		return nil, fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}

@@ -8,9 +8,9 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
-	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -78,7 +78,7 @@ func (s Stream[T]) Append(ctx context.Context, v T) error {
 
 // appendEncoded appends an item, given the outcome of encoding it.
 func appendEncoded(ctx context.Context, stream string, e payload.Encoded) error {
-	value, encodeErr := acceptValue(ctx, nil, usage.ItemChanged, stream, e)
+	value, encodeErr := acceptValue(ctx, nil, message.LintItemChanged, stream, e)
 	if encodeErr != nil {
 		return opError(fmt.Errorf("encode value: %w: %w", ErrInvalid, encodeErr), "append to stream %q", stream)
 	}

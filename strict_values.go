@@ -3,8 +3,8 @@ package scheduler
 import (
 	"context"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/payload"
-	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -34,11 +34,11 @@ func acceptValue(ctx context.Context, c Client, format, name string, e payload.E
 }
 
 func acceptStepResult(ctx context.Context, e payload.Encoded) ([]byte, error) {
-	return acceptResult(ctx, usage.StepChanged, e)
+	return acceptResult(ctx, message.LintStepChanged, e)
 }
 
 func acceptGraphResult(ctx context.Context, e payload.Encoded) ([]byte, error) {
-	return acceptResult(ctx, usage.ResultChanged, e)
+	return acceptResult(ctx, message.LintResultChanged, e)
 }
 
 // acceptResult is [acceptValue] for the result of work that a retry would repeat.

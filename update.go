@@ -8,11 +8,11 @@ import (
 	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
-	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -245,7 +245,7 @@ func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, resu
 	if reply.Rejected = err != nil; err != nil {
 		resultType, result = nil, newRejection(err)
 	}
-	plain, failed := acceptValue(ctx, nil, usage.ReplyChanged, reply.Update, payload.EncodeAs(reply.Update, resultType, result, 0))
+	plain, failed := acceptValue(ctx, nil, message.LintReplyChanged, reply.Update, payload.EncodeAs(reply.Update, resultType, result, 0))
 	if failed != nil {
 		return fmt.Errorf("encode value: %w: %w", ErrInvalid, failed)
 	}

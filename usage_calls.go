@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/usage"
@@ -107,9 +108,9 @@ func reportCall(r *usage.Reporter, call *Call, registered *store.TaskDefaults) e
 		before, once = min(before, registered.Spec.Retry.Attempts), once || registered.Spec.AtMostOnce
 	}
 	if before != 0 && before < after && !once {
-		r.Option(call.Task(), usage.AttemptsRaised, call.Task(), before, after)
+		r.Option(call.Task(), message.LintAttemptsRaised, call.Task(), before, after)
 	}
-	return r.Loss(usage.InputChanged, call.Task(), call.loss)
+	return r.Loss(message.LintInputChanged, call.Task(), call.loss)
 }
 
 // scheduledCall returns call with the run options among those of its schedule.

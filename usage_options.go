@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -36,16 +37,16 @@ func sameCodec(a, b Codec) bool { return reflect.ValueOf(a).Comparable() && a ==
 // reportOptions passes the probable mistakes in c to r, and returns those that are errors.
 func reportOptions(r *usage.Reporter, c *schedulerConfig) (errs []error) {
 	for _, option := range c.replaced {
-		r.Option(option, usage.OptionReplaced, option)
+		r.Option(option, message.LintOptionReplaced, option)
 	}
 
 	switch limits := Retention(c.Retention); {
 	case limits == Retention{}: // keeps everything on purpose
 	case limits.MaxAge > 0 || limits.MaxBytes > 0:
 	case limits.MaxRuns == 0:
-		r.Option("", usage.RunsKeptForever)
+		r.Option("", message.LintRunsKeptForever)
 	case limits.MaxTicks == 0:
-		r.Option("", usage.TicksKeptForever)
+		r.Option("", message.LintTicksKeptForever)
 	}
 
 	for _, d := range c.calls {

@@ -6,16 +6,8 @@ import (
 	"fmt"
 	"reflect"
 	"unicode/utf8"
-)
 
-// Losses, with their remedies. The first argument is a field or a type.
-const (
-	lossUnexported  = `field %s is unexported, so it is dropped: export it, or tag it json:"-" if it is not needed`
-	lossRetyped     = "an interface in %s holds %s, which is decoded as %s: use a concrete type"
-	lossInterface   = "an interface in %s has methods, so it cannot be decoded: use a concrete type, or protojson for a protobuf oneof"
-	lossInvalidUTF8 = "text in %s is not valid UTF-8: use []byte"
-	lossDiffers     = "the content of %s is decoded as another value: give it a unique JSON name, and check any MarshalJSON and UnmarshalJSON methods, including embedded ones"
-	lossUndecodable = "the JSON of %s cannot be decoded: give its type matching MarshalJSON and UnmarshalJSON methods"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // A Loss is a difference between a value and its round trip through JSON. It names only types
@@ -41,9 +33,9 @@ func findLoss(v reflect.Value, data []byte, c comparison) *Loss {
 	case loss == nil && ok:
 		return nil
 	case loss == nil:
-		loss = &Loss{format: lossUndecodable}
-	case !ok && loss.format == lossDiffers:
-		loss.format = lossUndecodable
+		loss = &Loss{format: message.LossUndecodable}
+	case !ok && loss.format == message.LossDiffers:
+		loss.format = message.LossUndecodable
 	}
 	loss.Field = cmp.Or(loss.Field, v.Type().String())
 	return loss
@@ -122,7 +114,7 @@ func (c *comparison) compareStructs(info *typeInfo, sent, got reflect.Value) *Lo
 		case !isDropped(f):
 			loss = c.compare(sent.Field(i), got.Field(i))
 		case !isEmpty(sent.Field(i)) && isEmpty(got.Field(i)): // an unmarshaler may restore it
-			loss = &Loss{format: lossUnexported}
+			loss = &Loss{format: message.LossUnexported}
 		}
 		if loss == nil {
 			continue
@@ -173,7 +165,7 @@ func (c *comparison) compareInterfaces(sent, got reflect.Value) *Loss {
 	case got.IsNil() && !c.exact && encodesAs(sent, "null"):
 		return nil
 	case got.IsNil() && sent.Type().NumMethod() > 0:
-		return &Loss{format: lossInterface}
+		return &Loss{format: message.LossInterface}
 	}
 	return c.compareHeld(sent.Elem(), got.Elem())
 }
@@ -190,7 +182,7 @@ func (c *comparison) compareHeld(sent, got reflect.Value) *Loss {
 	if !c.exact && keepsData(sent, got) {
 		return nil
 	}
-	return &Loss{format: lossRetyped, types: []any{sent.Type().String(), decodedType}}
+	return &Loss{format: message.LossRetyped, types: []any{sent.Type().String(), decodedType}}
 }
 
 func encodesAs(v reflect.Value, text string) bool {
@@ -205,14 +197,14 @@ func invalidText(v reflect.Value) *Loss {
 	if v.Kind() != reflect.String || utf8.ValidString(v.String()) {
 		return nil
 	}
-	return &Loss{format: lossInvalidUTF8}
+	return &Loss{format: message.LossInvalidUTF8}
 }
 
 func differsUnless(same bool) *Loss {
 	if same {
 		return nil
 	}
-	return &Loss{format: lossDiffers}
+	return &Loss{format: message.LossDiffers}
 }
 
 func isEmpty(v reflect.Value) bool {

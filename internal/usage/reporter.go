@@ -69,7 +69,7 @@ func (r *Reporter) Accept(format, name string, e payload.Encoded) ([]byte, error
 	return e.JSON, e.Err
 }
 
-// Loss warns of a loss, unless it is nil. format, such as [InputChanged], takes name and the loss.
+// Loss warns of a loss, unless it is nil. format, such as message.LintInputChanged, takes name and the loss.
 // A strict reporter also returns an error that wraps [store.ErrInvalid].
 func (r *Reporter) Loss(format, name string, loss *payload.Loss) error {
 	if loss == nil {

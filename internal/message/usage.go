@@ -1,0 +1,30 @@
+package message
+
+// Warnings about options.
+const (
+	LintOptionReplaced   = "%v is passed more than once, so only the last one takes effect"
+	LintAttemptsRaised   = "a Backoff without Attempts raises the attempts of task %q from %d to %d: set Attempts too"
+	LintRunsKeptForever  = "WithRetention replaces all default limits, so successful runs are never deleted: set MaxAge, MaxRuns or MaxBytes"
+	LintTicksKeptForever = "WithRetention replaces all default limits, so the tick history is never deleted: set MaxAge, MaxTicks or MaxBytes"
+)
+
+// Warnings about values that change when they are stored. The last argument is a loss.
+const (
+	LintInputChanged      = "the input of task %q changes when it is stored: %s"
+	LintResultChanged     = "the result of task %q changes when it is stored: %s"
+	LintStepChanged       = "a step of task %q returns another value on replay: %s"
+	LintCheckpointChanged = "the checkpoint of task %q changes when it is stored: %s"
+	LintMessageChanged    = "the value of signal or update %q changes when it is stored: %s"
+	LintReplyChanged      = "the reply to update %q changes when it is stored: %s"
+	LintItemChanged       = "an item of stream %q changes when it is stored: %s"
+)
+
+// Losses, with their remedies. The first argument is a field or a type.
+const (
+	LossUnexported  = `field %s is unexported, so it is dropped: export it, or tag it json:"-" if it is not needed`
+	LossRetyped     = "an interface in %s holds %s, which is decoded as %s: use a concrete type"
+	LossInterface   = "an interface in %s has methods, so it cannot be decoded: use a concrete type, or protojson for a protobuf oneof"
+	LossInvalidUTF8 = "text in %s is not valid UTF-8: use []byte"
+	LossDiffers     = "the content of %s is decoded as another value: give it a unique JSON name, and check any MarshalJSON and UnmarshalJSON methods, including embedded ones"
+	LossUndecodable = "the JSON of %s cannot be decoded: give its type matching MarshalJSON and UnmarshalJSON methods"
+)
