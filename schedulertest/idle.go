@@ -44,7 +44,7 @@ func labelRun(ctx context.Context, next func(context.Context) error) (err error)
 //
 //  1. Nothing holds the clock, such as a log entry, an inline step or a poll.
 //  2. The dispatcher and the worker pool have nothing to do.
-//  3. Every handler waits for the scheduler.
+//  3. Every handler, local or remote, waits for the scheduler.
 //  4. Every goroutine of the test and its scheduler is blocked.
 //
 // The last rule finds a wait that has been woken but has not returned yet. It takes
@@ -118,6 +118,9 @@ func (d *idleDetector) describe() (subject, stacks string) {
 	handlerFound := len(attempts) > 0
 	if handlerFound {
 		subject = fmt.Sprintf("task %q", attempts[0].Task)
+		if name := attempts[0].Worker; name != "" {
+			subject += fmt.Sprintf(" on worker %q", name)
+		}
 	} else {
 		subject, attempts = cmp.Or(state.HeldBy, "a goroutine"), activity.Attempts
 	}
@@ -145,6 +148,9 @@ func working(activity workerbridge.Activity, waits []*timeskip.Wait) (list []wor
 	for _, a := range activity.Attempts {
 		same := func(x *worker.Execution) bool { return x != nil && x.ID() == a.Run }
 		belongs := func(w *timeskip.Wait) bool {
+			if a.Worker != "" {
+				return w.RemoteRun == a.Run
+			}
 			return same(worker.Current(w.Context)) || slices.ContainsFunc(worker.CurrentBatch(w.Context), same) || parseGoroutine(w.Stack).id == a.Goroutine
 		}
 		if !a.Waiting && !slices.ContainsFunc(waits, belongs) {

@@ -97,7 +97,8 @@ func (k *skipper) stepFor(ctx context.Context, w *waitProgress) (stepped bool, e
 // background functions, which never move the clock.
 func callerWaits(s timeskip.State) (waits []*timeskip.Wait) {
 	for _, w := range s.Waits {
-		if !w.Timed && w.Context.Err() == nil && timeskip.From(w.Context) == nil && !parseGoroutine(w.Stack).hasLabel(runLabel) {
+		ofHandler := w.RemoteRun != [16]byte{} || parseGoroutine(w.Stack).hasLabel(runLabel)
+		if !w.Timed && w.Context.Err() == nil && timeskip.From(w.Context) == nil && !ofHandler {
 			waits = append(waits, w)
 		}
 	}

@@ -20,7 +20,11 @@ func (n *Node) Activity() (a workerbridge.Activity, idleFor time.Duration) {
 	if n.worker.pool != nil {
 		a = workerbridge.PoolActivity(n.worker.pool)
 	}
-	a.Busy = a.Busy || idleFor <= 0
+	remote, changing := n.dispatch.RemoteActivity()
+	for _, r := range remote {
+		a.Attempts = append(a.Attempts, workerbridge.Attempt{Run: r.Run, Task: r.Task, Worker: r.Worker})
+	}
+	a.Busy = a.Busy || changing || idleFor <= 0
 	return a, idleFor
 }
 

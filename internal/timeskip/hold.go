@@ -57,6 +57,19 @@ type Wait struct {
 	Stack   string          // of the caller
 	Timed   bool            // the scheduler ends it with a timer
 	Abort   context.CancelCauseFunc
+
+	RemoteRun [16]byte // see [Clock.ForRemoteRun]; otherwise zero
+}
+
+type remoteRunKey struct{}
+
+// ForRemoteRun returns a context whose waits are those of a run's handler on a
+// remote worker. c may be nil.
+func (c *Clock) ForRemoteRun(ctx context.Context, run [16]byte) context.Context {
+	if c == nil {
+		return ctx
+	}
+	return context.WithValue(ctx, remoteRunKey{}, run)
 }
 
 // BeginWait registers a [Wait] until end is called. The caller must also stop
@@ -67,6 +80,7 @@ func (c *Clock) BeginWait(ctx context.Context, timed bool) (_ context.Context, e
 	}
 	waiting, abort := context.WithCancelCause(ctx)
 	w := &Wait{Context: waiting, Stack: string(debug.Stack()), Timed: timed, Abort: abort}
+	w.RemoteRun, _ = ctx.Value(remoteRunKey{}).([16]byte)
 	work, _ := ctx.Value(holdKey{c}).(*hold)
 
 	c.mu.Lock()

@@ -107,8 +107,9 @@ type Activity struct {
 type Attempt struct {
 	Run       store.RunID
 	Task      string
-	Goroutine int64
-	Waiting   bool // it has yielded, collects a batch or represents a lock
+	Worker    string // empty unless it is remote
+	Goroutine int64  // 0 if it is remote
+	Waiting   bool   // it has yielded, collects a batch or represents a lock
 }
 
 // PoolActivity returns the activity of a *worker.Pool.

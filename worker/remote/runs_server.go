@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/internal/trailer"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -164,6 +165,7 @@ func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunRespons
 	}
 	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
+	waiting = timeskip.Of(r.node.Replica.Clock()).ForRemoteRun(waiting, runID(q.Waiter))
 	run, stored, err := root.Await(node.WithWaiter(waiting, runID(q.Waiter), q.WaiterFence), r.s, runID(q.Run))
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.RunResponse), nil // the client polls again

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -236,7 +237,8 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 	case *pb.StepsRequest_Get:
 		step, err = log.Step(ctx, runID(ask.Get))
 	case *pb.StepsRequest_Await:
-		step, err = log.Await(ctx, runID(ask.Await), 0)
+		waiting := timeskip.Of(w.node.Replica.Clock()).ForRemoteRun(ctx, run)
+		step, err = log.Await(waiting, runID(ask.Await), 0)
 	case *pb.StepsRequest_Cancel:
 		step, err = log.Step(ctx, runID(ask.Cancel))
 	default:
