@@ -1,8 +1,10 @@
 package schedulertest_test
 
 import (
+	"bufio"
 	"context"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"regexp"
@@ -29,9 +31,17 @@ func enqueueAndWait(t *testing.T, s *schedulertest.Scheduler) {
 	}
 }
 
+const childVariable = "SCHEDULERTEST_CHILD"
+
+// childCommand returns a command that runs only t, with childVariable set.
+func childCommand(t *testing.T) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=1m", "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), childVariable+"=1")
+	return cmd
+}
+
 // Each case runs in a process of its own, since most fail.
 func TestLongRun_ExplainsHangs(t *testing.T) {
-	const childVariable = "SCHEDULERTEST_CHILD"
 	respondSlowly := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Connection", "close")
 		time.Sleep(1500 * time.Millisecond) // several times the watchdog's shortened limit
@@ -56,20 +66,22 @@ func TestLongRun_ExplainsHangs(t *testing.T) {
 				return errorOf(approval.Receive(ctx, "approved").Wait(ctx))
 			}))
 		}, `still waiting after 2 days`},
-
-		"unused connection in a bubble": {func(t *testing.T) {
-			schedulertest.Run(t, enqueueAndAdvance, withSubject(newBackend(t, respondAtOnce)))
-		}, `RealIO\(\).*readLoop.*panic: schedulertest`},
-		"unused connection after a bubble": {func(t *testing.T) {
-			schedulertest.Run(t, enqueueAndWait, withSubject(newBackend(t, respondAtOnce)))
-		}, `RealIO\(\).*readLoop.*panic: schedulertest`},
-		"listener in a bubble": {func(t *testing.T) {
+		"blocked remote handler": {func(t *testing.T) {
 			schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-				newBackend(t, respondAtOnce)
-				s.Advance(time.Minute)
-			})
-		}, `RealIO\(\).*Accept.*panic: schedulertest`},
+				connectWorker(t, s, withSubject(blockUntilCanceled))
+				enqueueAndAdvance(t, s)
+			}, schedulertest.RealIO())
+		}, `task "subject" on worker .* made no progress`},
 
+		"idle timeout of a server": {test: func(t *testing.T) {
+			server := httptest.NewUnstartedServer(http.HandlerFunc(respondAtOnce))
+			server.Config.IdleTimeout = 1500 * time.Millisecond
+			server.Start()
+			defer server.Close()
+			schedulertest.Run(t, enqueueAndAdvance, withSubject(func(context.Context) error {
+				return valueOf(server.Client().Get(server.URL)).Body.Close()
+			}))
+		}},
 		"slow request of a handler": {test: func(t *testing.T) {
 			schedulertest.Run(t, enqueueAndAdvance, withSubject(newBackend(t, respondSlowly)))
 		}},
@@ -87,11 +99,49 @@ func TestLongRun_ExplainsHangs(t *testing.T) {
 			}
 
 			t.Parallel()
-			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=1m", "-test.run=^"+t.Name()+"$")
-			cmd.Env = append(os.Environ(), childVariable+"=1")
-			out, err := cmd.CombinedOutput()
+			out, err := childCommand(t).CombinedOutput()
 			if (err == nil) != (c.want == "") || !regexp.MustCompile("(?s)"+c.want).Match(out) {
 				t.Errorf("got %v, want the failure %q. Output:\n%s", err, c.want, out)
+			}
+		})
+	}
+}
+
+// Each case hangs in a process of its own, which is ended after its report.
+func TestLongRun_ReportsStalledBubble(t *testing.T) {
+	for name, c := range map[string]struct {
+		test    func(*testing.T, *schedulertest.Scheduler)
+		blocker string
+	}{
+		"unused connection":            {enqueueAndAdvance, "readLoop"},
+		"unused connection at the end": {enqueueAndWait, "readLoop"},
+		"listener": {func(t *testing.T, s *schedulertest.Scheduler) {
+			newBackend(t, respondAtOnce)
+			s.Advance(time.Minute)
+		}, "Accept"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if os.Getenv(childVariable) != "" {
+				schedulertest.ShortenLimits()
+				schedulertest.Run(t, c.test, withSubject(newBackend(t, respondAtOnce)))
+				return
+			}
+
+			t.Parallel()
+			cmd := childCommand(t)
+			lines := bufio.NewScanner(valueOf(cmd.StderrPipe()))
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has killed it
+
+			want := regexp.MustCompile(`(?s)pass schedulertest.RealIO\(\).*` + c.blocker)
+			var out []byte
+			for !want.Match(out) {
+				if !lines.Scan() {
+					t.Fatalf("the output does not match %q:\n%s", want, out)
+				}
+				out = append(out, lines.Text()+"\n"...)
 			}
 		})
 	}

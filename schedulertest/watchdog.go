@@ -18,18 +18,14 @@ import (
 // lower it.
 var watchInterval = time.Second
 
-// These numbers of checks in a row must find a bubble stalled in the same way.
-const (
-	checksBeforeReport = 5
-	checksBeforePanic  = 20
-)
+// checksBeforeReport checks in a row must find a bubble stalled in the same way.
+const checksBeforeReport = 5
 
 // A bubbleWatchdog explains why virtual time has stopped. That happens while any
 // goroutine of the bubble waits for a socket or for a channel from outside.
 //
-// Such a wait may also be a slow call in a test that will pass, so the watchdog
-// prints its report and lets the test continue. Only if the stall is permanent does
-// it panic, since nothing else can end a bubble.
+// The watchdog only reports. No stack proves that a stall is permanent: a slow call
+// may return, and a server may close an unused connection.
 type bubbleWatchdog struct {
 	test     string
 	bubble   atomic.Value // string; as in a goroutine's header
@@ -63,80 +59,42 @@ func (w *bubbleWatchdog) watch() {
 	same := func(a, b goroutine) bool { return a.id == b.id && a.state == b.state }
 	for checks, pause := 0, watchInterval; !chansync.Wait(w.done, pause); {
 		began := time.Now()
-		s := w.inspect()
-		if !slices.EqualFunc(s.blockers, previous, same) {
-			previous, checks = s.blockers, 0
+		blockers := w.blockers()
+		if !slices.EqualFunc(blockers, previous, same) {
+			previous, checks = blockers, 0
 		}
-		if len(s.blockers) == 0 { // a dump stops the world, so limit its share
+		if len(blockers) == 0 { // a dump stops the world, so limit its share
 			pause = min(max(50*time.Since(began), watchInterval), 4*watchInterval)
 			continue
 		}
 
 		checks, pause = checks+1, watchInterval
 		if checks == checksBeforeReport {
-			fmt.Fprintln(os.Stderr, s.report(w.test)) // the test's log would be lost in a timeout
-		}
-		if checks == checksBeforePanic && s.permanent() {
-			panic(s.report(w.test))
+			fmt.Fprintln(os.Stderr, w.report(blockers)) // the test's log would be lost in a timeout
 		}
 	}
 }
 
-// inspect returns the bubble's stall, which is empty if any of its goroutines runs.
-func (w *bubbleWatchdog) inspect() (s stall) {
+// blockers returns the goroutines that stop the clock, or nil if any in the bubble runs.
+func (w *bubbleWatchdog) blockers() (list []goroutine) {
 	for _, g := range otherGoroutines() {
-		s.hasServer = s.hasServer || g.calls("net/http.(*conn).serve")
-		if bubblePattern.FindString(g.header) != w.bubble.Load() {
-			continue
-		}
-		s.members = append(s.members, g)
 		switch {
-		case strings.Contains(g.header, "(durable)"):
+		case bubblePattern.FindString(g.header) != w.bubble.Load(), strings.Contains(g.header, "(durable)"):
 		case g.blocked(), g.state == "syscall", strings.HasPrefix(g.state, "sync."):
-			s.blockers = append(s.blockers, g)
+			list = append(list, g)
 		default:
-			return stall{}
+			return nil
 		}
 	}
-	return s
+	return list
 }
 
-// A stall describes a bubble in which nothing runs.
-type stall struct {
-	members   []goroutine
-	blockers  []goroutine // the members that stop the clock
-	hasServer bool        // an HTTP server in this process has a connection
-}
-
-func (s stall) report(test string) string {
+func (w *bubbleWatchdog) report(blockers []goroutine) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "schedulertest: %s: virtual time has stopped, because the goroutines below wait for a socket, a program, "+
-		"a mutex or a channel from outside the test. To use those, pass schedulertest.RealIO() to Run.\n", test)
-	for _, g := range s.blockers[:min(len(s.blockers), maxListed)] {
+		"a mutex or a channel from outside the test. To use those, pass schedulertest.RealIO() to Run.\n", w.test)
+	for _, g := range blockers[:min(len(blockers), maxListed)] {
 		fmt.Fprintf(&text, "\n%v\n", g)
 	}
 	return text.String()
-}
-
-// permanent reports whether the test and its handlers wait for virtual time, and
-// only sockets of the test's own servers stop it. Another process might still close
-// an unused connection.
-func (s stall) permanent() bool {
-	for _, g := range s.members {
-		needsTime := g.state == "sleep" || strings.HasPrefix(g.state, "synctest.") || g.calls("replica.(*Replica).Receive", "synctest.testingSynctestTest")
-		mustWait := g.isTest() || g.calls("worker.(*Execution).call")
-		if mustWait && !needsTime || g.inRequest() || g.servesHTTP() {
-			return false
-		}
-	}
-
-	listens, onlyUnused := false, true
-	for _, g := range s.blockers {
-		if g.state != "IO wait" {
-			return false
-		}
-		listens = listens || g.calls(".Accept")
-		onlyUnused = onlyUnused && g.calls("net/http.(*persistConn).readLoop")
-	}
-	return listens || onlyUnused && s.hasServer
 }
