@@ -104,26 +104,41 @@ func TestSandbox_OwnsDir(t *testing.T) {
 	root, outside := t.TempDir(), t.TempDir()
 	setTempRoot(t, root)
 	yesterday := time.Now().Add(-24 * time.Hour)
-	for _, name := range []string{"service", t.Name() + "123"} {
+	for _, name := range []string{"service20260101", t.Name() + "123456"} {
 		old := filepath.Join(root, name, "old")
 		if err := errors.Join(os.MkdirAll(old, 0o700), os.Chtimes(old, yesterday, yesterday)); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	stamped := filepath.Join(root, "used", "1.backup")
-	if err := errors.Join(os.Mkdir(filepath.Dir(stamped), 0o700), os.WriteFile(stamped, nil, 0o600), os.Chtimes(stamped, yesterday, yesterday)); err != nil {
+	// A running service keeps its directories as fresh as a test does.
+	for _, name := range []string{"busy", "busy-8080", t.Name() + "Service"} {
+		if err := os.Mkdir(filepath.Join(root, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	own := valueOf(os.MkdirTemp(root, "fixture-*.d"))
+	stamped := filepath.Join(own, "1.backup")
+	if err := errors.Join(os.WriteFile(stamped, nil, 0o600), os.Chtimes(stamped, yesterday, yesterday)); err != nil {
 		t.Fatal(err)
 	}
 
 	cases := map[string]bool{
-		filepath.Join(root, t.Name()+"123", "old"): true,
-		filepath.Join(root, "new", "backups"):      true,
-		filepath.Join(root, "service", "backups"):  false,
-		filepath.Dir(stamped):                      true,
-		root + "-sibling":                          false,
-		outside:                                    false,
-		"backups":                                  false,
+		filepath.Join(root, t.Name()+"123456", "old"): true,
+		own:                           true,
+		filepath.Join(own, "backups"): true,
+
+		filepath.Join(root, "missing20260101", "backups"): false,
+		filepath.Join(root, "service20260101", "backups"): false,
+		filepath.Join(root, "busy"):                       false,
+		filepath.Join(root, "busy-8080"):                  false,
+		filepath.Join(root, t.Name()+"Service"):           false,
+
+		root:              false,
+		root + "-sibling": false,
+		outside:           false,
+		"backups":         false,
 	}
 	if link := filepath.Join(root, "link"); os.Symlink(outside, link) == nil { // Windows may not permit it
 		cases[filepath.Join(link, "backups")] = false

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -11,9 +12,14 @@ import (
 // processStart allows for the coarse clock that stamps files.
 var processStart = time.Now().Add(-50 * time.Millisecond)
 
+// randomNumber matches the 32-bit number that [os.MkdirTemp] puts in a name.
+var randomNumber = regexp.MustCompile(`\d{5}`)
+
 // OwnsDir reports whether dir is within a temporary directory of the test: one from
-// its TempDir method, or another that this process has created. A
-// checkout or a running service may be in the system's temporary directory too.
+// its TempDir method, or one that this process has made with [os.MkdirTemp].
+//
+// A checkout or a service may use the system's temporary directory too. Age alone
+// cannot rule that out, since the service may be running, or may start after the test.
 func (s *Sandbox) OwnsDir(dir string) bool {
 	// TempDir names a directory after the test, cut to 64 bytes.
 	test, _, _ := strings.Cut(s.test.Name(), "/")
@@ -25,7 +31,11 @@ func (s *Sandbox) OwnsDir(dir string) bool {
 			continue
 		}
 		top, _, _ := strings.Cut(rel, string(filepath.Separator))
-		return strings.HasPrefix(top, test) || !hasOldDirectory(filepath.Join(resolve(root), top))
+		path := filepath.Join(resolve(root), top)
+		if _, err := os.Stat(path); err != nil || !randomNumber.MatchString(top) {
+			return false
+		}
+		return strings.HasPrefix(top, test) || !hasOldDirectory(path)
 	}
 	return false
 }
@@ -47,6 +57,10 @@ func resolve(path string) string {
 // hasOldDirectory reports whether dir or a directory in it may predate this process.
 // Files prove nothing, because backups are stamped with the test's clock.
 func hasOldDirectory(dir string) (old bool) {
+	if createdBefore(dir, processStart) {
+		return true
+	}
+
 	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error { // the function returns no error
 		old = !os.IsNotExist(err) && (err != nil || info.IsDir() && info.ModTime().Before(processStart))
 		if old {

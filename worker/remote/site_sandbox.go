@@ -36,7 +36,7 @@ func sandboxedHubLink(box *sandbox.Sandbox, cfg Config) siteLink {
 	return func(ctx context.Context, s *scheduler.Scheduler, labels []store.Pair, capacity int) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		guard, guarded := hubGuard{cancel}, cfg
+		guard, guarded := hubGuard{cancel, new(net.Dialer).DialContext}, cfg
 		guarded.Dial = append([]grpc.DialOption{grpc.WithContextDialer(guard.dial), grpc.WithStatsHandler(guard)}, cfg.Dial...)
 
 		err := hubLink(guarded)(ctx, s, labels, capacity)
@@ -74,14 +74,17 @@ func needsDNS(target string) bool {
 
 // A hubGuard ends a link that turns to another machine. A dialer in Config.Dial
 // replaces its own, so it also checks each connection, before any call uses it.
-type hubGuard struct{ endLink context.CancelCauseFunc }
+type hubGuard struct {
+	endLink context.CancelCauseFunc
+	connect func(ctx context.Context, network, address string) (net.Conn, error)
+}
 
 func (g hubGuard) dial(ctx context.Context, address string) (net.Conn, error) {
 	if !sandbox.IsLoopback(address) {
 		g.endLink(sandbox.ErrRemote)
 		return nil, sandbox.ErrRemote
 	}
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
+	return g.connect(ctx, "tcp", address)
 }
 
 func (g hubGuard) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
