@@ -127,3 +127,17 @@ def test_last_known_address_is_verified_by_name(monkeypatch, subject):
         channels.method("/none/None")(b"", HANG)
     server.stop(None).wait()
     assert error.value.code().name == ("UNIMPLEMENTED" if subject == "node.test" else "UNAVAILABLE")
+
+
+@pytest.mark.parametrize("moved", [False, True])
+def test_reconnecting_interrupts_calls_only_if_the_name_moved(node, moved):
+    with escapement.Client(node.address, enqueue_timeout=HANG) as client:
+        link = client._connection._link()
+        name = link.names[node.address] = _names.Name("127.0.0.1", "1")
+        name.refresh, name.addresses = lambda: None, ["127.0.0.1"]
+        client.enqueue("task")
+        if moved:
+            name.addresses = ["127.0.0.2"]
+        old = link.node
+        client._connection._replace(link, old, _connection._Node(node.address, None, None))
+        assert old.interrupts.name == ("REPEATABLE" if moved else "WAITING")

@@ -96,7 +96,9 @@ class _Node:
     ) -> None:
         _fork.note_channel()
         self.address, self.silence, self.closed = address, Silence(), threading.Event()
-        self.watched = self.confirmed = self.has_stream = False
+        self.watched = self.has_stream = False
+        self.confirmed: list[str] = []
+        """The addresses of its name at the first response."""
         self.interrupts = Kind.WAITING
         """After a failover, the node is closed once it has no try of a lower kind."""
 
@@ -389,7 +391,8 @@ class Connection:
             return
         # On the same node, a large message may be crossing a slow link.
         name = link.names.get(node.address)
-        same_node = responder.address == node.address and not (name and len(name.addresses) > 1)
+        may_differ = name and (len(name.addresses) > 1 or name.addresses != node.confirmed)
+        same_node = responder.address == node.address and not may_differ
         link.retire(node, Kind.WAITING if same_node and node.connected() else Kind.REPEATABLE)
         link.node = responder
         index = self._addresses.index(responder.address)

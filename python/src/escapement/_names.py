@@ -46,13 +46,13 @@ class Name:
         if not (self._lookup and self._lookup.is_alive()):
             self._started, self._lookup = now(), spawn("lookup", self._look_up)
 
-    def confirm(self) -> bool:
-        """Record that a new connection worked, and report whether any address is known.
+    def confirm(self) -> list[str]:
+        """Record that a new connection worked, and return the last answer.
 
         grpcio does not reveal which address it used, so all candidates are kept.
         """
         self._worked = list(dict.fromkeys(self.addresses + self._worked))[:_MAX_WORKED]
-        return bool(self._worked)
+        return self.addresses
 
     def fallback(self, *, verified: bool) -> str | None:
         """Return a target with the last known addresses, or None if gRPC should use the name.
