@@ -129,7 +129,8 @@ func (r Releases) Place(own RunTemplate, of Replacement) RunTemplate {
 	caller := store.CallerOptions{Kept: filter(own.kept(), func(option string) bool {
 		name, _, _ := strings.Cut(option, "=")
 		_, named := of.Options[name]
-		return !named && of.Previous.Task == own.Task
+		// Writing a definition back names every option, and must change nothing.
+		return of.Previous.Task == own.Task && (!named || own.sameValue(of.Previous, option))
 	})}
 	for _, option := range labelOptions(slices.Concat(task.Labels, of.Previous.placement().Labels)) {
 		if !own.has(option) || slices.Contains(caller.Kept, option) {
