@@ -70,14 +70,18 @@ func TestLongCombinations_Seeds(t *testing.T) {
 		n = max(n/5, 1)
 	}
 	total := make(map[string]int)
-	for seed := range envInt(t, seedsEnv, n) {
+	uncovered := func(name string) bool { return total["seeds"] >= quickSeeds && total[name] == 0 }
+
+	// A new option changes what each seed draws, so a rare event may need further seeds.
+	n = envInt(t, seedsEnv, n)
+	for seed := 0; seed < n || seed < 3*quickSeeds && slices.ContainsFunc(wantedCoverage, uncovered); seed++ {
 		for name, count := range runSeed(t, uint64(first+seed)) {
 			total[name] += count
 		}
 	}
 	t.Log("coverage:", total)
 	for _, name := range wantedCoverage {
-		if total["seeds"] >= quickSeeds && total[name] == 0 {
+		if uncovered(name) {
 			t.Errorf("the seeds checked no %s", name)
 		}
 	}
