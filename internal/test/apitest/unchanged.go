@@ -25,7 +25,7 @@ func SelfCheck(t *testing.T) []scheduler.Option {
 			return next(ctx)
 		}
 		s := worker.Current(ctx).Host().(*scheduler.Scheduler)
-		check := func() {
+		check := func() { //nolint:contextcheck // the check must not inherit the attempt or its cancellation
 			mu.Lock()
 			defer mu.Unlock()
 			if err := checkOwnBackup(s, dir+"/backup"); err != nil && !errors.Is(err, scheduler.ErrClosed) {

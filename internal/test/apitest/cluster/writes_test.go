@@ -260,7 +260,7 @@ Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Schedule
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LintSchedules Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
 Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
-Scheduler.FindSchedules Scheduler.PreviewErasure Scheduler.StatsFor Scheduler.Tenant
+Scheduler.Check Scheduler.FindSchedules Scheduler.PreviewErasure Scheduler.StatsFor Scheduler.Tenant
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestLongWrites_AreClassified(t *testing.T) {

@@ -171,8 +171,8 @@ func shutdownCalls() map[string]shutdownCall {
 
 	for m := range reflect.TypeFor[*scheduler.Scheduler]().Methods() {
 		params := slices.Collect(m.Type.Ins())
-		lifecycle := slices.Contains([]string{"Start", "Run", "Shutdown", "Health"}, m.Name)
-		if lifecycle || calls[m.Name] != nil || !slices.Contains(params, reflect.TypeFor[context.Context]()) {
+		needsNoRunningNode := slices.Contains([]string{"Start", "Run", "Shutdown", "Health", "Check"}, m.Name)
+		if needsNoRunningNode || calls[m.Name] != nil || !slices.Contains(params, reflect.TypeFor[context.Context]()) {
 			continue
 		}
 		call := func(ctx context.Context, f shutdownTarget, run scheduler.RunID) error {
