@@ -17,6 +17,8 @@ type forwardingServer struct {
 	from string // ID of the follower
 	out  *frameWriter
 
+	compared []uint64 // indexes that compareMark has checked
+
 	handlers  sync.WaitGroup
 	semaphore chan struct{} // semaphore of maxConcurrentRequests
 }
@@ -77,6 +79,7 @@ func (s *forwardingServer) handleFrame(kind frameKind, body []byte) error {
 			return err
 		}
 		s.node.peerStatuses.record(s.from, &status, s.node.Applied())
+		s.compareMark(&status)
 		s.node.conns.recordAddress(s.from, status.Address)
 		if !status.Observer {
 			s.node.starvation.record(theFollowers, status.Slack)

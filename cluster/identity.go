@@ -17,10 +17,10 @@ type peerIdentity struct{ process, incarnation string }
 // It fails if ctx is done before that is decided.
 func (m *connManager) admit(ctx context.Context, conn *progressConn, req *handshakeRequest) (resp handshakeResponse, err error) {
 	if streamKind(req.Stream) == streamProbe {
-		return m.authorize(req), nil
+		return m.authorize(req), nil //nolint:contextcheck // its probes have their own timeout
 	}
 
-	err = m.registry.admit(ctx, dataDirectory{req.From, req.Incarnation}, req.Process, conn, func() bool {
+	err = m.registry.admit(ctx, dataDirectory{req.From, req.Incarnation}, req.Process, conn, func() bool { //nolint:contextcheck // its probes have their own timeout
 		resp = m.authorize(req)
 		return resp.Rejection == accepted
 	})

@@ -129,7 +129,7 @@ func (c *namedCluster) wantNoFaults() {
 			c.t.Errorf("node %s: %+v", id, s)
 		}
 		for peer := range c.nodes {
-			if f := storebridge.FaultsOfPeer(n, peer); f.Lagging || f.Duplicate != "" {
+			if f := storebridge.FaultsOfPeer(n, peer); f.Lagging || f.Diverged || f.Duplicate != "" {
 				c.t.Errorf("node %s reports %+v of node %s", id, f, peer)
 			}
 		}
@@ -258,6 +258,44 @@ func TestLongFollower_HaltsBeforeReplacingAppliedEntry(t *testing.T) {
 		}
 		awaitParked(t, n, cluster.ErrParked)
 		c.wantNoRestart(n, s.ID)
+	})
+}
+
+// A voter is rolled back, and elects a second leader in the same term.
+func TestLongRollback_DivergenceIsReported(t *testing.T) {
+	withNamedCluster(t, func(t *testing.T, c *namedCluster) {
+		first, voter, second := c.lead, c.follower, c.other
+		for _, id := range []string{voter, second, first} {
+			c.stop(id)
+		}
+		backup := t.TempDir()
+		noError(t, os.CopyFS(backup, os.DirFS(c.dirs[voter])))
+
+		// The voter cannot dial, so it never campaigns.
+		lead := func(id, voterDir string, run int) (term uint64) {
+			c.nodes[voter] = start(t, cluster.Setup{ID: voter, Dir: voterDir, Cluster: &cluster.Config{
+				Bind: voter + ":1", Peers: c.peers, Network: acceptOnlyHost{c.net.Host(voter)},
+			}})
+			c.nodes[id] = c.startOn(id, id, c.dirs[id])
+			c.ready(id)
+			propose(t, c.nodes[id], enqueue(run, 10))
+			return c.nodes[id].Term()
+		}
+		term := lead(first, c.dirs[voter], 1)
+		c.stop(voter)
+		c.cut(first, voter, second)
+		if got := lead(second, backup, 2); got != term {
+			t.Fatalf("the second leader has term %d, want %d", got, term)
+		}
+		c.net.Heal()
+
+		time.Sleep(8 * time.Second)
+		if c.nodes[first].Leading() { // either may win the next election
+			first, second = second, first
+		}
+		if !storebridge.FaultsOfPeer(c.nodes[second], first).Diverged {
+			t.Errorf("nothing is reported of %+v", c.nodes[first].Status())
+		}
 	})
 }
 

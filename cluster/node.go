@@ -78,6 +78,8 @@ type Node struct {
 	commits      *followerCommitNotifier
 	peerStatuses *peerStatusTracker
 	starvation   starvationTracker
+	marks        termMarks
+	diverged     sync.Map // by dataDirectory, the index of an entry that differs from this node's
 	reachability reachabilityTracker
 	lag          atomic.Pointer[lagTimer] // as a follower
 	membership   *membershipManager

@@ -159,7 +159,8 @@ func (p *peerConn) reportStatus() {
 	ticker := time.NewTicker(min(n.cfg.Heartbeat, statusInterval))
 	defer ticker.Stop()
 
-	for {
+	for i := 0; ; i++ {
+		mark := n.marks.at(i)
 		starved := n.starvation.changes.Next()
 		offset, margin := p.clock.best()
 		self := n.localRecord()
@@ -167,6 +168,7 @@ func (p *peerConn) reportStatus() {
 			Incarnation: self.Incarnation, Applied: n.Applied(), Level: self.Level, Address: self.Address, Observer: self.Observer,
 			Sent: n.cfg.Clock.Now().UnixNano(), Offset: offset, Error: margin, Drift: p.clock.drift(time.Now()),
 			DiskFails: n.health.fault() != nil, Slack: n.starvation.steps(thisNode),
+			MarkIndex: mark.index, MarkChecksum: mark.checksum,
 		}
 		if p.send(frameStatus, &s) != nil {
 			return

@@ -135,6 +135,9 @@ type peerStatus struct {
 	Drift       float64 `msg:"f,omitempty"` // rate of change of Offset, s/s
 	DiskFails   bool    `msg:"h,omitempty"`
 	Slack       uint8   `msg:"sl,omitempty"` // steps; see [starvationTracker]
+
+	MarkIndex    uint64 `msg:"mi,omitempty"` // of a termMark, or 0
+	MarkChecksum []byte `msg:"mc,omitempty"`
 }
 
 // statusReply answers a follower's status report with the leader's clocks.

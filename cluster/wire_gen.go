@@ -972,8 +972,8 @@ func (z *joinRequest) Msgsize() (s int) {
 func (z *peerStatus) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(11)
-	var zb0001Mask uint16 /* 11 bits */
+	zb0001Len := uint32(13)
+	var zb0001Mask uint16 /* 13 bits */
 	_ = zb0001Mask
 	if z.Observer == false {
 		zb0001Len--
@@ -990,6 +990,14 @@ func (z *peerStatus) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Slack == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400
+	}
+	if z.MarkIndex == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.MarkChecksum == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1036,6 +1044,16 @@ func (z *peerStatus) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "sl"
 			o = append(o, 0xa2, 0x73, 0x6c)
 			o = msgp.AppendUint8(o, z.Slack)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "mi"
+			o = append(o, 0xa2, 0x6d, 0x69)
+			o = msgp.AppendUint64(o, z.MarkIndex)
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "mc"
+			o = append(o, 0xa2, 0x6d, 0x63)
+			o = msgp.AppendBytes(o, z.MarkChecksum)
 		}
 	}
 	return
@@ -1125,6 +1143,18 @@ func (z *peerStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Slack")
 				return
 			}
+		case "mi":
+			z.MarkIndex, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MarkIndex")
+				return
+			}
+		case "mc":
+			z.MarkChecksum, bts, err = msgp.ReadBytesBytes(bts, z.MarkChecksum)
+			if err != nil {
+				err = msgp.WrapError(err, "MarkChecksum")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1139,7 +1169,7 @@ func (z *peerStatus) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *peerStatus) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.Uint64Size + 2 + msgp.Uint16Size + 2 + msgp.StringPrefixSize + len(z.Address) + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Float64Size + 2 + msgp.BoolSize + 3 + msgp.Uint8Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Incarnation) + 2 + msgp.Uint64Size + 2 + msgp.Uint16Size + 2 + msgp.StringPrefixSize + len(z.Address) + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Float64Size + 2 + msgp.BoolSize + 3 + msgp.Uint8Size + 3 + msgp.Uint64Size + 3 + msgp.BytesPrefixSize + len(z.MarkChecksum)
 	return
 }
 

@@ -25,6 +25,7 @@ var (
 // The network between nodes. The subject of a certificate's problem is its listener.
 var (
 	ConnectionFailing   = define("connection_failing", Info, Peer, message.ConnectionFailing)
+	NodeDiverged        = define("node_diverged", Warning, Peer, message.NodeDiverged)
 	NodeLagging         = define("node_lagging", Warning, Peer, message.NodeLagging)
 	NodeDuplicated      = define("node_duplicated", Warning, Peer, message.NodeDuplicated)
 	CertificateExpiring = define("certificate_expiring", Warning, Self, message.CertificateExpiring)

@@ -10,6 +10,7 @@ const (
 	QuorumElsewhere    = "the other nodes may still have a quorum: check the network, start any that are stopped (after a scale-down, restore the replica count), and see the runbook if they are permanently lost"
 	LastDialError      = "last connection error: %s"
 	ConnectionFailing  = "this node cannot connect to node %s"
+	NodeDiverged       = "the data of node %q differs from this node's, because a node was cloned or rolled back; back up both, and replace the one that differs from the majority"
 	NodeLagging        = "node %q is behind the leader and not advancing; restart no other node until it has caught up"
 	NodeDuplicated     = "a second process, on %s, has a copy of the data of node %q and was refused; find out which of the two is the original, and stop the other"
 )

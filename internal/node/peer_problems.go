@@ -25,6 +25,9 @@ func (n *Node) peerProblems(members []cluster.Member) []health.Problem {
 		if faults.Lagging && m.Voter {
 			problems = append(problems, health.NodeLagging.New(m.ID, m.ID))
 		}
+		if faults.Diverged {
+			problems = append(problems, health.NodeDiverged.New(m.ID, m.ID))
+		}
 		if faults.Duplicate != "" {
 			problems = append(problems, health.NodeDuplicated.New(m.ID, faults.Duplicate, m.ID))
 		}

@@ -40,13 +40,13 @@ func selfSigned(t *testing.T, delay time.Duration) (cert, key []byte) {
 func wantCertificateProblem(t *testing.T, s *scheduler.Scheduler, after time.Duration, want string) {
 	t.Helper()
 	time.Sleep(after)
-	got := ""
+	var got []string
 	for _, p := range root.Node(s).Health().Problems {
 		if kind, ok := strings.CutPrefix(p.Kind, "certificate_"); ok {
-			got += kind
+			got = append(got, kind)
 		}
 	}
-	if got != want {
+	if strings.Join(got, " ") != want {
 		t.Errorf("got problem %q, want %q", got, want)
 	}
 }

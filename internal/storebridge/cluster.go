@@ -7,6 +7,7 @@ type PeerFaults struct {
 	DialError  string        // with the member's ID and address, or "" if the last dial succeeded
 	FailingFor time.Duration // from the first failed dial in a row to the last
 	Duplicate  string        // host of a recently refused process with a copy of its data, or ""
+	Diverged   bool          // it applied a different entry than this node did
 	Lagging    bool          // it is behind and not advancing; only the leader measures this
 }
 

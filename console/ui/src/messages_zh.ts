@@ -414,6 +414,7 @@ export const messagesZh: Record<MessageID, string> = {
   QuorumElsewhere: '其他节点可能仍构成多数派：请检查网络，并启动已停止的节点（如已缩容，请恢复副本数）；如果它们已永久丢失，请参阅运维手册',
   LastDialError: '最近一次连接错误：{a}',
   ConnectionFailing: '本节点无法连接到节点 {a}',
+  NodeDiverged: '节点 {a} 的数据与本节点不一致，原因是某个节点被克隆或回滚；请备份两者，并替换与多数节点不一致的那个',
   NodeLagging: '节点 {a} 落后于领导者且没有进展；在它追上之前，请勿重启其他节点',
   NodeDuplicated: '{a} 上的另一个进程持有节点 {b} 的数据副本，已被拒绝；请确认两者中哪个是原节点，并停止另一个',
   CertificateExpiring: '{a} 证书将于 {b} 过期，请续期',

@@ -17,6 +17,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'node_unreachable': 'NodeUnreachable',
   'observer_votes': 'ObserverVotes',
   'connection_failing': 'ConnectionFailing',
+  'node_diverged': 'NodeDiverged',
   'node_lagging': 'NodeLagging',
   'node_duplicated': 'NodeDuplicated',
   'certificate_expiring': 'CertificateExpiring',
