@@ -153,7 +153,7 @@ var ownAnswers = map[string]string{
 	"control the process": "Scheduler.Add, Scheduler.Run, Scheduler.Start, Scheduler.Shutdown, Client.Close",
 	"describe the node": "Scheduler.Codec, Scheduler.Health, Scheduler.LivenessHandler, Scheduler.ReadinessHandler, Scheduler.Ready, Client.Codec, " +
 		"GET health, GET meta, GET settings",
-	"read the node's own files": "Scheduler.At, Scheduler.Backup, Scheduler.Export, GET backup, GET export",
+	"read the node's own files": "Scheduler.At, Scheduler.Backup, Scheduler.Check, Scheduler.Export, GET backup, GET export",
 	"never end":                 "GET events, GET runs/{id}/watch",
 }
 
