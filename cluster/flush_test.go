@@ -268,6 +268,7 @@ func TestFlush_Pacing(t *testing.T) {
 		t.Helper()
 		noError(t, n.Flush(t.Context()))
 		time.Sleep(time.Second)
+		synctest.Wait() // the timer that the startup armed fires now, and must not see the first change
 		var mu sync.Mutex
 		var at []time.Duration
 		started := time.Now()
