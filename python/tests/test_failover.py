@@ -10,7 +10,7 @@ import trustme
 from conftest import HANG, Node
 
 import escapement
-from escapement import _connection, _names
+from escapement import _client, _connection, _names
 
 
 @pytest.fixture
@@ -65,6 +65,17 @@ def test_long_client_leaves_node_that_serves_nothing(node, spare):
     with client, holding(node, "Enqueue", "Get"):
         enqueue_until_accepted(client)
     assert spare.next("Enqueue")
+
+
+def test_long_wait_leaves_node_that_serves_nothing(node, spare):
+    client = escapement.Client([node.address, spare.address], enqueue_timeout=HANG)
+    with client, concurrent.futures.ThreadPoolExecutor() as threads:
+        run_id = client.enqueue("task")
+        with holding(node, "Await", "Get"), holding(spare, "Await") as arrived:
+            threads.submit(client.wait, run_id)
+            moved = arrived.wait(min(HANG, _client._LONG_POLL_TIMEOUT) / 2)
+            client.close()
+    assert moved
 
 
 def test_slow_call_causes_no_failover(node, spare, monkeypatch):

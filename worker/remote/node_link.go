@@ -22,10 +22,8 @@ type nodeLink struct {
 	// The rest is guarded by failoverConn.mu.
 	work        *grpc.ClientConn // created lazily
 	tries       map[*callTry]struct{}
-	waits       int                // tries of kind waitingTry
 	peer        net.Addr           // sender of the last response, or nil
 	silentSince time.Time          // zero unless a try has awaited a response since the last one
-	unserved    bool               // one of those tries was not a wait
 	stopWatch   context.CancelFunc // nil unless failoverConn.watch is running
 }
 
@@ -75,10 +73,6 @@ func (n *failoverConn) beginTry(ctx context.Context, kind tryKind, cancel contex
 
 	try := &callTry{l, kind, cancel}
 	l.tries[try] = struct{}{}
-	if kind == waitingTry {
-		l.waits++
-	}
-	l.unserved = l.unserved || kind != waitingTry
 	if l.silentSince.IsZero() {
 		l.silentSince = time.Now()
 	}
@@ -101,9 +95,6 @@ func (n *failoverConn) endTry(try *callTry, from net.Addr) {
 	defer n.mu.Unlock()
 	l := try.link
 	delete(l.tries, try)
-	if try.kind == waitingTry {
-		l.waits--
-	}
 	if from != nil {
 		if l.peer == nil {
 			n.confirm(l.calls, from)
@@ -118,7 +109,7 @@ func (n *failoverConn) endTry(try *callTry, from net.Addr) {
 }
 
 func (l *nodeLink) resetSilenceLocked() {
-	l.silentSince, l.unserved = time.Time{}, len(l.tries) > l.waits
+	l.silentSince = time.Time{}
 	if len(l.tries) > 0 {
 		l.silentSince = time.Now()
 	}

@@ -40,9 +40,6 @@ const (
 // probeRun is the zero ID, which no run has. Reading it needs no authorization.
 var probeRun scheduler.RunID
 
-// pingMethod changes nothing, whether or not a server has it.
-const pingMethod = "/grpc.health.v1.Health/Check"
-
 func (n *failoverConn) startWatchLocked(ctx context.Context, l *nodeLink) {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx)) // its values may hold credentials
 	l.stopWatch = stop
@@ -56,7 +53,7 @@ func (n *failoverConn) startWatchLocked(ctx context.Context, l *nodeLink) {
 func (n *failoverConn) watch(ctx context.Context, l *nodeLink) {
 	for wait := silenceLimit; clock.Sleep(ctx, wait); {
 		n.mu.Lock()
-		since, unserved := l.silentSince, l.unserved
+		since := l.silentSince
 		if since.IsZero() || l.work != nil {
 			l.stopWatch = nil
 			n.mu.Unlock()
@@ -66,20 +63,20 @@ func (n *failoverConn) watch(ctx context.Context, l *nodeLink) {
 
 		wait = silenceLimit - time.Since(since)
 		if wait <= 0 {
-			n.probeNodes(ctx, l, since, unserved)
+			n.probeNodes(ctx, l, since)
 			wait = silenceLimit
 		}
 	}
 }
 
 // probeNodes runs one round of probes for a link that has been silent since the given time.
-func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.Time, needQuorum bool) {
+func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.Time) {
 	ctx, finish := context.WithTimeout(ctx, callTimeout)
 	defer finish()
 
 	var probes sync.WaitGroup
 	probes.Go(func() {
-		if probeNode(ctx, l.calls, needQuorum) != nil {
+		if probeNode(ctx, l.calls) != nil {
 			finish()
 		}
 	})
@@ -104,7 +101,7 @@ func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.T
 			if err != nil {
 				return // newFailoverConn validated the address
 			}
-			from := probeNode(ctx, conn, needQuorum || index != l.index)
+			from := probeNode(ctx, conn)
 			if from != nil && clock.Sleep(ctx, switchDelay) {
 				finish()
 				if n.replace(l, since, index, conn, from) {
@@ -118,9 +115,7 @@ func (n *failoverConn) probeNodes(ctx context.Context, l *nodeLink, since time.T
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if needQuorum || !l.unserved { // otherwise the stricter probe is still due
-		l.resetSilenceLocked()
-	}
+	l.resetSilenceLocked()
 }
 
 // replace selects conn, on which from responded, unless l has responded or been
@@ -145,16 +140,11 @@ func (n *failoverConn) replace(l *nodeLink, since time.Time, index int, conn *gr
 }
 
 // probeNode returns the address of the node that responds on conn, or nil. A rejection
-// is a response. With needQuorum it reads a run that does not exist, which a node
+// is a response. The probe reads a run that does not exist, which a node
 // cannot do while it is cut off from the leader.
-func probeNode(ctx context.Context, conn *grpc.ClientConn, needQuorum bool) net.Addr {
-	method, req := pingMethod, new(pb.RunRequest)
-	if needQuorum {
-		method, req.Run = pb.Runs_Get_FullMethodName, probeRun[:]
-	}
-
+func probeNode(ctx context.Context, conn *grpc.ClientConn) net.Addr {
 	var from peer.Peer
-	err := conn.Invoke(ctx, method, req, new(pb.CloseResponse), grpc.Peer(&from)) // the response's fields are ignored
+	_, err := pb.NewRunsClient(conn).Get(ctx, &pb.RunRequest{Run: probeRun[:]}, grpc.Peer(&from))
 	if err != nil && shouldFailOver(errorOf(err)) {
 		return nil
 	}

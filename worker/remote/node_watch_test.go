@@ -13,6 +13,8 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
@@ -184,5 +186,109 @@ func TestWorker_HealthNamesConnectionErrors(t *testing.T) {
 				t.Errorf("Health() = %v, want it to contain %q", err, want)
 			}
 		}
+	})
+}
+
+// awaitLater starts a wait for a run that no worker executes. The returned function
+// cancels the run, and checks that the wait ends within five seconds.
+func (w *fixture) awaitLater(c *remote.Client, s *scheduler.Scheduler) (finish func()) {
+	w.t.Helper()
+	_, err := c.Await(w.t.Context(), scheduler.NewRunID()) // the client records the node's address
+	apitest.WantErr(w.t, "Await", err, scheduler.ErrNotFound)
+	run, err := echo.Enqueue(w.t.Context(), s, "")
+	apitest.NoError(w.t, err)
+	ctx, ended := w.timeout(2*time.Minute), make(chan scheduler.Run, 1)
+	go func() {
+		got, _ := c.Await(ctx, run.ID()) // the run is checked below
+		ended <- got
+	}()
+	time.Sleep(2 * time.Second)
+
+	return func() {
+		w.t.Helper()
+		start := time.Now()
+		apitest.NoError(w.t, s.Cancel(ctx, run.ID()))
+		if got := <-ended; got.ID != run.ID() || time.Since(start) > 5*time.Second {
+			w.t.Errorf("Await returned run %v after %v, want %v within 5s", got.ID, time.Since(start), run.ID())
+		}
+	}
+}
+
+var onlyAwait = remote.Authorize(func(_ context.Context, a remote.Access) error {
+	if a.Method != "Await" {
+		return errors.New("denied")
+	}
+	return nil
+})
+
+// balancedClient has one address, whose connections lead to the node that pick returns.
+func (w *fixture) balancedClient(pick func() string) *remote.Client {
+	cfg, host := w.config("client", "nodes"), w.net.Host("client")
+	cfg.Dial = []grpc.DialOption{grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+		conn, err := host.Dial(ctx, pick()+":rpc")
+		return balancedConn{conn}, err
+	})}
+	return w.clientWith(cfg)
+}
+
+// A balancedConn has the load balancer's address, whichever node it reaches.
+type balancedConn struct{ net.Conn }
+
+func (balancedConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+
+func TestClient_WaitMovesOnlyFromFaultyNode(t *testing.T) {
+	for _, fault := range []string{"none", "lost its peers", "vanished"} {
+		t.Run(fault, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *clusterFixture) {
+				leader, follower := w.Nodes[w.Leader()], w.Followers()[0]
+				w.serve("first", w.Nodes[follower], onlyAwait)
+				w.serve("second", leader, onlyAwait)
+				var dials atomic.Int32
+				finish := w.awaitLater(w.balancedClient(func() string {
+					if dials.Add(1) == 1 {
+						return "first"
+					}
+					return "second"
+				}), leader)
+
+				switch fault {
+				case "lost its peers":
+					w.Isolate(follower)
+				case "vanished":
+					w.partition("client", "first", true)
+				default:
+					time.Sleep(time.Minute)
+				}
+				finish()
+				if got := dials.Load(); (got == 1) != (fault == "none") {
+					t.Errorf("got %d connections", got)
+				}
+			})
+		})
+	}
+}
+
+func TestProbe_RequiresTokenAndRevealsOnlyAvailability(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *clusterFixture) {
+		id := w.Followers()[0]
+		w.serve("guarded", w.Nodes[id], onlyAwait, remote.RequireToken("token"))
+		cfg := w.config("client", "guarded")
+		conn, err := grpc.NewClient(cfg.Addresses[0], append(cfg.Dial, grpc.WithTransportCredentials(insecure.NewCredentials()))...)
+		apitest.NoError(t, err)
+		defer conn.Close()
+		get := func(token string, run scheduler.RunID) *status.Status {
+			ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
+			_, err := pb.NewRunsClient(conn).Get(ctx, &pb.RunRequest{Run: run[:]})
+			return status.Convert(err)
+		}
+
+		var probe scheduler.RunID
+		apitest.WantEqual(t, "wrong token", get("other", probe).Code(), codes.Unauthenticated)
+		apitest.WantEqual(t, "another run", get("token", scheduler.NewRunID()).Code(), codes.PermissionDenied)
+		apitest.WantEqual(t, "probe", get("token", probe).Code(), codes.NotFound)
+
+		w.Isolate(id)
+		time.Sleep(15 * time.Second)
+		apitest.WantEqual(t, "probe without peers", get("token", probe).Message(), scheduler.ErrNoLeader.Error())
 	})
 }

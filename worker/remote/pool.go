@@ -59,7 +59,7 @@ func (w *workerProcess) dial(ctx context.Context) (session.Conn, error) {
 		return nil, errorOf(err)
 	}
 
-	if from, ok := peer.FromContext(stream.Context()); ok {
+	if from, ok := peer.FromContext(stream.Context()); ok { //nolint:contextcheck // only the stream's context has the peer
 		w.client.nodes.confirm(conn, from.Addr)
 	}
 

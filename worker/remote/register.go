@@ -74,6 +74,8 @@ type Access struct {
 //
 // [scheduler.Task.Find] is authorized as List, and [scheduler.Watch] as Get.
 // [scheduler.Update.Call] is authorized as Signal, and its wait for the reply as Await.
+// A Get of the zero run ID, with which clients probe a node, skips f but not
+// [RequireToken]. It reveals only whether the node can serve calls.
 //
 // Permission to Open includes registering the defaults of the worker's tasks. With this
 // option, workers cannot declare schedules or queues unless [AuthorizeDeclarations] is set.

@@ -145,18 +145,28 @@ func readSpecs(encoded [][]byte) ([]string, error) {
 }
 
 func (r runsServer) Get(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
-	var err error
 	if string(q.Run) == string(probeRun[:]) {
-		err = r.checkConn(ctx) // a denial would hide whether the node can serve
-	} else {
-		err = r.admit(ctx, "")
+		return nil, statusOf(r.answerProbe(ctx))
 	}
-	if err != nil {
+	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}
 	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
 	defer cancel()
 	return runResponse(root.Get(ctx, r.s, runID(q.Run)))
+}
+
+// answerProbe returns [scheduler.ErrNotFound] if the node can serve calls. It skips
+// [Authorize], whose denial would hide that. So it reads no run, and omits the cause
+// of a failure, which names the peers and their addresses.
+func (r runsServer) answerProbe(ctx context.Context) error {
+	if err := r.checkConn(ctx); err != nil {
+		return err
+	}
+	if err := r.catchUp(ctx); err != nil {
+		return scheduler.ErrNoLeader
+	}
+	return scheduler.ErrNotFound
 }
 
 func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {

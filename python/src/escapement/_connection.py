@@ -327,7 +327,7 @@ class Connection:
         wait = _SILENCE_LIMIT
         while not node.closed.wait(wait):
             with link.lock:
-                since, unserved = node.silence.since, node.silence.unserved
+                since = node.silence.since
                 if since is None or node.has_stream or node is not link.node:
                     node.watched = False
                     return
@@ -336,21 +336,18 @@ class Connection:
                 continue
 
             with _fork.calling():
-                self._probe_nodes(link, node, since, need_quorum=unserved)
+                self._probe_nodes(link, node, since)
             with link.lock:
-                if unserved or not node.silence.unserved:  # or else a stricter probe is due
-                    node.silence.reset()
+                node.silence.reset()
             wait = _SILENCE_LIMIT
 
-    def _probe_nodes(self, link: _Link, node: _Node, since: float, *, need_quorum: bool) -> None:
+    def _probe_nodes(self, link: _Link, node: _Node, since: float) -> None:
         """Run one round of probes, and select the first node that responds.
 
-        Args:
-            need_quorum: Read a run that does not exist, which a node cannot do while it is
-                cut off from the leader. Other addresses are always probed in this way.
+        A probe reads a run that does not exist, which a node cannot do while it is cut off
+        from the leader.
         """
         read = ("/escapement.v1.Runs/Get", pb.RunRequest(run=bytes(16)).SerializeToString())
-        own = read if need_quorum else (_PROBE, b"")
         start = now() + (_RECONNECT_DELAY if node.connected() else 0)
         due = [(start + (0 if a == node.address else _FAILOVER_DELAY), a) for a in self._addresses]
         if len(due) == 1:
@@ -366,7 +363,7 @@ class Connection:
                     if node is not link.node or node.has_stream or node.silence.since != since:
                         return
                     if not probes:
-                        probes[node] = self._send(node, *own, _CALL_TIMEOUT)
+                        probes[node] = self._send(node, *read, _CALL_TIMEOUT)
                     if responder := next((n for n, f in probes.items() if _responded(f)), None):
                         switch_at = min(switch_at, now() + _SWITCH_DELAY)
                         if responder is node or now() >= switch_at:
@@ -376,8 +373,7 @@ class Connection:
                 while due and due[0][0] <= now():
                     _, address = due.pop(0)
                     other = self._new_node(link, address)
-                    path, data = own if address == node.address else read
-                    probes[other] = self._send(other, path, data, _CALL_TIMEOUT)
+                    probes[other] = self._send(other, *read, _CALL_TIMEOUT)
                 node.closed.wait(POLL)
         finally:
             for other, future in probes.items():

@@ -22,12 +22,9 @@ class Silence:
         self.tries: list[Kind] = []
         self.since: float | None = None
         """None unless a try has awaited a response since the last one."""
-        self.unserved = False
-        """One of those tries was not a wait."""
 
     def begin(self, kind: Kind) -> None:
         self.tries.append(kind)
-        self.unserved |= kind != Kind.WAITING
         if self.since is None:
             self.since = now()
 
@@ -38,4 +35,3 @@ class Silence:
 
     def reset(self) -> None:
         self.since = now() if self.tries else None
-        self.unserved = any(kind != Kind.WAITING for kind in self.tries)
