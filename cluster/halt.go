@@ -94,5 +94,6 @@ func (n *Node) checkNotHalted() error {
 	} else if err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s; to start with this data anyway, delete %s", ErrParked, reason, file)
+	return fmt.Errorf("%w: %s; to rejoin, move the data directory aside and start with an empty one; "+
+		"only if this is the original and no copy of any node has joined, delete %s instead", ErrParked, reason, file)
 }
