@@ -373,3 +373,23 @@ func TestLongStatus_NamesTheNetworkFault(t *testing.T) {
 		})
 	}
 }
+
+// The right node responds, but belongs to another cluster.
+func TestLongStatus_NamesPeersRejection(t *testing.T) {
+	withNamedCluster(t, func(t *testing.T, c *namedCluster) {
+		id, name := c.follower, c.follower+".test:1"
+		c.stop(id)
+		c.cut("stranger", c.lead, c.other)
+		c.net.SetName(name, "stranger:1")
+		start(t, cluster.Setup{ID: id, Dir: t.TempDir(), Cluster: &cluster.Config{
+			Bind: "stranger:1", Advertise: name, Peers: []cluster.Peer{{ID: id, Address: name}}, Network: c.net.Host("stranger"),
+		}})
+		time.Sleep(5 * time.Second)
+		c.net.Heal()
+		time.Sleep(10 * time.Second)
+
+		if got := storebridge.FaultsOfPeer(c.nodes[c.lead], id).DialError; !strings.Contains(got, cluster.ErrOtherCluster.Error()) {
+			t.Errorf("the leader's error is %q, want %q", got, cluster.ErrOtherCluster)
+		}
+	})
+}
