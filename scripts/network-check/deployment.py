@@ -20,6 +20,9 @@ T = TypeVar("T")
 NODES = ["n1", "n2", "n3"]
 CLIENTS, WORKERS = ["go-client", "python-client"], ["go-worker", "python-worker"]
 SECRET = "secret-of-the-network-scenarios"
+SCHEDULES = """schedules:
+  - {id: tick, task: tick, cron: "* * * * * *", zone: UTC, overlap: allow, catch_up: all}
+"""
 
 
 def wait_for(what: str, probe: Callable[[], T], seconds: float = 60) -> T:
@@ -46,6 +49,16 @@ def issue_certificates() -> None:
         subprocess.run(command.split(), check=True, capture_output=True)
 
 
+def verify_ticks() -> None:
+    """Check that every second until now had exactly one run, which may have been retried."""
+    due = set(range(min(int(second) for _, second, _ in journal("ticks")), int(time.time())))
+    wait_for("every tick", lambda: due <= {int(second) for _, second, _ in journal("ticks")})
+    runs: dict[str, str] = {}
+    for _, second, run in journal("ticks"):
+        assert runs.setdefault(second, run) == run, f"the tick at {second} has two runs"
+    sys.stdout.write(f"  ticks: {len(runs)}\n")
+
+
 class Deployment:
     def __init__(self, binaries: Path) -> None:
         self.net = Network([*NODES, "spare", "apps"])
@@ -53,11 +66,12 @@ class Deployment:
         self.binaries = binaries
         """The directory from which the next Go processes start."""
         issue_certificates()
+        Path("schedules.yaml").write_text(SCHEDULES)
         for node in NODES:
             self.start_node(node)
         self.await_ready(*NODES)
         self.start_apps(*WORKERS, *CLIENTS)
-        wait_for("the first runs", lambda: all(map(journal, WORKERS)))
+        wait_for("the first runs", lambda: all(map(journal, [*WORKERS, "ticks"])))
         time.sleep(3)
 
     def start_node(self, node: str, host: str = "") -> None:
@@ -66,7 +80,7 @@ class Deployment:
         flags = f"""serve --node-id {node} --data-dir {host} --http-addr :8080
             --cluster-addr :7400 --cluster-advertise {node}.test:7400 --cluster-peers {peers}
             --grpc-addr :7443 --grpc-tls-cert {node}.pem --grpc-tls-key {node}.key
-            --tasks record,flow,python"""
+            --tasks record,flow,python,tick --schedules schedules.yaml --accept-sites"""
         env = {"CLUSTER_SECRET": SECRET, "CONSOLE_TOKEN": SECRET}
         self._start(host, host, [str(self.binaries / "escapement"), *flags.split()], env)
 
@@ -81,6 +95,12 @@ class Deployment:
         env = {"NODES": ",".join(f"{n}.test:7443" for n in nodes)}
         for name in names:
             self._start(name, "apps", commands[name], env)
+
+    def start_site(self) -> None:
+        """Start the site "shop" on the spare host, with the Go worker's handlers."""
+        hub = ",".join(f"{n}.test:7443" for n in NODES)
+        flags = f"--site shop --hub {hub} --data-dir site --grpc-tls-ca ca.pem"
+        self._start("site", "spare", [str(self.binaries / "app"), *flags.split()], {})
 
     def stop(self, *names: str) -> None:
         for name in names:
@@ -156,6 +176,7 @@ class Deployment:
                 assert count == 1, f"{key} is at-most-once, and executed {count} times"
                 assert key.startswith("once") or executed[f"{key}/first"], f"{key} skipped a step"
         sys.stdout.write(f"  runs: {dict(collections.Counter(states.values()))}\n")
+        verify_ticks()
 
     def _start(self, name: str, host: str, command: list[str], env: dict[str, str]) -> None:
         inherited = {k: v for k, v in os.environ.items() if k == "PATH" or k.startswith("PYTHON")}

@@ -141,6 +141,22 @@ def no_name_server(d: Deployment) -> None:
 
 
 @scenario
+def site_without_name_server(d: Deployment) -> None:
+    def run_at_site(key: str) -> None:
+        run = {"task": "record", "input": key, "requires": {"site": "shop"}}
+        path = f"runs/{d.api(NODES[0], 'runs', run)['id']}"
+        wait_for(key, lambda: d.api(NODES[0], path).get("state") == "succeeded", 30)
+
+    d.start_site()
+    run_at_site("once-with-dns")
+    for node in NODES:  # the site must connect to each of them
+        d.net.discard("th dport 53")
+        d.net.separate("spare", *(other for other in NODES if other != node))
+        run_at_site(f"once-through-{node}")
+        d.net.restore()
+
+
+@scenario
 def one_name_server(d: Deployment) -> None:
     d.net.discard(f"ip daddr {NAME_SERVERS[0]}")
     with d.pauses_below(clients=15, workers=20):

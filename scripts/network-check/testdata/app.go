@@ -20,6 +20,7 @@ import (
 var (
 	record = scheduler.NewJob[string]("record")
 	flow   = scheduler.NewJob[string]("flow")
+	tick   = scheduler.NewJob[string]("tick")
 )
 
 func main() {
@@ -31,6 +32,10 @@ func main() {
 		scheduler.WithFunc(record, func(_ context.Context, key string) error {
 			time.Sleep(500 * time.Millisecond) // so that each fault finds runs in progress
 			return appendLine("go-worker.journal", key)
+		}),
+		scheduler.WithFunc(tick, func(ctx context.Context, _ string) error {
+			x := scheduler.Current(ctx)
+			return appendLine("ticks.journal", fmt.Sprint(x.ScheduledAt().Unix(), " ", x.ID()))
 		}),
 		scheduler.WithFunc(flow, func(ctx context.Context, key string) error {
 			if _, err := record.Step(ctx, "first", key+"/first").Wait(ctx); err != nil {
