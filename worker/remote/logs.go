@@ -62,7 +62,7 @@ func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFi
 // A logReader reads one run's log across node failovers.
 type logReader struct {
 	nodes *failoverConn
-	kind  tryKind // of the next try
+	kind  tryKind // lowered by an interruption, and reset by progress
 	req   *pb.LogsRequest
 	yield func(scheduler.LogLine, error) bool
 
@@ -91,10 +91,14 @@ func (l *logReader) read(ctx context.Context) error {
 			break
 		}
 		l.nodes.recordProgress(try)
+		if len(res.Speeches) == 0 { // a keepalive, so the backlog has arrived
+			l.kind = waitingTry
+		}
 		watch.Stop() // a slow consumer is not a timeout
 		if !l.emit(res.Speeches) {
 			return nil
 		}
+		l.nodes.setKind(try, l.kind)
 		watch.Reset(2 * logKeepalive)
 	}
 	if errors.Is(err, io.EOF) {
@@ -120,6 +124,7 @@ func (l *logReader) emit(chunks []*pb.Speech) (more bool) {
 				l.first, l.req.Last = s.Fence, 0 // after a failover, request everything and deduplicate
 			}
 			l.yielded[s.Fence] = logged.Number
+			l.kind = waitingTry
 
 			out := scheduler.LogLine{
 				Attempt: int(s.Attempt), Number: logged.Number, Time: time.Unix(0, logged.Time).UTC(), Source: logged.Source, Level: logged.Level, Text: logged.Text,

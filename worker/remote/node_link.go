@@ -89,6 +89,13 @@ func (n *failoverConn) recordProgress(try *callTry) {
 	try.link.resetSilenceLocked()
 }
 
+// setKind changes the kind of a streaming try in progress.
+func (n *failoverConn) setKind(try *callTry, kind tryKind) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	try.kind = kind
+}
+
 // endTry unregisters a try. from is the sender of its response, or nil.
 func (n *failoverConn) endTry(try *callTry, from net.Addr) {
 	n.mu.Lock()

@@ -292,3 +292,36 @@ func TestProbe_RequiresTokenAndRevealsOnlyAvailability(t *testing.T) {
 		apitest.WantEqual(t, "probe without peers", get("token", probe).Message(), scheduler.ErrNoLeader.Error())
 	})
 }
+
+func TestClient_FollowedLogMovesAfterEveryFault(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		const faults = 3
+		for i := range faults + 1 {
+			w.serve(fmt.Sprint("node", i), w.s)
+		}
+		var healthy atomic.Int32
+		c := w.balancedClient(func() string { return fmt.Sprint("node", healthy.Load()) })
+		w.startWorker(w.config("worker", "a"), echoHandler)
+		run, err := echo.Enqueue(t.Context(), w.s, "", scheduler.In(time.Hour))
+		apitest.NoError(t, err)
+
+		ctx := w.timeout(10 * time.Minute)
+		var following sync.WaitGroup
+		following.Go(func() {
+			for line, err := range c.Logs(ctx, run.ID(), scheduler.LogFilter{Follow: true}) {
+				t.Errorf("got %v and error %v, want an empty log", line, err)
+			}
+		})
+		for range faults {
+			time.Sleep(time.Minute)
+			w.partition("client", fmt.Sprint("node", healthy.Add(1)-1), true)
+		}
+
+		start := time.Now()
+		apitest.NoError(t, w.s.Cancel(ctx, run.ID()))
+		following.Wait()
+		if took := time.Since(start); took > 5*time.Second {
+			t.Errorf("the log ended after %v, want at most 5s", took)
+		}
+	})
+}
