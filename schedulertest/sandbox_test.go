@@ -118,7 +118,7 @@ func TestSandbox_OwnsDir(t *testing.T) {
 		}
 	}
 
-	own := valueOf(os.MkdirTemp(root, "fixture-*.d"))
+	own := valueOf(os.MkdirTemp(root, "fixture-*.d")) //nolint:usetesting // a fixture from TestMain has no t
 	stamped := filepath.Join(own, "1.backup")
 	if err := errors.Join(os.WriteFile(stamped, nil, 0o600), os.Chtimes(stamped, yesterday, yesterday)); err != nil {
 		t.Fatal(err)

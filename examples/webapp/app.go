@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/outbox"
 )
 
-// App holds what the HTTP handlers and the jobs share.
+// App holds the dependencies of the HTTP handlers and the jobs.
 type App struct {
 	db      *sql.DB
 	box     *outbox.Box

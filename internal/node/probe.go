@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
@@ -17,13 +18,13 @@ func (n *Node) Readiness() error {
 	if h.OK {
 		return nil
 	}
-	reason := h.Problems[0].Reason
+	reasons := []string{h.Problems[0].Reason}
 	for _, p := range h.Problems[1:] {
 		if p.Is(health.NodeWaiting) {
-			reason += "; " + p.Reason
+			reasons = append(reasons, p.Reason)
 		}
 	}
-	return errors.New(reason)
+	return errors.New(strings.Join(reasons, "; "))
 }
 
 // Liveness returns an error if the node has stopped permanently.
