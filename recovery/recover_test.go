@@ -47,12 +47,13 @@ func TestLongRecover_AfterLosingTwoOfThree(t *testing.T) {
 		startAsync(c, "b")
 		survivor := c.Nodes["b"]
 		time.Sleep(10 * time.Second)
-		wantText(t, "if those nodes are permanently lost", survivor.Health(ctx).Reasons...)
+		wantText(t, "the other nodes may still have a quorum", survivor.Health(ctx).Reasons...)
 
 		c.Dirs["a"], c.Dirs["c"] = t.TempDir(), t.TempDir()
 		joined := startAsync(c, "a", "c")
 		time.Sleep(3 * time.Second)
 		wantText(t, `node "c" has lost its data; too few nodes`, survivor.Health(ctx).Reasons...)
+		wantText(t, "escapement recover", survivor.Health(ctx).Reasons...)
 
 		// Reads and backups work without a leader, and writes do not.
 		wantRuns(t, survivor, 5)
