@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +26,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/standby/socket"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -33,7 +35,10 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-const ownerCall = "/escapement.standby.v1.Owner/Call"
+const (
+	ownerCall  = "/escapement.standby.v1.Owner/Call"
+	ownerRelay = "/escapement.standby.v1.Owner/Relay"
+)
 
 func (d sharedDir) dial() *grpc.ClientConn {
 	d.t.Helper()
@@ -45,7 +50,8 @@ func (d sharedDir) dial() *grpc.ClientConn {
 }
 
 // relay puts a proxy in front of the running owner. It calls after with each request that
-// the owner has served, and an error replaces the response.
+// the owner has served, and an error replaces the response. HTTP requests go to after
+// instead of the owner, and are then rejected.
 func (d sharedDir) relay(after func(ctx context.Context, method, request string) error) {
 	d.t.Helper()
 	moved := sharedDir{d.t, d.t.TempDir()}
@@ -55,11 +61,19 @@ func (d sharedDir) relay(after func(ctx context.Context, method, request string)
 	apitest.NoError(d.t, err)
 
 	stop := startServer(grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+		method, _ := grpc.MethodFromServerStream(stream)
 		req, res := new(wrapperspb.BytesValue), new(emptypb.Empty) // both keep unknown fields
+		if method == ownerRelay {
+			fetch, reject := wrapperspb.Bytes([]byte(`{}`)), wrapperspb.Bytes([]byte(`{"denied": true}`))
+			if err := errors.Join(stream.SendMsg(fetch), stream.RecvMsg(req)); err != nil {
+				return err
+			}
+			return errors.Join(after(stream.Context(), method, string(req.Value)), stream.SendMsg(reject))
+		}
+
 		if err := stream.RecvMsg(req); err != nil {
 			return err
 		}
-		method, _ := grpc.MethodFromServerStream(stream)
 		ownerErr := owner.Invoke(stream.Context(), method, req, res)
 		if err := after(stream.Context(), method, string(req.Value)); err != nil {
 			return err
@@ -205,12 +219,13 @@ func TestStandby_SendsReleasedRequests(t *testing.T) {
 	d.start(scheduler.WithTasks("idle"))
 	var mu sync.Mutex
 	var sent []string
+	timeLeft := regexp.MustCompile(`"timeout":\d+`)
 	d.relay(func(_ context.Context, method, request string) error {
 		mu.Lock()
 		defer mu.Unlock()
 		repeatedProbe := len(sent) > 0 && request == sent[0]
-		if method == ownerCall && !repeatedProbe || method == pb.Runs_List_FullMethodName {
-			sent = append(sent, request)
+		if method == ownerCall && !repeatedProbe || method == ownerRelay || method == pb.Runs_List_FullMethodName {
+			sent = append(sent, timeLeft.ReplaceAllString(request, `"timeout":1`))
 		}
 		return nil
 	})
@@ -232,6 +247,9 @@ func TestStandby_SendsReleasedRequests(t *testing.T) {
 		apitest.ErrOf(s.DeleteSchedules(ctx, scheduler.ScheduleFilter{Prefix: "s", Tenants: []string{}})),
 	))
 	apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{}))
+	scope := console.Scope{Tenants: []string{"ann"}, Queues: []string{"q"}}
+	api := console.New(s, console.Config{Token: "secret", Scope: func(*http.Request) console.Scope { return scope }})
+	requestAPI(api, "POST runs", `{"task": "idle"}`, "key")
 
 	mu.Lock()
 	defer mu.Unlock()
