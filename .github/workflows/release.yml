@@ -23,9 +23,6 @@ jobs:
         with:
           go-version: '1.26'
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: make dist
         env:
           VERSION: ${{ github.ref_name }}
