@@ -38,17 +38,21 @@ seed() {
 
 has_seed() { [[ $(escapement inspect "$1" --json) == *'"unfinished_runs": 5,'* ]]; }
 
-# enqueue_anywhere KEY fails over between the nodes, as a load balancer would.
+# enqueue_anywhere KEY sends a request to all nodes, and prints the ID of its one run.
 enqueue_anywhere() {
-  for node in a b c; do
-    online $node runs enqueue echo '{"sleep": "300ms"}' --idempotency-key "$1" && return
-  done
+  local node ids
+  # Trying them in turn could follow a rolling restart, and find each node down.
+  ids=$(for node in a b c; do
+    [ -d "$WORK/$node" ] || continue
+    online $node runs enqueue echo '{"sleep": "300ms"}' --idempotency-key "$1" &
+  done | sort -u)
+  [ "$(wc -w <<<"$ids")" = 1 ] && echo "$ids"
 }
 
 # under_load COMMAND runs a command while a client enqueues runs, none of which may fail.
 under_load() {
   for ((i = 0; ; i++)); do
-    enqueue_anywhere "load-$i" >>load || fail "no node accepted request $i"
+    enqueue_anywhere "load-$i" >>load || fail "request $i did not create exactly one run"
     [ ! -e finished ] || break
     sleep 0.1
   done &
