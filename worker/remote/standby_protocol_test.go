@@ -29,6 +29,7 @@ import (
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/standby/socket"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker/remote"
@@ -54,6 +55,7 @@ func (d sharedDir) dial() *grpc.ClientConn {
 // instead of the owner, and are then rejected.
 func (d sharedDir) relay(after func(ctx context.Context, method, request string) error) {
 	d.t.Helper()
+	prereq.Unix(d.t, "moves a listening socket")
 	moved := sharedDir{d.t, d.t.TempDir()}
 	apitest.NoError(d.t, os.Rename(filepath.Join(d.path, socket.Dir), filepath.Join(moved.path, socket.Dir)))
 	owner := moved.dial()

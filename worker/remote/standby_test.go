@@ -39,7 +39,12 @@ func newSharedDir(t *testing.T) (sharedDir, context.Context) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
-	return sharedDir{t, t.TempDir()}, ctx
+
+	// On Windows, a socket with a long path needs the privilege to create symbolic links.
+	path, err := os.MkdirTemp("", "") //nolint:usetesting // t.TempDir adds the test's name
+	apitest.NoError(t, err)
+	t.Cleanup(func() { apitest.NoError(t, os.RemoveAll(path)) })
+	return sharedDir{t, path}, ctx
 }
 
 func (d sharedDir) options(opts ...scheduler.Option) []scheduler.Option {
@@ -334,7 +339,10 @@ func TestLongStandby_ConsoleReportsDeploy(t *testing.T) {
 
 func TestDialOwner_NeedsRunningOwner(t *testing.T) {
 	d, ctx := newSharedDir(t)
-	d.path = filepath.Join(d.path, strings.Repeat("long", 30)) // exceeds a socket address
+	if runtime.GOOS != "windows" { // see newSharedDir
+		d.path = filepath.Join(d.path, strings.Repeat("long", 30)) // exceeds a socket address
+	}
+	d.path = filepath.Join(d.path, "data")
 	dial := func() error { return apitest.ErrOf(remote.DialOwner(ctx, d.path, remote.Config{})) }
 	apitest.WantErr(t, "without a directory", dial(), scheduler.ErrNoLeader)
 	apitest.WantErr(t, "the directory", apitest.ErrOf(os.Stat(d.path)), os.ErrNotExist)
