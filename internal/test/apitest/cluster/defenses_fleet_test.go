@@ -342,7 +342,7 @@ func (f *fleet) submit(ctx context.Context, call scheduler.Call) (accepted bool)
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, err := nodes[0].Enqueue(ctx, call)
-	return err == nil || errors.Is(err, scheduler.ErrDuplicate)
+	return err == nil || errors.Is(err, scheduler.ErrConflict) // an earlier try had an unknown outcome
 }
 
 func (f *fleet) watchHealth(ctx context.Context, blamed map[string]string) {
