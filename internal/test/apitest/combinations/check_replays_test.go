@@ -131,7 +131,9 @@ func (w *world) checkNow(r *run) {
 // a stored step or if the run was only ever suspended.
 func (w *world) checkLogLines(r *run) {
 	v := r.last
-	onlySuspended := v.State == scheduler.Succeeded && v.FailedAttempts+v.Crashes+v.Interrupts+v.Snoozes == 0 &&
+
+	// Progress resets the counts of failures and interrupts, but not the attempt number.
+	onlySuspended := v.State == scheduler.Succeeded && v.Attempt == 1 && v.FailedAttempts+v.Crashes+v.Interrupts+v.Snoozes == 0 &&
 		!w.disturbed(span{r.executions[0].from, instantOf(v.Finished)})
 
 	logged, stored := make(map[int]bool), false
