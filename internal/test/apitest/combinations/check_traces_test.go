@@ -12,10 +12,12 @@ import (
 type handlerTrace struct {
 	id      oteltrace.TraceID
 	baggage string
+	hasSpan bool
 }
 
 func traceOf(ctx context.Context) handlerTrace {
-	return handlerTrace{oteltrace.SpanContextFromContext(ctx).TraceID(), baggage.FromContext(ctx).String()}
+	current := oteltrace.SpanContextFromContext(ctx)
+	return handlerTrace{current.TraceID(), baggage.FromContext(ctx).String(), current.HasSpanID()}
 }
 
 // withCallerTrace gives the client's nth call a trace and baggage of its own.
@@ -35,12 +37,19 @@ func (w *world) checkTraces() {
 		if p := x.run.parent; p != nil && len(p.executions) > 0 && p.executions[0].sharesTrace() {
 			first, inherits = p.executions[0], true
 		}
+
+		// Without a span, no trace ID is stored, and a site derives one from its own copy of the step.
+		want := first.trace
+		if !want.hasSpan && x.call.opts.has(atSite) {
+			want.id = x.run.executions[0].trace.id
+		}
+
 		switch {
 		case x.batch != nil, first.batch != nil: // the context belongs to no single run
 		case x.view.DebounceKey != "", first.view.DebounceKey != "": // a later call replaces the options and the trace
 		case (inherits || x.call.opts.has("shared_trace")) && !x.sharesTrace(), x.sharesTrace() != x.trace.id.IsValid():
 			w.violateLocked("traces", "%v has the trace context %v (shared: %t)", x, x.trace, x.sharesTrace())
-		case x.trace != first.trace:
+		case x.trace != want:
 			w.violateLocked("traces", "%v has the trace context %v, but %v has %v", x, x.trace, first, first.trace)
 		case x.sharesTrace() && x.run.enqueue != nil && (x.trace.id[0] != 1 || x.trace.baggage == ""):
 			w.violateLocked("traces", "%v has the trace context %v, which is not the client's", x, x.trace)
