@@ -202,9 +202,10 @@ func TestLongBreakerAlert_ListsEachQueueAndMasksKeys(t *testing.T) {
 func TestSchedule_NamesItsExclusions(t *testing.T) {
 	except := scheduler.Except(scheduler.Days("2000-03-01", "2000-03-02", "2000-03-03"), scheduler.NamedCalendar("holidays"))
 	withConsole(t, console.Config{}, func(w *fixture) {
-		var got struct{ Says console.Words }
+		var got console.Schedule
 		w.mustDo(&got, "GET schedules/daily", "")
-		wantContains(w.T, "English", got.Says.English, `except calendar "holidays", 2000-03-01, 2000-03-02 and 1 more`)
-		wantContains(w.T, "Chinese", got.Says.Chinese, `日历 "holidays"、2000-03-01`)
+		wantContains(w.T, "released description", got.Says.English, ", exclusions: 2")
+		wantContains(w.T, "English", got.SaysInFull.English, `except calendar "holidays", 2000-03-01, 2000-03-02 and 1 more`)
+		wantContains(w.T, "Chinese", got.SaysInFull.Chinese, `日历 "holidays"、2000-03-01`)
 	}, scheduler.WithCalendar("holidays", scheduler.Days("2000-01-02")), scheduler.WithSchedule("daily", scheduler.Cron("@daily", except), greet.With("")))
 }

@@ -47,6 +47,8 @@ type Schedule struct {
 	Findings []Finding   `json:"findings,omitempty"` // lint findings
 	Since    string      `json:"since,omitempty"`    // with as_of: whether it has since been "deleted" or "changed"
 
+	SaysInFull Words `json:"says_in_full,omitzero"` // like "says", but names the first exclusions; omitted if there are none
+
 	Definition Fields `json:"definition,omitempty"` // full definition; omitted in lists
 
 	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write

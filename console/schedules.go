@@ -100,6 +100,9 @@ func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Sch
 // summarize returns the API form of s, with its recent and upcoming ticks.
 func (h *scheduleReadHTTPHandler) summarize(q *apiRequest, s scheduler.Schedule, recent, upcoming int) (Schedule, error) {
 	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, upcoming)}
+	if english := internals.DescribeTrigger(s.Trigger, cron.English); english != row.Says.English {
+		row.SaysInFull = Words{English: english, Chinese: internals.DescribeTrigger(s.Trigger, cron.Chinese)}
+	}
 	row.Inherited = q.redact.redactInherited(s.Task, s.Inherited)
 	if len(row.Soon) > 0 {
 		row.Zone = row.Soon[0].Location().String()
@@ -144,7 +147,7 @@ func upcomingTicks(s *scheduler.Schedule, n int) []time.Time {
 }
 
 func describeTrigger(t scheduler.Trigger) Words {
-	return Words{English: internals.DescribeTrigger(t, cron.English), Chinese: internals.DescribeTrigger(t, cron.Chinese)}
+	return Words{English: t.DescribeIn(cron.English), Chinese: t.DescribeIn(cron.Chinese)}
 }
 
 // versions returns the schedule versions that the caller may see, newest first.

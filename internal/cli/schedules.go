@@ -24,7 +24,7 @@ func (a *app) schedulesCommand() *cobra.Command {
 			example: "  escapement schedules list --tenant acme\n  escapement schedules list --failing --limit 100",
 		}),
 		a.buildCommand(apiCommand{
-			use: "show SCHEDULE", route: "GET schedules/{id}", short: "Show a schedule with its definition", renderer: details("says", "last", "definition.id"),
+			use: "show SCHEDULE", route: "GET schedules/{id}", short: "Show a schedule with its definition", renderer: details("says", "says_in_full", "last", "definition.id"),
 		}),
 		a.setScheduleCommand(),
 		a.changeSchedulesCommand("Delete"),

@@ -46,7 +46,7 @@ function Palette({ close }: { close: () => void }) {
   const q = query.value.trim().toLowerCase();
   const pool: Found[] = [
     ...places().map((p): Found => ({ group: 'Pages', icon: p.icon, text: t(p.name), go: to(p.path) })),
-    ...schedules.map((s): Found => ({ group: 'Schedules', icon: 'ticks', text: s.id, hint: say(s.says), go: to('schedules', s.id) })),
+    ...schedules.map((s): Found => ({ group: 'Schedules', icon: 'ticks', text: s.id, hint: say(s.says_in_full ?? s.says), go: to('schedules', s.id) })),
     ...queues.map((x): Found => ({ group: 'Queues', icon: 'filter', text: x.name, go: to('runs', { queue: x.name }) })),
     ...tasks.map((x): Found => ({ group: 'Runs', icon: 'list', text: t('Runs of {task}', { task: x.task }), go: to('runs', { task: x.task }) })),
     { group: 'Actions', icon: 'retry', text: t('View failed runs'), go: to('runs', { state: 'failed' }) },

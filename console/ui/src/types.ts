@@ -930,6 +930,7 @@ export type Schedule = {
   paused?: boolean;
   queue?: string;
   says: Words;
+  says_in_full?: Words;
   since?: string;
   soon?: Array<string>;
   task?: string;

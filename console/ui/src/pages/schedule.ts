@@ -39,7 +39,7 @@ export function Schedule({ id }: { id: string }) {
         h('h1.break', s.id),
         h(
           'p.lead',
-          say(s.says),
+          say(s.says_in_full ?? s.says),
           s.paused ? [h('span.faint', ' · '), t('paused')] : next > 0 && [h('span.faint', ' · '), t('next tick'), ' ', when(next, false), !isToday(next, s.zone) && ` (${clock(next, s.zone)})`],
         ),
         subject(s),

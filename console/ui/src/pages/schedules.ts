@@ -157,7 +157,7 @@ function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }
         { href: to('schedules', s.id) },
         h('span.row', h('b.id.clip', s.id), s.trial && h('span.chip.trial', t('canary: version {n}', { n: s.trial })), s.paused && h('span.chip', t('Paused'))),
         s.tenant && h('span.small.muted.clip', `${t('Tenant')} · ${s.tenant}`),
-        narrow ? h('span.small', concern(s) ?? h('span.faint', say(s.says))) : h('span.faint.clip', say(s.says)),
+        narrow ? h('span.small', concern(s) ?? h('span.faint', say(s.says_in_full ?? s.says))) : h('span.faint.clip', say(s.says_in_full ?? s.says)),
       ),
     ),
     h('td.small.hide-s', concern(s)),
