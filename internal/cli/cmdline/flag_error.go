@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strconv"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -20,10 +19,10 @@ var flagValues = map[string]string{
 
 func wholeNumberUpTo(limit uint64) string { return fmt.Sprint("a whole number from 0 to ", limit) }
 
-// explainFlagError replaces an error of package strconv with the flag's valid values.
+// explainFlagError replaces pflag's parse error with the flag's valid values.
 func explainFlagError(_ *cobra.Command, err error) error {
 	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
-	if !ok || !errors.As(err, new(*strconv.NumError)) {
+	if !ok {
 		return err
 	}
 	flag := invalid.GetFlag()
