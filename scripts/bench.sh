@@ -19,7 +19,9 @@ fi
 
 # Run one package at a time so that benchmarks do not compete for the CPU, and
 # skip packages without benchmarks to avoid linking their tests.
-packages=$(grep -rl --include='*_test.go' --exclude-dir=bench --exclude-dir=outboxtest '^func Benchmark' . | xargs -n 1 dirname | sort -u)
+packages=$($GO list -f '{{.Dir}}' ./... | while read -r dir; do
+  if grep -qs '^func Benchmark' "$dir"/*_test.go; then $GO -C "$dir" list; fi
+done)
 # shellcheck disable=SC2086 # word splitting is intended
 $GO test -p 1 -run '^$' -bench "$only" $flags $packages
 
