@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -25,10 +26,20 @@ func TestFormat6_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Leve
 func TestFormat7_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level7) }
 func TestFormat8_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level8) }
 
+// requireFixtures skips a test in an application's "go test all", since the module that
+// users download omits testdata. In CI it fails instead.
+func requireFixtures(tb testing.TB) {
+	tb.Helper()
+	if _, err := os.Stat("testdata"); err != nil {
+		prereq.Missing(tb, "the fixtures are only in a checkout: %v", err)
+	}
+}
+
 // checkGolden opens a state.db with rows of every kind and verifies its content. With
 // -update it first writes the database, unless the level is frozen.
 func checkGolden(t *testing.T, level int) {
 	t.Helper()
+	requireFixtures(t)
 	files := filepath.Join("testdata", fmt.Sprintf("format%d", level))
 	if golden.UpdatesLevel(level) {
 		writeGolden(t, files)
@@ -121,6 +132,7 @@ func TestImage_ReadsRunsWithEitherMapHeader(t *testing.T) {
 
 // The golden file is a backup of the same order book. It is frozen.
 func TestFormat3_SealedBackupMatchesGolden(t *testing.T) {
+	requireFixtures(t)
 	file := filepath.Join("testdata", "format3", "sealed.backup.gz")
 	b := newOrderBook(t, t.TempDir())
 	b.sealFile(1, 200, 2)

@@ -25,6 +25,7 @@ var legacyHistories = flag.String("legacy", legacyHistory, "glob of archives wri
 
 func legacyFile(t *testing.T, archive, name string) []byte {
 	t.Helper()
+	requireFixtures(t)
 	z, err := zip.OpenReader(archive)
 	noError(t, err)
 	defer z.Close()
@@ -111,6 +112,7 @@ func historyRows(t *testing.T, s *boltstore.Store, schedules uint64) (rows []str
 // Cluster members have flushed different prefixes of the log. They must all
 // reach the state that a39920b computed.
 func TestLongMigration_ResultIsIndependentOfFlushedPrefix(t *testing.T) {
+	requireFixtures(t)
 	archives, _ := filepath.Glob(*legacyHistories)
 	if len(archives) == 0 {
 		t.Fatalf("nothing matches %s", *legacyHistories)
