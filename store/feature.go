@@ -22,7 +22,7 @@ const (
 	Level5 = 5 // frozen in release 0.6.0
 	Level6 = 6 // frozen in release 0.7.0
 	Level7 = 7 // frozen in release 0.8.0
-	Level8 = 8
+	Level8 = 8 // frozen in release 0.9.0
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].

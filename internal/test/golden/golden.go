@@ -17,7 +17,7 @@ var Update = flag.Bool("update", false, "write the golden files")
 
 // FrozenLevel is the newest format level that a release has written. See "Freezing a
 // format level" in docs/releasing.md.
-const FrozenLevel = 7
+const FrozenLevel = 8
 
 // UpdatesLevel reports whether the golden files of a format level should be rewritten.
 // Those of a frozen level never are.
