@@ -248,8 +248,8 @@ func checkGoldens(t *testing.T, level int, records map[string]record) {
 	}
 }
 
-func TestFormat8_BatchHasEveryCommand(t *testing.T) {
-	b, err := store.DecodeBatch(goldenFile(t, store.Level8, "batch", nil))
+func TestFormat9_BatchHasEveryCommand(t *testing.T) {
+	b, err := store.DecodeBatch(goldenFile(t, store.Level9, "batch", nil))
 	if err != nil {
 		t.Fatal(err)
 	}

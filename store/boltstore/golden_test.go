@@ -25,6 +25,7 @@ func TestFormat5_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Leve
 func TestFormat6_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level6) }
 func TestFormat7_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level7) }
 func TestFormat8_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level8) }
+func TestFormat9_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level9) }
 
 // requireFixtures skips a test in an application's "go test all", since the module that
 // users download omits testdata. In CI it fails instead.

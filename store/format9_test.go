@@ -1,0 +1,32 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format9Records extends the level-8 records with every field and command that
+// level 9 adds. Commands are appended in the order of their kinds.
+func format9Records() map[string]record {
+	records := format8Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level9, store.Level9
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level9
+
+	return records
+}
+
+func TestFormat9_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level9, format9Records()) }
+
+// A cluster that is held at level 8 must accept everything that release accepted.
+func TestFormat9_KeepsLevel8CommandsAtLevel8(t *testing.T) {
+	for _, c := range format8Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level8 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
