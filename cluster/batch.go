@@ -243,7 +243,8 @@ func metadataBytes(cmd *store.Command) int {
 // restoresRecords reports whether cmd brings a finished run or its signals back from
 // Storage, which the state machine cannot read.
 func restoresRecords(cmd *store.Command) bool {
-	return cmd.Run != nil && cmd.Run.Row != nil || cmd.Steps != nil && (embedsRecords(cmd.Steps) || cmd.Steps.HasTypedErrors())
+	hasRow := cmd.Run != nil && cmd.Run.Row != nil || cmd.ChangeRun != nil && cmd.ChangeRun.Run.Row != nil
+	return hasRow || cmd.Steps != nil && (embedsRecords(cmd.Steps) || cmd.Steps.HasTypedErrors())
 }
 
 // estimateStepsSize estimates the encoded size of workflow steps. Most step fields are
@@ -263,6 +264,9 @@ func estimateStepsSize(a *store.AddSteps) int {
 	for i := range a.Steps {
 		n := &a.Steps[i]
 		size += len(n.Step.Name) + len(n.Run.Input) + len(n.Result) + len(n.Error) + n.Typed.Size() + len(n.Step.Needs)*(len(store.RunID{})+2)
+		if n.Overrides != nil {
+			size += n.Overrides.Msgsize()
+		}
 		for _, p := range n.Run.Meta {
 			size += len(p.Key) + len(p.Value)
 		}

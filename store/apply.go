@@ -134,6 +134,8 @@ func (s *State) execute(c *Command) Result {
 		return s.finalizer.resolve(c.Resolve, c.By)
 	case KindReschedule:
 		return s.enqueuer.reschedule(c.Reschedule)
+	case KindChangeRun:
+		return s.finalizer.changeRun(c.ChangeRun)
 	case KindExpire:
 		s.scheduleHandler.scoreOverdue(c.Expire.Overdue)
 		return s.finalizer.expire(c.Expire)

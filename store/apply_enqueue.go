@@ -3,6 +3,8 @@ package store
 import (
 	"fmt"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 type enqueueCommandHandler struct {
@@ -124,6 +126,9 @@ func (h *enqueueCommandHandler) expedite(r *Run) Result {
 		return Result{}
 	case r.State != Scheduled:
 		return alreadyStarted(r)
+	case h.timeUntilDue(r) <= 0 && h.meta.Leap == nil && format.RetryKeepsPlace.Open(h): // a leap may hold due runs
+		h.restartTotalTimeout(r)
+		return Result{}
 	case r.Debouncing():
 		return h.reschedule(&Reschedule{ID: r.ID, SetDue: true})
 	case r.Due == Never && (r.Step != nil || r.Steps() != nil): // blocked by steps
@@ -142,6 +147,16 @@ func (h *enqueueCommandHandler) expedite(r *Run) Result {
 	}
 	h.runs.publish(r, &n, EventRescheduled)
 	return Result{}
+}
+
+// restartTotalTimeout makes the total timeout of the due run r count from now, unless r has started.
+func (h *enqueueCommandHandler) restartTotalTimeout(r *Run) {
+	if r.hasStarted() || r.Spec.EndAfter == 0 {
+		return
+	}
+	n := *r
+	n.setDeadline(h.meta.Elapsed)
+	h.runs.publish(r, &n, EventRescheduled)
 }
 
 func (h *enqueueCommandHandler) checkRetry(c *RunCommand) Result {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 func (h *enqueueCommandHandler) reschedule(c *Reschedule) Result {
@@ -34,6 +36,12 @@ func (h *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 		if due := h.setDue(&n, c.Clock, c.Due); n.Deadline() != 0 && n.Deadline() <= due {
 			return Result{Code: CodeConflict, Run: c.ID, Text: "the run would expire or time out before the new due time"}
 		}
+	}
+
+	// A retry of the workflow declares a rescheduled step with its original options.
+	if changed := r.Spec.differingOptions(spec); changed != 0 && r.Step == nil && format.RunChanges.Open(h) {
+		n.More = n.cloneMore()
+		n.More.Overridden |= changed
 	}
 	h.runs.publishMoved(r, &n)
 	return Result{}

@@ -24,11 +24,16 @@ func (n *NewStep) validContinuation() bool {
 	return (len(n.Checkpoint) == 0 || n.Step.Kind == StepTask) && (n.Answer == nil || n.Step.Kind == StepSignal)
 }
 
-// continueExecution gives r, the unpublished record of the new step n, the checkpoint or
-// signal of the execution that it continues. That execution then counts as retried.
+// continueExecution gives r, the unpublished record of the new step n, the checkpoint, signal
+// or changed options of the execution that it continues. That execution then counts as retried.
 func (h *workflowStepCommandHandler) continueExecution(r *Run, n *NewStep) {
 	if n.Skipped == "" {
 		h.finalizer.history.unknownOutcomes.stepAdded(r)
+	}
+	if n.Overrides != nil && n.Step.Kind == StepTask {
+		r.Spec = h.specs.internSpec(r.Spec.withOptions(n.Overrides, n.Overridden))
+		r.More = r.cloneMore()
+		r.More.Overridden = n.Overridden
 	}
 	if len(n.Checkpoint) > 0 {
 		r.More = r.cloneMore()

@@ -90,6 +90,7 @@ const (
 	KindClaimRuns
 	KindUndoSchedule
 	KindSettleVarying
+	KindChangeRun
 	kindEnd
 )
 
@@ -157,6 +158,7 @@ type Command struct {
 	Claim      *ClaimRuns      `msg:"cr,omitempty" json:",omitempty"`
 	Undo       *UndoSchedule   `msg:"us,omitempty" json:",omitempty"`
 	Varying    *SettleVarying  `msg:"sv,omitempty" json:",omitempty"`
+	ChangeRun  *ChangeRun      `msg:"cg,omitempty" json:",omitempty"`
 
 	// SiteOffline makes KindRemoveSite spare older copies of the site's disk. It requires level 6.
 	SiteOffline bool `msg:"so,omitempty" json:",omitempty"`
@@ -388,6 +390,16 @@ type RunCommand struct {
 	Segment SegmentKey `msg:"s,omitzero"`  // where Row was found
 	AsOf    uint64     `msg:"a,omitempty"` // log index at which Row was read
 	Dropped bool       `msg:"d,omitempty"` // cancels a step that the handler no longer declares
+}
+
+// ChangeRun replaces the timeouts, retries, queue, priority, labels and resources of a pending or
+// unsuccessful run. The result is [CodeOutdated] unless the run still has those of From, and
+// [CodeConflict], with the reason in Text, if it cannot take those of To. It requires format level 9.
+type ChangeRun struct {
+	Run    RunCommand `msg:"r"`
+	From   *Spec      `msg:"f"`
+	To     *Spec      `msg:"t"`
+	Detail string     `msg:"d,omitempty"` // the request, for the audit log
 }
 
 // Resolve makes a finished, unsuccessful run succeed without executing it. It requires
@@ -753,6 +765,7 @@ func (c *Command) hasBody() bool {
 		KindCheckpoint: c.Checkpoint != nil, KindYield: c.Yield != nil, KindExpire: c.Expire != nil,
 		KindCancel: c.Run != nil, KindRetryNow: c.Run != nil, KindPauseRun: c.Run != nil, KindResumeRun: c.Run != nil,
 		KindAddSteps: c.Steps != nil, KindSignal: c.Signal != nil, KindReschedule: c.Reschedule != nil, KindResolve: c.Resolve != nil,
+		KindChangeRun: c.ChangeRun != nil && c.ChangeRun.From != nil && c.ChangeRun.To != nil,
 
 		KindPutSchedule: c.Schedule != nil && c.Schedule.Schedule.Spec != nil, KindPauseSchedule: c.Pause != nil, KindDeleteSchedule: c.Delete != nil,
 		KindTick: c.Tick != nil, KindRearm: c.Rearm != nil, KindStart: c.Start != nil, KindRunNow: c.RunNow != nil, KindBackfill: c.Backfill != nil,

@@ -396,6 +396,154 @@ func (z ByName) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *ChangeRun) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Detail == "" {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "r"
+		o = append(o, 0xa1, 0x72)
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+		// string "f"
+		o = append(o, 0xa1, 0x66)
+		if z.From == nil {
+			o = msgp.AppendNil(o)
+		} else {
+			o, err = z.From.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "From")
+				return
+			}
+		}
+		// string "t"
+		o = append(o, 0xa1, 0x74)
+		if z.To == nil {
+			o = msgp.AppendNil(o)
+		} else {
+			o, err = z.To.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "To")
+				return
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "d"
+			o = append(o, 0xa1, 0x64)
+			o = msgp.AppendString(o, z.Detail)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ChangeRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "r":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "f":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.From = nil
+			} else {
+				if z.From == nil {
+					z.From = new(Spec)
+				}
+				bts, err = z.From.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "From")
+					return
+				}
+			}
+		case "t":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.To = nil
+			} else {
+				if z.To == nil {
+					z.To = new(Spec)
+				}
+				bts, err = z.To.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "To")
+					return
+				}
+			}
+		case "d":
+			z.Detail, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Detail")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ChangeRun) Msgsize() (s int) {
+	s = 1 + 2 + z.Run.Msgsize() + 2
+	if z.From == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.From.Msgsize()
+	}
+	s += 2
+	if z.To == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.To.Msgsize()
+	}
+	s += 2 + msgp.StringPrefixSize + len(z.Detail)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Checkpoint) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 3
@@ -473,8 +621,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(52)
-	var zb0001Mask uint64 /* 52 bits */
+	zb0001Len := uint32(53)
+	var zb0001Mask uint64 /* 53 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -676,9 +824,13 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000000
 	}
-	if z.SiteOffline == false {
+	if z.ChangeRun == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000000
+	}
+	if z.SiteOffline == false {
+		zb0001Len--
+		zb0001Mask |= 0x10000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1507,6 +1659,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x8000000000000) == 0 { // if not omitted
+			// string "cg"
+			o = append(o, 0xa2, 0x63, 0x67)
+			if z.ChangeRun == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.ChangeRun.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "ChangeRun")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10000000000000) == 0 { // if not omitted
 			// string "so"
 			o = append(o, 0xa2, 0x73, 0x6f)
 			o = msgp.AppendBool(o, z.SiteOffline)
@@ -2783,6 +2948,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cg":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.ChangeRun = nil
+			} else {
+				if z.ChangeRun == nil {
+					z.ChangeRun = new(ChangeRun)
+				}
+				bts, err = z.ChangeRun.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "ChangeRun")
+					return
+				}
+			}
 		case "so":
 			z.SiteOffline, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -3069,6 +3251,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Varying.Msgsize()
+	}
+	s += 3
+	if z.ChangeRun == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.ChangeRun.Msgsize()
 	}
 	s += 3 + msgp.BoolSize
 	return

@@ -90,6 +90,8 @@ var features = append([]versionGatedFeature{
 	{"confirming that a task varies by process", format.VaryingPlacement.Level(), func(c *Command) bool { return c.Kind == KindSettleVarying }},
 	{"copying the tick of a run", format.InheritedTicks.Level(), copiesTick},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
+	{"ChangeRuns", format.RunChanges.Level(), func(c *Command) bool { return c.Kind == KindChangeRun }},
+	{"ChangeRuns", format.RunChanges.Level(), addsNewStep(func(n *NewStep) bool { return n.Overridden != 0 || n.Overrides != nil })},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 	{"Queue.StrictRate", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.StrictRate }},
 	{"Queue.Ordered", Level2, func(c *Command) bool { return c.Queue != nil && c.Queue.Ordered }},

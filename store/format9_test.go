@@ -16,6 +16,11 @@ func format9Records() map[string]record {
 
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level9
+	batch.Commands = append(batch.Commands, store.Command{Kind: store.KindChangeRun, ChangeRun: &store.ChangeRun{
+		Run: store.RunCommand{ID: id(1)}, From: &store.Spec{Task: "t"}, To: &store.Spec{Task: "t", Timeout: 1}, Detail: "timeout=1ns",
+	}})
+	records["overridden-run"] = &store.RunMore{Overridden: 1 << 4}
+	records["overridden-step"] = &store.NewStep{Overridden: 1 << 4, Overrides: &store.Spec{Task: "t", Timeout: 1}}
 
 	return records
 }

@@ -150,6 +150,8 @@ func (c *Command) auditEntry() Change {
 		set("resolve", c.Resolve.Run.ID.String(), "") // without the result, so that deleting the run erases it
 	case KindReschedule:
 		set("reschedule", c.Reschedule.ID.String(), c.Reschedule.describe())
+	case KindChangeRun:
+		set("change run", c.ChangeRun.Run.ID.String(), c.ChangeRun.Detail)
 	case KindPauseRun, KindResumeRun:
 		set(pauseAction(c.Kind == KindPauseRun, "run"), c.Run.ID.String(), "")
 	case KindSignal:

@@ -25,7 +25,7 @@ const (
 	EventYielded                 // Run released its concurrency permit
 	EventResuming                // Run is waiting to reacquire its permit
 	EventResumed                 // Run reacquired its permit
-	EventSteps                   // Run's workflow state changed, or it was resolved or acquitted, or is about to move
+	EventSteps                   // Run's workflow state changed, or it was resolved, acquitted or changed after it finished, or is about to move
 	EventRunPaused               // Run and its steps were paused
 	EventRunResumed              // Run and its steps were resumed
 	EventChanged                 // Change was written into the audit log
@@ -38,7 +38,7 @@ type Event struct {
 	Kind     EventKind
 	Outcome  Outcome // EventRescheduled, EventFinished: how the attempt ended, if one did
 	Run      *Run
-	Previous *Run // EventRescheduled by a [Reschedule] or debounced call: the replaced record
+	Previous *Run // EventRescheduled by a change of options or a debounced call: the replaced record
 	Schedule *Schedule
 	Tick     *Tick
 	Queue    *Queue

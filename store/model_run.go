@@ -166,6 +166,10 @@ type RunMore struct {
 	Debounce    *DebounceState `msg:"db,omitempty"` // level 2
 	Rescheduled int64          `msg:"rs,omitempty"` // ns wall at which a caller last changed Due; level 2
 
+	// Overridden has a bit, as in [Spec].Own, for each option that a [ChangeRun] has changed, or a
+	// [Reschedule] unless the run is a step. Level 9.
+	Overridden uint64 `msg:"ov,omitempty" json:",omitempty"`
+
 	EndedWithParent bool `msg:"wp,omitempty"` // a step that was canceled only because its workflow ended; level 3
 
 	Effects  Effects             `msg:"ef,omitempty"` // of an at-most-once run; level 3

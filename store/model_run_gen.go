@@ -1189,8 +1189,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(45)
-	var zb0001Mask uint64 /* 45 bits */
+	zb0001Len := uint32(46)
+	var zb0001Mask uint64 /* 46 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1312,65 +1312,69 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.EndedWithParent == false {
+	if z.Overridden == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Effects == 0 {
+	if z.EndedWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Progress == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Typed == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Move == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.Site == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Suspicion == nil {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Quarantine == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Resolution == nil {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.LostFence == 0 {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Lost == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.Kept == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.Attempts == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1568,16 +1572,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Rescheduled)
 		}
 		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+			// string "ov"
+			o = append(o, 0xa2, 0x6f, 0x76)
+			o = msgp.AppendUint64(o, z.Overridden)
+		}
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "wp"
 			o = append(o, 0xa2, 0x77, 0x70)
 			o = msgp.AppendBool(o, z.EndedWithParent)
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "ef"
 			o = append(o, 0xa2, 0x65, 0x66)
 			o = msgp.AppendUint8(o, uint8(z.Effects))
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Progress == nil {
@@ -1590,7 +1599,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "te"
 			o = append(o, 0xa2, 0x74, 0x65)
 			if z.Typed == nil {
@@ -1623,7 +1632,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
@@ -1656,7 +1665,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "si"
 			o = append(o, 0xa2, 0x73, 0x69)
 			if z.Site == nil {
@@ -1669,7 +1678,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "su"
 			o = append(o, 0xa2, 0x73, 0x75)
 			if z.Suspicion == nil {
@@ -1682,7 +1691,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "qu"
 			o = append(o, 0xa2, 0x71, 0x75)
 			if z.Quarantine == nil {
@@ -1695,7 +1704,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1708,12 +1717,12 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "lf"
 			o = append(o, 0xa2, 0x6c, 0x66)
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "la"
 			o = append(o, 0xa2, 0x6c, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
@@ -1725,7 +1734,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "kr"
 			o = append(o, 0xa2, 0x6b, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
@@ -1737,7 +1746,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1749,7 +1758,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1762,7 +1771,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2039,6 +2048,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Rescheduled, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Rescheduled")
+				return
+			}
+		case "ov":
+			z.Overridden, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Overridden")
 				return
 			}
 		case "wp":
@@ -2380,7 +2395,7 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Debounce.Msgsize()
 	}
-	s += 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.Uint8Size + 3
+	s += 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.BoolSize + 3 + msgp.Uint8Size + 3
 	if z.Progress == nil {
 		s += msgp.NilSize
 	} else {

@@ -247,6 +247,11 @@ type NewStep struct {
 	Answer     *Signal `msg:"a,omitempty"` // that a [StepSignal] had received, but not yet accepted
 
 	StreamOffsets []uint32 `msg:"so,omitempty"` // the [Streams].Checkpoint that goes with Checkpoint; level 4
+
+	// The step takes the options in Overridden, see [RunMore], from Overrides. Both are those of its
+	// previous execution. They require format level 9.
+	Overridden uint64 `msg:"ov,omitempty" json:",omitempty"`
+	Overrides  *Spec  `msg:"os,omitempty" json:",omitempty"`
 }
 
 // Open returns the step's dependencies that had not finished when it was declared.

@@ -541,8 +541,8 @@ func (z FailurePause) Msgsize() (s int) {
 func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(12)
+	var zb0001Mask uint16 /* 12 bits */
 	_ = zb0001Mask
 	if z.Met == 0 {
 		zb0001Len--
@@ -575,6 +575,14 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.StreamOffsets == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Overridden == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.Overrides == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -652,6 +660,24 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.StreamOffsets)))
 			for za0001 := range z.StreamOffsets {
 				o = msgp.AppendUint32(o, z.StreamOffsets[za0001])
+			}
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "ov"
+			o = append(o, 0xa2, 0x6f, 0x76)
+			o = msgp.AppendUint64(o, z.Overridden)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "os"
+			o = append(o, 0xa2, 0x6f, 0x73)
+			if z.Overrides == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Overrides.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Overrides")
+					return
+				}
 			}
 		}
 	}
@@ -771,6 +797,29 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ov":
+			z.Overridden, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Overridden")
+				return
+			}
+		case "os":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Overrides = nil
+			} else {
+				if z.Overrides == nil {
+					z.Overrides = new(Spec)
+				}
+				bts, err = z.Overrides.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Overrides")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -797,7 +846,12 @@ func (z *NewStep) Msgsize() (s int) {
 	} else {
 		s += z.Answer.Msgsize()
 	}
-	s += 3 + msgp.ArrayHeaderSize + (len(z.StreamOffsets) * (msgp.Uint32Size))
+	s += 3 + msgp.ArrayHeaderSize + (len(z.StreamOffsets) * (msgp.Uint32Size)) + 3 + msgp.Uint64Size + 3
+	if z.Overrides == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Overrides.Msgsize()
+	}
 	return
 }
 

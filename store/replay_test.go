@@ -149,6 +149,10 @@ func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 				flush()
 				_, c.Resolve.Run.Segment, _ = kept.FinalRun(c.Resolve.Run.ID)
 			}
+			if c.ChangeRun != nil {
+				flush()
+				_, c.ChangeRun.Run.Segment, _ = kept.FinalRun(c.ChangeRun.Run.ID)
+			}
 			if c.LateResult != nil {
 				flush()
 				_, c.LateResult.Run.Segment, _ = kept.FinalRun(c.LateResult.Run.ID)

@@ -393,6 +393,14 @@ const PeriodTombstones Gate = 8
 // an undo restored the schedule without them.
 const UndoRestoresTicks Gate = 8
 
+// RunChanges lets an operator change the options of a stored run, and records which ones. Before,
+// only the queue and priority of a pending run could change.
+const RunChanges Gate = 9
+
+// RetryKeepsPlace lets a run that is already due keep its due time when it is retried. Before, it
+// went to the back of its queue.
+const RetryKeepsPlace Gate = 9
+
 // DeletionEndsUndo lets a deletion by ID make a bulk deletion final. Before, it had no effect,
 // and an undo restored the schedule.
 const DeletionEndsUndo Gate = 8

@@ -136,6 +136,9 @@ func variableSize(n *store.NewStep) int {
 	for _, p := range n.Run.Meta {
 		size += len(p.Key) + len(p.Value)
 	}
+	if n.Overrides != nil {
+		size += n.Overrides.Msgsize()
+	}
 	if n.Answer != nil {
 		size += n.Answer.Msgsize()
 	}

@@ -35,6 +35,9 @@ func (t *StepTracker) prepareRerunLocked(ctx context.Context, n *store.NewStep, 
 		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry is redoing a step because a step it depends on was cleaned up and must run again; to keep the earlier result, set KeepDependents on the cleaned-up step", keyStep, n.Step.Name)
 	}
 
+	if r := found.previous; r != nil && r.More != nil && r.More.Overridden != 0 && r.Spec.Task == spec.Task {
+		n.Overridden, n.Overrides = r.More.Overridden, r.Spec
+	}
 	if !n.Step.First.IsZero() && !found.resumes(spec) {
 		supported, err := t.level.reaches(ctx, format.Sites.Level())
 		if err != nil {

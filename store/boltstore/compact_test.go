@@ -61,6 +61,8 @@ func (m *mirror) advance(entries int) {
 			switch {
 			case c.Resolve != nil:
 				run = &c.Resolve.Run
+			case c.ChangeRun != nil && c.ChangeRun.Run.Row != nil:
+				run = &c.ChangeRun.Run
 			case c.LateResult != nil && c.LateResult.Run.Row != nil && c.LateResult.Run.Row.State.Final():
 				run = &c.LateResult.Run // a duplicate command has the row set below, which may be nil
 			default:

@@ -341,6 +341,33 @@ func (g *Generator) resolve() store.Command {
 	return store.Command{Kind: store.KindResolve, Resolve: &store.Resolve{Run: *c, Result: []byte("1")}}
 }
 
+// changeRun generates a [store.ChangeRun] command for a pending or finished run.
+func (g *Generator) changeRun(s *store.State) store.Command {
+	c := &store.ChangeRun{Run: *g.runCommand(store.KindChangeRun).Run, From: new(store.Spec)}
+	r := c.Run.Row
+	if r == nil || g.oneIn(2) {
+		c.Run = store.RunCommand{}
+		c.Run.ID, r = g.pickRunInState(s, store.Scheduled)
+	}
+	if r != nil {
+		c.From = r.Spec.Copy()
+	}
+
+	c.To = c.From.Copy()
+	limit := g.rng.Int64N(3) * int64(time.Minute)
+	switch g.rng.IntN(4) {
+	case 0:
+		c.To.Queue, _ = pick(g, queues)
+	case 1:
+		c.To.EndAfter = limit
+	case 2:
+		c.To.ExpireAfter = limit
+	default:
+		c.To.Timeout, c.To.Priority, c.To.Retry.Attempts = limit, store.High, 4
+	}
+	return store.Command{Kind: store.KindChangeRun, ChangeRun: c}
+}
+
 // runCommand generates a command of the given kind for a random run. A command for
 // a finished run normally carries the run's stored record, but the generator
 // sometimes omits it.

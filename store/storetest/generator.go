@@ -113,7 +113,7 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	g.index = index
 	for i := range events {
 		e := &events[i]
-		if e.Kind == store.EventFinished || e.Kind == store.EventSteps && (e.Run.Resolution() != nil || e.Run.State == store.Failed) {
+		if e.Kind == store.EventFinished || e.Kind == store.EventSteps && isRewrittenRow(e.Run) {
 			g.rows[e.Run.ID] = finishedRunRow{e.Run, index}
 		}
 		if e.Fence != 0 && e.Run.More != nil && e.Run.More.LostFence == e.Fence && !e.Run.Evicted() {
@@ -126,6 +126,12 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 			g.sessions = append(g.sessions, &clientSession{id: e.Session})
 		}
 	}
+}
+
+// isRewrittenRow reports whether r has replaced the record of a finished run.
+func isRewrittenRow(r *store.Run) bool {
+	changed := r.State.Final() && r.More != nil && r.More.Overridden != 0
+	return changed || r.Resolution() != nil || r.State == store.Failed
 }
 
 // simulateOutage occasionally simulates cluster downtime (see [store.Leap]).
@@ -215,6 +221,9 @@ func (g *Generator) command(s *store.State) store.Command {
 	}
 	if format.Resolve.Open(s) && g.oneIn(40) {
 		return g.resolve()
+	}
+	if format.RunChanges.Open(s) && g.oneIn(30) {
+		return g.changeRun(s)
 	}
 	if format.LateResults.Open(s) && len(g.lost) > 0 && g.oneIn(10) {
 		return g.lateResult(s)

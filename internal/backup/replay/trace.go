@@ -159,7 +159,7 @@ func isExternal(c *store.Command) bool {
 	switch c.Kind {
 	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindResolve, store.KindPauseRun, store.KindResumeRun, store.KindReschedule, store.KindSignal,
 		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindUndoSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
-		store.KindPutCalendar, store.KindOpenSession, store.KindSetDefaults, store.KindStopSession, store.KindAcceptRuns, store.KindRemoveSite:
+		store.KindPutCalendar, store.KindOpenSession, store.KindSetDefaults, store.KindStopSession, store.KindAcceptRuns, store.KindRemoveSite, store.KindChangeRun:
 		return true
 	case store.KindPutQueue:
 		return c.QueuePart != store.QueueShut && c.QueuePart != store.QueueKeyShut // the leader trips circuit breakers
