@@ -220,6 +220,7 @@ func newWorkerConfig(opts []Option) (node.Config, *reconcile.WorkerDeclarations,
 		{"WithHub", c.Site != ""},
 		{"WithBackground", len(c.background) > 0 && c.Site == ""},
 		{"WithRouter", c.router != nil},
+		{"WithoutOvertaking", c.NoOvertaking},
 	} {
 		if o.given {
 			errs = append(errs, fmt.Errorf("scheduler: %s is not supported on a remote worker: %w", o.name, ErrInvalid))

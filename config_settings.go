@@ -53,6 +53,7 @@ func (c *schedulerConfig) describe() []bridge.Setting {
 		{Name: "WithTasks", Value: strings.Join(c.Tasks, ", ")},
 		{Name: "WithQueue", Value: strings.Join(slices.Sorted(maps.Keys(c.Queues)), ", ")},
 		{Name: "WithTenant", Value: formatIf(len(c.Tenants) > 0, "%d tenants", len(c.Tenants))},
+		{Name: "WithoutOvertaking", Value: formatIf(c.NoOvertaking, "on")},
 		{Name: "WithSchedule", Value: formatIf(len(c.schedules) > 0, "%d schedules", len(c.schedules))},
 		{Name: "WithScheduleFile", Value: c.scheduleFile},
 		{Name: "WithScheduleSource", Value: formatIf(len(c.sources) > 0, "%d functions", len(c.sources))},

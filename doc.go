@@ -60,7 +60,7 @@
 // To control where and when it runs:
 //
 //   - Limits: [WithConcurrency], [WithQueue], [Queue], [InQueue], [Key], [Priority],
-//     [WithTenant], [ForTenant], [Scheduler.PauseQueue], [Scheduler.Lock]
+//     [WithTenant], [ForTenant], [WithoutOvertaking], [Scheduler.PauseQueue], [Scheduler.Lock]
 //   - Placement: [Requires], [WithLabel], [Uses], [WithResource], [Broadcast]
 //   - Autoscaling: [Scheduler.Demand], [Scheduler.DemandAhead]
 //

@@ -92,6 +92,7 @@ type Explanation struct {
 	Gates []Gate `json:"gates,omitempty"`
 
 	// Ahead is the number of runs before a due run in its queue, capped at 1,000.
+	// It omits the runs that this one may overtake, and those that may overtake it.
 	// If the order gate is closed, it is the exact number before the run in its key.
 	Ahead int `json:"ahead,omitzero"`
 

@@ -203,11 +203,11 @@ type usageSummary struct {
 func (lim *rateAndConcurrencyLimiter) summarize() map[string]usageSummary {
 	all := make(map[string]usageSummary)
 	for _, q := range lim.queues {
-		all[q.Name] = usageSummary{q.permits, q.critical, q.behind, q.active, q.Shut.Until, q.Limit, q.Rate, q.Paused}
+		all[q.Name] = usageSummary{q.permits, int(q.critical), q.behind, q.active, q.Shut.Until, q.Limit, q.Rate, q.Paused}
 	}
 	for _, t := range lim.fair.tenants {
-		s := usageSummary{permits: t.permits, critical: t.critical, limit: t.own.Limit, rate: t.own.Rate, paused: t.own.Paused}
-		all[t.own.Name] = s
+		s := usageSummary{permits: t.permits, critical: int(t.critical), limit: t.own.Limit, rate: t.own.Rate, paused: t.own.Paused}
+		all[t.Name] = s
 	}
 	for k := range lim.keys.All() {
 		all[k.Name()] = usageSummary{permits: k.permits, active: k.active, blockedUntil: k.breakerState().Until}
@@ -249,9 +249,9 @@ func (a *timerQueue) timers(st *store.State) map[timerEntry]bool {
 			}
 		}
 	}
-	for _, p := range a.ready.partitions {
-		for c := range p.heaps {
-			for w, i := &p.heaps[c], 0; i < len(w.entries); i++ {
+	for _, p := range a.ready.partitions.all() {
+		for w := range p.heaps() {
+			for i := range w.entries {
 				if e := &w.entries[i]; w.isCurrent(e, st.LiveRun(e.id)) {
 					all[timerEntry{e.id, runDue}] = true
 				}
@@ -304,7 +304,7 @@ func (b *readyQueue) audit(now clockReading) error {
 		for _, g := range t.groups {
 			for _, s := range g.shares {
 				for _, w := range s.heaps {
-					if len(w.entries) == 0 || b.partitions[w.partition.at] != w.partition {
+					if len(w.entries) == 0 || b.partitions.get(w.partition.tenant, w.partition.at) != w.partition {
 						return fmt.Errorf("dispatch order of queue %q contains a discarded heap", w.partition.at.queue)
 					}
 					ranked[w] = true
@@ -318,12 +318,12 @@ func (b *readyQueue) audit(now clockReading) error {
 			return fmt.Errorf("tenant %q has runs but is not listed as active", name)
 		}
 	}
-	for at, p := range b.partitions {
+	for at, p := range b.partitions.all() {
 		if p.queue != b.limits.queues[at.queue] || p.tenant != b.fair.tenants[at.tenant] || at.key != nil && at.key != b.limits.keys.Get(at.key.KeyID) {
 			return fmt.Errorf("runs of queue %q refer to discarded counters", at.queue)
 		}
-		for c := range p.heaps {
-			if w := &p.heaps[c]; len(w.entries) > 0 && !ranked[w] && !b.heldWithCause(w, now) {
+		for w := range p.heaps() {
+			if !ranked[w] && !b.heldWithCause(w, now) {
 				return fmt.Errorf("run %v of queue %q is blocked although its gates are open", w.head().id, at.queue)
 			}
 		}

@@ -35,7 +35,7 @@ func (c *preemptionClaim) setActive(active bool) {
 		return
 	}
 	c.active = active
-	resources := &c.tenant.resources
+	resources := c.tenant.ownResources()
 	if active {
 		c.queue.reservedPermits++
 		c.tenant.reservedPermits++
@@ -138,10 +138,15 @@ func (g *schedulingPass) takeClaimant(c *preemptionClaim, r *store.Run) {
 	}
 
 	for _, key := range [...]*concurrencyKeyUsage{l.key, nil} {
-		p := g.ready.partitions[g.ready.partitionOf(r, l.queue, key)]
-		if p != nil && p.heaps[l.class].promote(r) {
-			g.take(&leaseCandidate{heap: &p.heaps[l.class], input: l})
-			return
+		p := g.ready.partitions.get(l.tenant, g.ready.partitionOf(r, l.queue, key))
+		if p == nil {
+			continue
+		}
+		for w := range p.heaps() {
+			if w.class == l.class && w.promote(r) {
+				g.take(&leaseCandidate{heap: w, input: l})
+				return
+			}
 		}
 	}
 }

@@ -76,6 +76,9 @@ type Config struct {
 	// while runs that may crash their process are waiting.
 	Voters func() []Voter
 
+	// NoOvertaking starts all runs in the regular order; see [overtakingRule].
+	NoOvertaking bool
+
 	// NoIsolation charges every lost attempt to its run. Tests use it as a baseline.
 	NoIsolation bool
 

@@ -73,6 +73,7 @@ func New(cfg Config) *Dispatcher {
 	d.fair = fairShareScheduler{index: &d.index}
 	d.limits = rateAndConcurrencyLimiter{fair: &d.fair}
 	d.ready = readyQueue{limits: &d.limits, fair: &d.fair, index: &d.index}
+	d.ready.overtaking.off = cfg.NoOvertaking
 	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
 	d.tracker = leaseTracker{
 		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
@@ -351,7 +352,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.takeover.sleep(now.elapsed, sleep)
 	sleep = d.placements.sleep(now.elapsed, sleep)
 	sleep = d.audits.sleep(now.elapsed, sleep)
-	if len(d.ready.partitions)+len(d.stalls.suspects) > 0 {
+	if d.ready.partitions.len()+len(d.stalls.suspects) > 0 {
 		sleep = min(sleep, d.stalls.next-now.elapsed)
 	}
 	if at := d.limits.nextQuotaPhase; at != 0 {

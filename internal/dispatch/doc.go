@@ -14,8 +14,12 @@
 // paces them to the speed of the disk. Parsed cron expressions and their latest results
 // are shared through [Config].Compile; each decision uses its own schedule's state.
 //
+// The [readyQueue] keeps due runs in the regular order: by tenant, aged priority and due
+// time. Only the [overtakingRule] and preemption (claims.go) depart from it.
+//
 // # Invariants
 //
+//   - The regular order keeps three quarters of a tenant's slots, and all of fewer than four.
 //   - The dispatcher is rebuilt after a panic or a failed audit (repair.go, audit.go).
 //     Only a fault that recurs at once halts the node. Tests fail on the first fault.
 //   - A pending run has no goroutine or runtime timer.

@@ -46,7 +46,7 @@ func (f *fairShareScheduler) updateShare(t *tenantState) {
 			largest = max(largest, float64(n)/float64(total))
 		}
 	}
-	t.resources.share = min(largest, 1) * float64(f.index.workerSlots) // detached workers keep their leases
+	t.ownResources().share = min(largest, 1) * float64(f.index.workerSlots) // detached workers keep their leases
 }
 
 // urgencyInGroup is like urgencyOf, but by the measure that orders w's runs.

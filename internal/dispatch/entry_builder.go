@@ -55,12 +55,12 @@ type logEntryBuilder struct {
 // under construction. The dispatcher can lease it in that same entry, which saves a
 // second commit.
 type uncommittedRun struct {
-	id    store.RunID
-	spec  *store.Spec
-	key   store.KeyID
-	clock store.Clock
-	due   int64
-	flows bool // a step or a resuming workflow
+	id     store.RunID
+	spec   *store.Spec
+	key    store.KeyID
+	clock  store.Clock
+	due    int64
+	origin lineKind
 }
 
 func (e *logEntryBuilder) add(c store.Command) { e.b.Commands = append(e.b.Commands, c) }

@@ -77,7 +77,7 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 		if got.heap == nil {
 			break
 		}
-		g.take(&got)
+		g.take(g.ready.overtaking.choose(&got))
 	}
 	g.finish()
 	d.audits.proposed(b)
@@ -87,9 +87,9 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 // queuedRuns counts the runs of each partition.
 func (g *schedulingPass) queuedRuns() map[*pendingRunPartition]int {
 	counts := make(map[*pendingRunPartition]int)
-	for _, l := range g.ready.partitions {
-		for c := range l.heaps {
-			counts[l] += len(l.heaps[c].entries)
+	for _, l := range g.ready.partitions.all() {
+		for w := range l.heaps() {
+			counts[l] += len(w.entries)
 		}
 	}
 	return counts
@@ -109,10 +109,9 @@ func (g *schedulingPass) scan() leaseCandidate {
 
 func (g *schedulingPass) scanBy(m usageMeasure) leaseCandidate {
 	best := leaseCandidate{runSortKey: leastUrgent}
-	for _, l := range g.ready.partitions {
-		for c := range l.heaps {
-			w := &l.heaps[c]
-			if len(w.entries) == 0 || l.group.measure != m {
+	for _, l := range g.ready.partitions.all() {
+		for w := range l.heaps() {
+			if l.group.measure != m {
 				continue
 			}
 			e := w.head()
@@ -123,7 +122,7 @@ func (g *schedulingPass) scanBy(m usageMeasure) leaseCandidate {
 			lk := g.ready.headInput(w, g.clockReading)
 			closed := lk.blocked()
 			if prefetching := lk.prefetchingWorkers(closed); u.before(&best.runSortKey) && (closed == nil || len(prefetching) > 0) {
-				best = leaseCandidate{w, lk, u, prefetching}
+				best = leaseCandidate{heap: w, input: lk, runSortKey: u, prefetching: prefetching}
 			}
 		}
 	}
@@ -153,8 +152,8 @@ var Corruptions = map[string]func(*Dispatcher){
 	"missed wake-up": func(d *Dispatcher) { d.limits.queue("default").groups[0].block(true) },
 	"leaked slots":   func(d *Dispatcher) { d.index.workers[0].held += 100 },
 	"broken index": func(d *Dispatcher) {
-		for _, p := range d.ready.partitions {
-			p.heaps[store.Normal].entries = nil
+		for _, p := range d.ready.partitions.all() {
+			p.firstHeap.entries = nil
 		}
 	},
 }

@@ -12,6 +12,8 @@ import (
 type fairShareScheduler struct {
 	index *workerIndex
 
+	defaults *store.Queue // effective limits of the tenants without settings
+
 	tenants map[string]*tenantState
 	// active includes every tenant that has partitions, shares or leased resources. Only
 	// these depend on the workers. [fairShareScheduler.resetShares] removes the others.
@@ -23,7 +25,7 @@ type fairShareScheduler struct {
 }
 
 func (f *fairShareScheduler) reset() {
-	*f = fairShareScheduler{index: f.index, tenants: make(map[string]*tenantState), active: make(map[*tenantState]struct{}), elapsed: f.elapsed}
+	*f = fairShareScheduler{index: f.index, defaults: &noSettings, tenants: make(map[string]*tenantState), active: make(map[*tenantState]struct{}), elapsed: f.elapsed}
 }
 
 // resetShares discards the tenants' places in the dispatch order, and recomputes their
@@ -54,22 +56,43 @@ func (f *fairShareScheduler) resetShares() {
 //
 // Deficit round robin was rejected: it favors tenants with long runs unless each
 // run's cost is known up front.
+//
+// There may be one per run, so keep it small.
 type tenantState struct {
-	queueState    // effective limits; see [store.TenantQueue]
-	shares        []*perTenantReadyRuns
-	partitionList []*pendingRunPartition // in no order
+	limitState              // effective limits, which are read-only
+	own        *store.Queue // configuration before inheritance, or &noSettings
 
-	own       store.Queue // configuration before inheritance
-	inherited bool        // other tenants may inherit from it
+	shares         []*perTenantReadyRuns
+	firstPartition *pendingRunPartition // see [partitionTable]
+	resources      *tenantResources     // see ownResources
 
 	used  [numMeasures]float64 // weighted slot seconds, as of since
 	since int64                // ns elapsed
 	order [numMeasures]float64 // see [tenantState.orderAt]
 	asOf  int64                // when order was computed, elapsed ns
 
-	holding bool // some shares are blocked
+	// For the [overtakingRule].
+	slots        *heldSlot
+	lines        *lineIndex            // usually nil
+	owedTokens   map[*queueState]int64 // of a Rate, which the regular order gets before the next run overtakes
+	severalLines bool                  // its pending runs may be in more than one line
 
-	resources tenantResources
+	inherited bool // other tenants may inherit from it
+	holding   bool // some shares are blocked
+}
+
+// Tenants share these read-only values until they need their own.
+var (
+	noSettings  store.Queue
+	noResources tenantResources
+)
+
+// ownResources returns t.resources for writing.
+func (t *tenantState) ownResources() *tenantResources {
+	if t.resources == &noResources {
+		t.resources = new(tenantResources)
+	}
+	return t.resources
 }
 
 // shortRun is the least worker time, in seconds, that a run adds to its tenant's
@@ -77,8 +100,7 @@ type tenantState struct {
 const shortRun = 1e-3
 
 func (t *tenantState) name() string {
-	name, _ := t.own.OfTenant()
-	return name
+	return t.Name[len(store.TenantQueue("")):]
 }
 
 func (t *tenantState) weight() float64 { return float64(max(t.Weight, 1)) }
@@ -215,7 +237,7 @@ func (f *fairShareScheduler) firstServed(m usageMeasure, groups fairShareHeap[*p
 	}
 
 	// Skip runs that cannot start, because their tenant's usage never grows.
-	if !stopped(&l.queue.Queue) && (best == nil || l.tenant.orderAt(m, f.elapsed) < best.orderAt(m, f.elapsed)) {
+	if !stopped(l.queue.Queue) && (best == nil || l.tenant.orderAt(m, f.elapsed) < best.orderAt(m, f.elapsed)) {
 		best = l.tenant
 	}
 	best = f.firstServed(m, groups, 2*at+1, best)
@@ -279,9 +301,9 @@ func (f *fairShareScheduler) orderOf(t *tenantState) float64 {
 func (f *fairShareScheduler) tenant(name string) *tenantState {
 	t := f.tenants[name]
 	if t == nil {
-		t = &tenantState{since: f.elapsed}
-		t.own.Name = store.TenantQueue(name)
-		f.tenants[name] = t
+		t = &tenantState{since: f.elapsed, own: &noSettings, resources: &noResources}
+		t.Name, t.Queue = store.TenantQueue(name), &noSettings
+		f.tenants[t.name()] = t
 		f.resolve(t)
 		if len(f.tenants) == 2 { // a sole tenant's order is not maintained
 			for _, other := range f.tenants {
@@ -294,18 +316,28 @@ func (f *fairShareScheduler) tenant(name string) *tenantState {
 
 // resolve computes a tenant's effective limits, and reports whether its rate limit changed.
 func (f *fairShareScheduler) resolve(t *tenantState) (rate bool) {
-	var others []*store.Queue
-	for like := t.own.Like; like != "" && f.tenants[like] != nil; like = f.tenants[like].own.Like {
-		others = append(others, &f.tenants[like].own)
-	}
-	if all := f.tenants[store.AnyTenant]; all != nil {
-		others = append(others, &all.own)
-	}
 	t.accrue(f.elapsed)
 	was := t.Rate
-	t.Queue = t.own.As(others...)
+	t.Queue = f.limitsOf(t)
 	t.resources.unblock()
 	return t.Rate != was
+}
+
+func (f *fairShareScheduler) limitsOf(t *tenantState) *store.Queue {
+	if t.own == &noSettings && t.name() != store.Locks {
+		return f.defaults
+	}
+
+	var others []*store.Queue
+	for like := t.own.Like; like != "" && f.tenants[like] != nil; like = f.tenants[like].own.Like {
+		others = append(others, f.tenants[like].own)
+	}
+	if all := f.tenants[store.AnyTenant]; all != nil {
+		others = append(others, all.own)
+	}
+	own := *t.own
+	own.Name = t.Name
+	return new(own.As(others...))
 }
 
 // setTenant applies a tenant's configuration, which is stored as a Queue. It returns
@@ -319,7 +351,13 @@ func (f *fairShareScheduler) setTenant(set *store.Queue) (changed []*tenantState
 	if t.own.Paused && !set.Paused {
 		f.rejoin(t)
 	}
-	t.own = *set
+	t.own = &noSettings
+	if *set != (store.Queue{Name: set.Name}) {
+		t.own = new(*set)
+	}
+	if name == store.AnyTenant {
+		f.defaults = new(noSettings.As(set))
+	}
 	if f.resolve(t) {
 		changed = append(changed, t)
 	}

@@ -21,6 +21,7 @@ type runStartCandidate struct {
 	key          *concurrencyKeyUsage // nil if the queue does not use keys
 	group        *workerGroup
 	class        store.Priority
+	kind         lineKind
 	clock        store.Clock
 	due          int64
 	cost         uint32 // [store.Spec].Cost
@@ -86,7 +87,7 @@ func (b *readyQueue) inputOf(r *store.Run, now clockReading) runStartCandidate {
 	l := b.inputFor(r.Spec, b.index.requirementsOfRun(r), r.KeyID(), r.Crashes, now)
 	l.clock, l.due = r.Clock, r.Due
 	l.debouncing, l.avoidSession = r.Debouncing(), sessionToAvoid(r)
-	l.at.activates = l.queue.activates(r)
+	l.at.activates, l.kind = l.queue.activates(r), b.overtaking.lineKind(l.queue, lineKindOf(r))
 	return l
 }
 
@@ -103,7 +104,7 @@ func (l *runStartCandidate) setKey(lim *rateAndConcurrencyLimiter, key store.Key
 func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCandidate {
 	e := w.head()
 	return runStartCandidate{
-		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
+		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, kind: w.kind, clock: e.clock, due: e.due,
 		prefetch: w.prefetch(), lastAttempt: e.lastAttempt, avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }

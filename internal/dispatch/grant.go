@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runSortKey orders ready runs by their tenant's fair-share usage, then by priority
+// runSortKey is the regular order of ready runs: by their tenant's fair-share usage, then by priority
 // (which rises as a run waits), due time and ID.
 type runSortKey struct {
 	order float64
@@ -149,11 +149,14 @@ func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*st
 	if spec == g.held {
 		return // fast path for large batches
 	}
-	flows := !parent.IsZero()
-	if flows && g.st.StepNeedsAdmission(parent, spec) {
+	kind := enqueuedLine
+	if !parent.IsZero() {
+		kind = workflowLine
+	}
+	if kind == workflowLine && g.st.StepNeedsAdmission(parent, spec) {
 		return
 	}
-	g.grantFresh(uncommittedRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
+	g.grantFresh(uncommittedRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, kind})
 }
 
 // decodeSpec decodes a run's options. Consecutive commands with equal options get the same
@@ -169,15 +172,15 @@ func (g *schedulingPass) decodeSpec(raw []byte) (_ *store.Spec, err error) {
 // grantFresh tries to lease run r, which the log entry being built creates or unblocks.
 // It first leases any queued runs that are more urgent. It skips r if a limit blocks r.
 //
-// The caller may pass a workflow step or a resuming workflow (r.flows) only if it is
+// The caller may pass a workflow step or a resuming workflow only if it is
 // exempt from the queue's Ordered and MaxActive settings, which are not checked for it.
 func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	if r.spec == g.held {
 		return
 	}
 
-	since := g.elapsedAt(r.clock, r.due)
-	if r.flows {
+	since, flows := g.elapsedAt(r.clock, r.due), r.origin == workflowLine
+	if flows {
 		since = queuedSince(r.id, r.spec, since, g.clockReading)
 	}
 	if g.last.spec != r.spec || len(g.index.canaries.byTask) > 0 { // consecutive runs usually share a spec
@@ -188,24 +191,25 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	}
 	g.grantWaiting(runSortKey{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
 	g.last, g.input.clock, g.input.due = r, r.clock, r.due
-	g.input.at.activates = !r.flows && g.input.queue.LimitsActive()
+	g.input.at.activates = !flows && g.input.queue.LimitsActive()
 	if _, leased := g.tracker.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
 		return
 	}
 
-	l := g.ready.partitions[g.input.at]
+	l := g.ready.partitions.get(g.input.tenant, g.input.at)
 	takesTurns := g.fair.contested() && g.input.queue.rateShare.active(g.elapsed) // see [rateShare]
 	takesTurns = takesTurns || g.fair.contestsResources(&g.input)
-	if l != nil && len(l.heaps[r.spec.Priority].entries) > 0 || takesTurns || g.input.blocked() != nil {
+	if l != nil && l.has(r.spec.Priority) || takesTurns || g.input.blocked() != nil {
 		if g.input.left() <= 0 && g.input.at.key == nil {
 			g.held = r.spec
 		}
 		return
 	}
-	if !g.input.queue.Ordered || r.flows || r.key.Key == "" || g.claimTurn(r.key) {
+	if !g.input.queue.Ordered || flows || r.key.Key == "" || g.claimTurn(r.key) {
 		if g.input.group.measure == dominantShare && g.fair.contested() {
 			g.fair.join(g.input.tenant, dominantShare)
 		}
+		g.input.kind = g.ready.overtaking.lineKind(g.input.queue, r.origin)
 		g.lease(&g.input, r.id)
 	}
 }
@@ -247,9 +251,13 @@ type leaseCandidate struct {
 	// prefetching is set if the run's [prefetchPolicy] makes it wait for a free slot on
 	// one of these workers. It stays a candidate so that less urgent runs do not pass it.
 	prefetching []*workerState
+
+	overtakes   bool // the [overtakingRule] chose it
+	passesQueue bool // see [queueBranch.offer]
 }
 
-// grantWaiting leases queued runs that are more urgent than bound, most urgent first.
+// grantWaiting leases queued runs that are more urgent than bound, most urgent first,
+// and the runs that overtake them.
 func (g *schedulingPass) grantWaiting(bound runSortKey) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		reservations := g.ready.limits.reservations
@@ -259,7 +267,7 @@ func (g *schedulingPass) grantWaiting(bound runSortKey) {
 		}
 		g.waiting = best.runSortKey // gates never reopen within a pass
 		if best.heap != nil && best.before(&bound) {
-			g.take(&best)
+			g.take(g.ready.overtaking.choose(&best))
 		}
 	}
 }
@@ -275,7 +283,7 @@ func (g *schedulingPass) pick() leaseCandidate {
 		if w == nil || closed != nil && len(prefetching) == 0 {
 			continue
 		}
-		c := leaseCandidate{w, lk, g.fair.urgencyInGroup(w, g.elapsed), prefetching}
+		c := leaseCandidate{heap: w, input: lk, runSortKey: g.fair.urgencyInGroup(w, g.elapsed), prefetching: prefetching}
 		switch {
 		case lk.group.measure == slotTime:
 			if c.precedes(&best) {
@@ -337,5 +345,8 @@ func (g *schedulingPass) take(c *leaseCandidate) {
 	if _, out := g.tracker.leases[e.id]; !out && g.ready.admitKey(key, r, &c.input) {
 		g.lease(&c.input, e.id)
 		g.tracker.countLoaded(c.input.worker, r)
+		if c.overtakes {
+			g.ready.overtaking.overtook(c, &e, g.tracker.leases[e.id].slot)
+		}
 	}
 }

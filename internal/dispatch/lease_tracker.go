@@ -179,6 +179,7 @@ func (r *leaseTracker) take(run *store.Run) leaseState {
 		l.keyProbe = state.Pause > 0 && run.Fence > state.Fence
 	}
 	r.limits.count(&l, +1)
+	l.slot = r.ready.overtaking.adopt(run, &l, r.cfg.now())
 	return l
 }
 
@@ -346,6 +347,7 @@ func (r *leaseTracker) reserve(run store.RunID, input *runStartCandidate) {
 	l.activates, l.cost = input.at.activates, input.cost
 	l.fragile = input.at.isolation().kind == fragileRuns
 	r.limits.start(&l, run)
+	l.slot = r.ready.overtaking.start(input)
 	r.leases[run] = l
 	w.count(&l, +1)
 	input.queue.advanceTurn(w)
@@ -416,6 +418,7 @@ func (r *leaseTracker) permitChanged(e *store.Event) {
 	r.limits.count(&l, -1)
 	l.place = e.Run.Place
 	r.limits.count(&l, +1)
+	r.ready.overtaking.placeChanged(&l)
 	l.unblock()
 	r.leases[e.Run.ID] = l
 	r.trackResuming(e.Run.ID, &l)
@@ -523,6 +526,7 @@ func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	r.forgetVictim(run)
 	delete(r.trials.leases, run)
 	r.limits.end(&l)
+	r.ready.overtaking.end(&l)
 	if w := r.workers[l.session]; w != nil {
 		w.count(&l, -1)
 	}

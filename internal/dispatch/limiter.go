@@ -43,7 +43,7 @@ var fewKeys = threshold.New(4096, 1)
 func (lim *rateAndConcurrencyLimiter) queue(name string) *queueState {
 	q := lim.queues[name]
 	if q == nil {
-		q = &queueState{Queue: store.NewQueue(name)}
+		q = &queueState{limitState: limitState{Name: name, Queue: new(store.NewQueue(name))}}
 		lim.queues[name] = q
 	}
 	return q
@@ -108,7 +108,7 @@ func (lim *rateAndConcurrencyLimiter) restoreRate(r *store.Rated) {
 func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
 	maps.DeleteFunc(lim.queues, func(_ string, q *queueState) bool { return q.idle() })
 	for name, t := range lim.fair.tenants {
-		if t.own == (store.Queue{Name: t.own.Name}) && !t.inherited && t.unused() && t.next <= elapsed {
+		if t.own == &noSettings && !t.inherited && t.unused() && t.next <= elapsed {
 			for _, s := range t.shares {
 				delete(s.group.of, t)
 			}
@@ -172,6 +172,7 @@ type leaseState struct {
 	queue   *queueState // retained while it has leases
 	tenant  *tenantState
 	key     *concurrencyKeyUsage // nil if the queue does not use keys
+	slot    *heldSlot            // nil if the [overtakingRule] ignores the lease
 	place   store.RunPlace
 	uses    []store.Use // worker resources
 	probe   bool        // probe for the queue's tripped circuit breaker
@@ -190,7 +191,9 @@ type leaseState struct {
 	since int64 // elapsed ns at which it was granted or adopted
 }
 
-func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
+func (l *leaseState) queues() [2]*limitState {
+	return [2]*limitState{&l.queue.limitState, &l.tenant.limitState}
+}
 
 // start counts a new lease, not yet committed, toward the concurrency and rate limits
 // of the run's queue, tenant and concurrency key.
@@ -198,7 +201,7 @@ func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 	l.tenant.used[slotTime] += shortRun / l.tenant.weight()
 	if len(l.uses) > 0 {
 		l.tenant.used[dominantShare] += shortRun / l.tenant.weight()
-		l.tenant.resources.reserved.started(run)
+		l.tenant.ownResources().reserved.started(run)
 	}
 	if s := &l.queue.rateShare; s.active(lim.elapsed) {
 		s.charge(l.tenant, l.cost)
@@ -239,12 +242,12 @@ func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 // countShared adds n (+1 or -1) to the permits and resources in use by the queue and tenant.
 func (l *leaseState) countShared(n int) {
 	if len(l.uses) > 0 {
-		l.tenant.resources.count(l.uses, n)
+		l.tenant.ownResources().count(l.uses, n)
 	}
 	for _, q := range l.queues() {
 		q.permits[l.place] += int32(n)
 		if l.urgent {
-			q.critical += n
+			q.critical += int32(n)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (b *readyQueue) dropLocks(e *logEntryBuilder) {
 	}
 
 	var gone []store.RunID
-	for at, l := range b.partitions {
+	for at, l := range b.partitions.all() {
 		if at.queue != store.Locks || at.requires == nil || len(l.group.workers) > 0 {
 			continue
 		}
@@ -36,8 +36,8 @@ func (b *readyQueue) dropLocks(e *logEntryBuilder) {
 		if ses, ok := e.st.Session(session); err == nil && ok && !ses.Ended {
 			continue // disconnected, but may reconnect
 		}
-		for c := range l.heaps {
-			for _, waits := range l.heaps[c].entries {
+		for w := range l.heaps() {
+			for _, waits := range w.entries {
 				gone = append(gone, waits.id)
 			}
 		}

@@ -47,24 +47,29 @@ func (k *runPartitionKey) matchesRequirements(spec *store.Spec) bool {
 }
 
 // A pendingRunPartition holds the pending runs that have the same queue,
-// task, tenant and other runPartitionKey fields, with one heap per priority.
+// task, tenant and other runPartitionKey fields, with a heap per priority and [lineKind].
+// There may be one per run, so keep it small.
 type pendingRunPartition struct {
-	at     runPartitionKey
-	queue  *queueState
-	tenant *tenantState
-	group  *workerGroup
-	heaps  [store.NumPriorities]runHeap // by class
+	at        runPartitionKey
+	queue     *queueState
+	tenant    *tenantState
+	group     *workerGroup
+	firstHeap runHeap // heads a list; a heap stays in it when it becomes empty
 
-	tenantPos int // index in tenantState.partitionList
+	index      int                  // in partitionTable.list
+	prev, next *pendingRunPartition // of the same tenant
 }
 
 // A runHeap is a min-heap, by due time, of pending runs with the same priority and
 // dispatch conditions. It avoids container/heap, which would allocate for each entry.
 type runHeap struct {
 	heapPosition
+	class     store.Priority
+	kind      lineKind
 	entries   []queuedRun
 	partition *pendingRunPartition
-	class     store.Priority
+	next      *runHeap            // of the same partition
+	member    *lineMember         // nil unless the heap is in a [lineIndex]
 	share     *perTenantReadyRuns // nil while the heap is empty
 	blockedBy runStartBlocker     // the blocking key or quota, the heap itself if its head is not due, or nil
 }
@@ -96,9 +101,8 @@ func (l *pendingRunPartition) retain() {
 	l.queue.partitions++
 	l.tenant.partitions++
 	if len(l.at.uses()) > 0 {
-		l.tenant.resources.partitions++
+		l.tenant.ownResources().partitions++
 	}
-	l.tenantPos, l.tenant.partitionList = len(l.tenant.partitionList), append(l.tenant.partitionList, l)
 	if l.at.key != nil {
 		l.at.key.partitions++
 	}
@@ -113,23 +117,57 @@ func (l *pendingRunPartition) release() {
 	if l.at.key != nil {
 		l.at.key.partitions--
 	}
-
-	list := l.tenant.partitionList
-	last := len(list) - 1
-	list[l.tenantPos], list[last].tenantPos = list[last], l.tenantPos
-	list[last], l.tenant.partitionList = nil, list[:last]
 }
 
 // reposition updates the dispatch order of the partition's runs after a settings change.
 func (l *pendingRunPartition) reposition() {
-	for c := range l.heaps {
-		l.heaps[c].headChanged()
+	for w := range l.heaps() {
+		w.headChanged()
 	}
 }
 
+// heaps yields the partition's non-empty heaps, in no order.
+func (l *pendingRunPartition) heaps() iter.Seq[*runHeap] {
+	return func(yield func(*runHeap) bool) {
+		for w := &l.firstHeap; w != nil; w = w.next {
+			if len(w.entries) > 0 && !yield(w) {
+				return
+			}
+		}
+	}
+}
+
+// heap returns the heap for a priority and kind of line, which it creates if necessary.
+func (l *pendingRunPartition) heap(class store.Priority, kind lineKind) *runHeap {
+	w := &l.firstHeap
+	for ; w.partition != nil; w = w.next {
+		if w.class == class && w.kind == kind {
+			return w
+		}
+		if w.next == nil {
+			w.next = new(runHeap)
+		}
+	}
+
+	w.partition, w.class, w.kind, w.at = l, class, kind, -1
+	t := l.tenant
+	t.severalLines = t.severalLines || w.lineKey() != t.firstPartition.firstHeap.lineKey()
+	return w
+}
+
+// has reports whether the partition has a run of the given priority.
+func (l *pendingRunPartition) has(class store.Priority) bool {
+	for w := &l.firstHeap; w != nil; w = w.next {
+		if w.class == class && len(w.entries) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (l *pendingRunPartition) empty() bool {
-	for i := range l.heaps {
-		if len(l.heaps[i].entries) > 0 {
+	for w := &l.firstHeap; w != nil; w = w.next {
+		if len(w.entries) > 0 {
 			return false
 		}
 	}
@@ -224,8 +262,8 @@ func (w *runHeap) count(at, limit int, first func(*queuedRun) bool) int {
 
 func (w *runHeap) countCritical(n int) {
 	if w.class == store.Critical {
-		w.partition.queue.urgent += n
-		w.partition.tenant.urgent += n
+		w.partition.queue.urgent += int32(n)
+		w.partition.tenant.urgent += int32(n)
 	}
 }
 

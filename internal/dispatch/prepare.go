@@ -113,10 +113,10 @@ func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 		case r.Crashes > 0 || r.Quarantine().Suspect || r.UnreadableTo() != 0: // the gates need more than an uncommittedRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
 			if r.Step.Kind == store.StepTask && r.Step.At == 0 {
-				e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
+				e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, workflowLine})
 			}
 		default: // its handler is called again
-			e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed, ofWorkflow(r)})
+			e.fresh = append(e.fresh, uncommittedRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed, lineKindOf(r)})
 		}
 	}
 }

@@ -109,10 +109,9 @@ func (d *Dispatcher) updateQuotaReservations(st *store.State, now clockReading) 
 // quota and could use a reservation, or nil.
 func (b *readyQueue) firstUnderQuota(t *tenantState, now clockReading) (first *runHeap) {
 	best := leastUrgent
-	for _, p := range t.partitionList {
-		for c := range p.heaps {
-			w := &p.heaps[c]
-			if len(w.entries) == 0 || len(p.at.uses()) == 0 {
+	for p := range t.allPartitions() {
+		for w := range p.heaps() {
+			if len(p.at.uses()) == 0 {
 				continue
 			}
 			e := w.head()

@@ -34,7 +34,7 @@ type perTenantReadyRuns struct {
 }
 
 type heapPosition struct {
-	at   int // -1 if absent
+	at   int32 // -1 if absent
 	held bool
 }
 
@@ -68,12 +68,12 @@ func (r fairShareHeap[T]) Less(i, j int) bool {
 
 func (r fairShareHeap[T]) Swap(i, j int) {
 	r[i], r[j] = r[j], r[i]
-	r[i].place().at, r[j].place().at = i, j
+	r[i].place().at, r[j].place().at = int32(i), int32(j)
 }
 
 func (r *fairShareHeap[T]) Push(x any) {
 	t := x.(T)
-	t.place().at = len(*r)
+	t.place().at = int32(len(*r))
 	*r = append(*r, t)
 }
 
@@ -88,7 +88,7 @@ func (r *fairShareHeap[T]) Pop() any {
 }
 
 func (r *fairShareHeap[T]) put(t T, in bool) {
-	switch at := t.place().at; {
+	switch at := int(t.place().at); {
 	case in && at < 0:
 		heap.Push(r, t)
 	case in:
@@ -115,6 +115,9 @@ func (w *runHeap) reposition() {
 	if w.share = to; to != nil {
 		to.heaps.put(w, w.blockedBy == nil)
 		to.reposition()
+	}
+	if x := w.partition.tenant.lines; x != nil {
+		x.update(w)
 	}
 }
 

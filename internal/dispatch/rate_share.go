@@ -37,7 +37,7 @@ func (s *rateShare) blocked(elapsed, opens int64) {
 // active reports whether tokens, rather than slot time, order the queue's tenants.
 func (s *rateShare) active(elapsed int64) bool { return s.weighted && elapsed <= s.until }
 
-func (s *rateShare) turn(t *tenantState) float64 { return max(s.turns[t.own.Name], s.level) }
+func (s *rateShare) turn(t *tenantState) float64 { return max(s.turns[t.Name], s.level) }
 
 // charge records the start of one of t's runs.
 func (s *rateShare) charge(t *tenantState, cost uint32) {
@@ -46,7 +46,7 @@ func (s *rateShare) charge(t *tenantState, cost uint32) {
 	}
 	s.level = s.turn(t)
 	next := s.level + float64(max(cost, 1))/t.weight()
-	s.turns[t.own.Name], s.highest = next, max(s.highest, next)
+	s.turns[t.Name], s.highest = next, max(s.highest, next)
 }
 
 // first returns the heap in g whose tenant is next. Ties go to the longest wait. The cost

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -20,13 +21,16 @@ import (
 // the rest. While a queue, tenant or concurrency key is blocked, its runs are taken
 // out of the priorityTier together, so blocked runs are inspected only once.
 //
+// This is the regular order. The [overtakingRule] makes the exceptions to it.
+//
 // Entries may be stale and are checked against the state when popped.
 type readyQueue struct {
 	limits *rateAndConcurrencyLimiter
 	fair   *fairShareScheduler
 	index  *workerIndex
 
-	partitions  map[runPartitionKey]*pendingRunPartition // non-empty partitions only
+	partitions  partitionTable
+	overtaking  overtakingRule
 	reservation resourceReservation
 	critical    criticalBacklog
 	strays      bool // see strayLocks
@@ -39,10 +43,11 @@ type readyQueue struct {
 
 // clear removes all runs, and updates the queues, tenants and keys that count them.
 func (b *readyQueue) clear(workers map[uint64]*workerState) {
-	for _, l := range b.partitions {
+	b.overtaking.discardAll()
+	for _, l := range slices.Clone(b.partitions.list) {
 		l.release()
-		for c := range l.heaps {
-			w := &l.heaps[c]
+		b.partitions.remove(l)
+		for w := range l.heaps() {
 			w.countCritical(-len(w.entries))
 			w.entries, w.share = nil, nil // a timer may still unblock the heap
 		}
@@ -56,8 +61,9 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 // reset discards all runs. The limiter and the fair share scheduler must be empty of them.
 func (b *readyQueue) reset(workers map[uint64]*workerState) {
 	b.looseKeys = keyInterner{}
+	b.overtaking = overtakingRule{ready: b, off: b.overtaking.off, indexed: make(map[*tenantState]struct{})}
 	b.critical = criticalBacklog{heaps: make(map[*runHeap]bool)}
-	b.partitions, b.index.interned, b.reservation = make(map[runPartitionKey]*pendingRunPartition), make(map[string]*workerRequirements), resourceReservation{}
+	b.partitions, b.index.interned, b.reservation = partitionTable{}, make(map[string]*workerRequirements), resourceReservation{}
 	b.setWorkers(workers)
 }
 
@@ -69,17 +75,18 @@ func (b *readyQueue) setWorkers(workers map[uint64]*workerState) {
 
 // rankAll recomputes the eligible workers and dispatch order of all ready runs.
 func (b *readyQueue) rankAll() {
+	b.overtaking.discardAll()
 	b.index.resetGroups()
 	for _, q := range b.limits.queues {
 		q.groups, q.turns, q.last = nil, nil, 0
 	}
 	b.fair.resetShares()
-	for _, l := range b.partitions {
+	for _, l := range b.partitions.all() {
 		l.group = b.index.group(l.at.task, l.at.requires)
 		l.group.partitions++
-		for c := range l.heaps {
-			l.heaps[c].share, l.heaps[c].at = nil, -1
-			l.heaps[c].reposition()
+		for w := range l.heaps() {
+			w.share, w.at = nil, -1
+			w.reposition()
 		}
 	}
 }
@@ -88,11 +95,14 @@ func (b *readyQueue) rankAll() {
 // must be reinserted because its per-key, ordering or MaxActive settings changed.
 func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 	q := b.limits.queue(set.Name)
-	was, held := q.Queue, q.mayBlock()
+	was, held, restricted := *q.Queue, q.mayBlock(), q.restricts()
 	if stopped(&was) && !stopped(set) {
 		b.fair.joinAll(q)
 	}
-	q.Queue = *set
+	*q.Queue = *set
+	if restricted != q.restricts() && !q.unused() {
+		b.overtaking.discardAll()
+	}
 	q.reserved = nil
 	q.syncAdmission(st)
 	for id := range st.TrippedKeys(q.Name) {
@@ -113,7 +123,7 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 		}
 	}
 	if held != q.mayBlock() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // its partitions belong to different tiers or groups now
-		for _, l := range b.partitions {
+		for _, l := range b.partitions.all() {
 			if l.queue == q {
 				l.reposition()
 			}
@@ -124,9 +134,10 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 }
 
 func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
-	l := b.partitions[at]
+	t := b.fair.tenant(at.tenant)
+	l := b.partitions.get(t, at)
 	if l == nil {
-		l = &pendingRunPartition{at: at, queue: b.limits.queue(at.queue), tenant: b.fair.tenant(at.tenant), group: b.index.group(at.task, at.requires)}
+		l = &pendingRunPartition{at: at, queue: b.limits.queue(at.queue), tenant: t, group: b.index.group(at.task, at.requires)}
 		if l.tenant.partitions == 0 && b.fair.contested() {
 			b.fair.join(l.tenant, slotTime)
 		}
@@ -140,10 +151,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 			b.fair.reorder(l.tenant)
 		}
 		l.group.partitions++
-		for c := range l.heaps {
-			l.heaps[c].partition, l.heaps[c].class, l.heaps[c].at = l, store.Priority(c), -1
-		}
-		b.partitions[at] = l
+		b.partitions.add(l)
 	}
 	return l
 }
@@ -163,13 +171,14 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 		e.loose = b.looseKeys.retain(k)
 	}
 	l := b.partition(b.partitionOf(r, q, at))
-	b.pushEntry(&l.heaps[r.Spec.Priority], e)
+	b.pushEntry(l, r, e)
 	if l.group.locks && len(l.group.workers) == 0 {
 		b.strays = true // the process that requested the lock may be gone
 	}
 }
 
-func (b *readyQueue) pushEntry(w *runHeap, e queuedRun) {
+func (b *readyQueue) pushEntry(p *pendingRunPartition, r *store.Run, e queuedRun) {
+	w := p.heap(r.Spec.Priority, b.overtaking.lineKind(p.queue, lineKindOf(r)))
 	w.push(e)
 	if w.class == store.Critical {
 		b.critical.heaps[w] = true
@@ -189,7 +198,7 @@ func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStar
 		return true
 	}
 	own := b.partition(b.partitionOf(r, l.queue, key))
-	b.pushEntry(&own.heaps[r.Spec.Priority], entryOf(r, l.clockReading))
+	b.pushEntry(own, r, entryOf(r, l.clockReading))
 	return false
 }
 
@@ -222,7 +231,8 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	if w.partition.empty() {
 		w.partition.release()
 		w.partition.group.partitions--
-		delete(b.partitions, w.partition.at)
+		b.partitions.remove(w.partition)
+		b.overtaking.trim(w.partition.tenant)
 	}
 	return e, key
 }
@@ -238,8 +248,12 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 		b.reservation = resourceReservation{}
 	}
 	for _, k := range [...]*concurrencyKeyUsage{nil, b.limits.keyOf(r)} {
-		if l := b.partitions[b.partitionOf(r, b.limits.queue(r.Spec.Queue), k)]; l != nil {
-			for w := &l.heaps[r.Spec.Priority]; len(w.entries) > 0 && !w.isCurrent(w.head(), st.LiveRun(w.head().id)); {
+		l := b.partitions.get(b.fair.tenants[r.Spec.Tenant], b.partitionOf(r, b.limits.queue(r.Spec.Queue), k))
+		if l == nil {
+			continue
+		}
+		for w := range l.heaps() {
+			for w.class == r.Spec.Priority && len(w.entries) > 0 && !w.isCurrent(w.head(), st.LiveRun(w.head().id)) {
 				b.pop(w)
 			}
 		}
@@ -315,7 +329,7 @@ func (b *readyQueue) pruneRequirements() {
 		return
 	}
 	wanted := make(map[*workerRequirements]bool)
-	for at := range b.partitions {
+	for at := range b.partitions.all() {
 		wanted[at.requires] = true
 	}
 	maps.DeleteFunc(b.index.interned, func(_ string, n *workerRequirements) bool { return !wanted[n] })
@@ -334,7 +348,7 @@ func (b *readyQueue) drainChanged() {
 func (b *readyQueue) setTenant(st *store.State, set *store.Queue) {
 	for _, t := range b.fair.setTenant(set) {
 		t.next = st.NextStart(store.KeyID{Queue: t.Name})
-		for _, l := range t.partitionList { // rate-limited runs belong to different tiers
+		for l := range t.allPartitions() { // rate-limited runs belong to different tiers
 			l.reposition()
 		}
 	}

@@ -24,7 +24,7 @@ type tenantResources struct {
 	claims     []*preemptionClaim // active ones
 }
 
-func quotaBlocker(w *runHeap) runStartBlocker { return &w.partition.tenant.resources }
+func quotaBlocker(w *runHeap) runStartBlocker { return w.partition.tenant.ownResources() }
 
 func (r *tenantResources) count(uses []store.Use, n int) {
 	if r.used == nil {
@@ -45,6 +45,9 @@ func (r *tenantResources) block(w *runHeap) {
 }
 
 func (r *tenantResources) unblock() {
+	if len(r.blocked) == 0 {
+		return // r may be noResources
+	}
 	for _, w := range r.blocked {
 		w.blockedBy = nil
 		w.reposition()
@@ -62,7 +65,7 @@ func (l *runStartCandidate) overQuota() bool {
 }
 
 func (l *runStartCandidate) exceedsTotal(u store.Use) bool {
-	r := &l.tenant.resources
+	r := l.tenant.resources
 	free := quota.Limit(l.tenant.MaxUses, u.Name) - r.used[u.Name]
 	if l.claim == nil {
 		free -= claimedAmount(r.claims, u.Name) + r.reserved.withheld(l, u.Name)
@@ -71,7 +74,7 @@ func (l *runStartCandidate) exceedsTotal(u store.Use) bool {
 }
 
 func (l *runStartCandidate) quotaReason() string {
-	uses, r := l.at.uses(), &l.tenant.resources
+	uses, r := l.at.uses(), l.tenant.resources
 	if u, limit, oversized := l.tenant.Oversized(uses); oversized {
 		return fmt.Sprintf(message.RunExceedsQuota, u.N, u.Name, l.at.tenant, limit)
 	}

@@ -67,15 +67,11 @@ func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.
 // awaitingSlot returns the tasks with due runs that w could start if it had a free slot.
 func (b *readyQueue) awaitingSlot(st *store.State, w *workerState, now clockReading) map[string]bool {
 	tasks := make(map[string]bool)
-	for at, p := range b.partitions {
+	for at, p := range b.partitions.all() {
 		if tasks[at.task] || at.task == store.Locks || !slices.Contains(p.group.workers, w) {
 			continue
 		}
-		for c := range p.heaps {
-			h := &p.heaps[c]
-			if len(h.entries) == 0 {
-				continue
-			}
+		for h := range p.heaps() {
 			if e := h.head(); now.on(e.clock)-e.due >= minSlotWait && h.isCurrent(e, st.LiveRun(e.id)) && b.heldBy(h, now) == "worker" {
 				tasks[at.task] = true
 			}

@@ -83,14 +83,10 @@ func (s *stallDetector) changed(elapsed int64) {
 // startableByQueue returns, for each queue, a run that has been due for a while and
 // that nothing should keep from starting.
 func (b *readyQueue) startableByQueue(st *store.State, proposed permitCounts, now clockReading) map[string]store.RunID {
-	runs, examined := make(map[string]store.RunID), 0
-	for at, p := range b.partitions {
-		if examined++; examined > maxStallPartitions {
-			break
-		}
-		for c := range p.heaps {
-			w := &p.heaps[c]
-			if _, found := runs[at.queue]; found || len(w.entries) == 0 {
+	runs := make(map[string]store.RunID)
+	for at, p := range b.partitions.sample(maxStallPartitions) {
+		for w := range p.heaps() {
+			if _, found := runs[at.queue]; found {
 				continue
 			}
 			l := b.headInput(w, now)
@@ -113,7 +109,7 @@ func (l *runStartCandidate) shouldStart(st *store.State, proposed permitCounts) 
 			return false
 		}
 	}
-	return !slices.ContainsFunc([]*queueState{l.queue, &l.tenant.queueState}, func(q *queueState) bool {
+	return !slices.ContainsFunc([]*limitState{&l.queue.limitState, &l.tenant.limitState}, func(q *limitState) bool {
 		stats := st.Queue(q.Name)
 		return freePermits(q.Limit, stats.Leased-stats.Yielded+proposed[&q.rateAndConcurrencyUsage]+q.reservedPermits) == 0
 	})

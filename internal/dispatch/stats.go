@@ -34,7 +34,7 @@ func (d *Dispatcher) Unschedulable() []UnschedulableRuns {
 	}
 
 	groups := make(map[[2]string]UnschedulableRuns)
-	for key, l := range d.ready.partitions {
+	for key, l := range d.ready.partitions.all() {
 		use, limit, oversized := l.tenant.Oversized(key.uses())
 		if len(l.group.workers) > 0 && !oversized {
 			continue
@@ -47,8 +47,8 @@ func (d *Dispatcher) Unschedulable() []UnschedulableRuns {
 		}
 		id := [2]string{key.task, why.English}
 		runs := groups[id].Runs
-		for c := range l.heaps {
-			runs += len(l.heaps[c].entries)
+		for w := range l.heaps() {
+			runs += len(w.entries)
 		}
 		groups[id] = UnschedulableRuns{key.task, why, runs}
 	}
@@ -119,30 +119,27 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	}
 
 	ready := make(map[string]ReadyRunStats)
-	open := make(map[*queueState]*spareCapacity)
+	open := make(map[*limitState]*spareCapacity)
 	overQuota := d.fair.runsOverQuota(now.elapsed)
-	for _, l := range d.ready.partitions {
+	for _, l := range d.ready.partitions.all() {
 		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
 	sites := d.tracker.siteLabels()
 	var ages map[string]time.Duration
-	if len(d.ready.partitions) > 0 {
+	if d.ready.partitions.len() > 0 {
 		ages = d.tracker.medianAges(now.elapsed)
 	}
-	for key, l := range d.ready.partitions {
+	for key, l := range d.ready.partitions.all() {
 		r := ready[key.queue]
 		if r.Gates == nil {
 			r.Gates, r.FirstByGate = make(map[string]int), make(map[string]BlockedRun)
 		}
 		var first *queuedRun
 		n := 0
-		for c := range l.heaps {
-			h := l.heaps[c].entries
-			if len(h) == 0 {
-				continue
-			}
+		for w := range l.heaps() {
+			h := w.entries
 			n += len(h)
-			r.addBlocked(d.ready.heldBy(&l.heaps[c], now), len(h), BlockedRun{h[0].id, time.Duration(now.on(h[0].clock) - h[0].due)})
+			r.addBlocked(d.ready.heldBy(w, now), len(h), BlockedRun{h[0].id, time.Duration(now.on(h[0].clock) - h[0].due)})
 			if first == nil || h[0].before(first) {
 				first = &h[0]
 			}
@@ -233,7 +230,7 @@ type spareCapacity struct {
 	taken   map[*queueState]int // permits assigned, by queue; see startable
 }
 
-func (q *queueState) headroom(elapsed int64, slots uint64) *spareCapacity {
+func (q *limitState) headroom(elapsed int64, slots uint64) *spareCapacity {
 	end := elapsed + demandAhead
 	limit := q.Rate.RoomUntil(q.next, elapsed, end)
 	switch {
@@ -252,16 +249,16 @@ func (o *spareCapacity) fraction() float64 {
 	return min(float64(o.starts)/float64(max(o.demand, 1)), 1)
 }
 
-func (l *pendingRunPartition) queues() [2]*queueState {
-	return [2]*queueState{l.queue, &l.tenant.queueState}
+func (l *pendingRunPartition) queues() [2]*limitState {
+	return [2]*limitState{&l.queue.limitState, &l.tenant.limitState}
 }
 
 // demand estimates how many of the partition's runs could start within demandAhead ns
 // of elapsed, the current monotonic time. It considers only the limits of their
 // concurrency key, not those of their queue or tenant.
 func (l *pendingRunPartition) demand(elapsed int64) (n int) {
-	for c := range l.heaps {
-		n += len(l.heaps[c].entries)
+	for w := range l.heaps() {
+		n += len(w.entries)
 	}
 	if l.group.restriction.probing { // only a probe may start
 		n = min(n, 1)
@@ -282,8 +279,8 @@ func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 // first run of each priority and returns the highest cost.
 func (l *pendingRunPartition) cost(rate store.Rate) int {
 	units := 1
-	for c := range l.heaps {
-		if w := &l.heaps[c]; rate.N > 0 && len(w.entries) > 0 {
+	for w := range l.heaps() {
+		if rate.N > 0 {
 			units = max(units, int(w.head().cost))
 		}
 	}
@@ -298,7 +295,7 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 // addDemand adds the rate limit tokens that the partition's runs need to the entries
 // for their queue and tenant in open, creating the entries if necessary. elapsed is the
 // current monotonic time (ns), and slots is the total number of worker slots.
-func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
+func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*limitState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
 		if open[q] == nil {
@@ -310,8 +307,8 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 		return
 	}
 	n := l.demand(elapsed)
-	open[l.queue].demand += n * l.cost(l.queue.Rate)
-	open[&l.tenant.queueState].demand += n
+	open[&l.queue.limitState].demand += n * l.cost(l.queue.Rate)
+	open[&l.tenant.limitState].demand += n
 }
 
 // runsOverQuota returns how much of each partition's demand exceeds its tenant's resource
@@ -322,7 +319,7 @@ func (f *fairShareScheduler) runsOverQuota(elapsed int64) map[*pendingRunPartiti
 		if t.MaxUses == "" && t.MaxUsesPerRun == "" {
 			continue
 		}
-		byQueue := slices.SortedStableFunc(slices.Values(t.partitionList), func(a, b *pendingRunPartition) int { return cmp.Compare(a.at.queue, b.at.queue) })
+		byQueue := slices.SortedStableFunc(t.allPartitions(), func(a, b *pendingRunPartition) int { return cmp.Compare(a.at.queue, b.at.queue) })
 		planned := make(map[string]int)
 		for i, l := range byQueue {
 			if i > 0 && l.queue != byQueue[i-1].queue {
@@ -343,8 +340,8 @@ func (f *fairShareScheduler) runsOverQuota(elapsed int64) map[*pendingRunPartiti
 // at counts immediate starts, and follow counts starts within demandAhead ns. open
 // holds the spare capacity of each queue and tenant. The caller must first fill it by
 // calling addDemand on every partition. overQuota of the runs do not fit a resource quota.
-func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity, overQuota int) (at int, follow float64) {
-	own, tenant := open[l.queue], open[&l.tenant.queueState]
+func (l *pendingRunPartition) startable(elapsed int64, open map[*limitState]*spareCapacity, overQuota int) (at int, follow float64) {
+	own, tenant := open[&l.queue.limitState], open[&l.tenant.limitState]
 	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0
 	}
@@ -365,38 +362,4 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spa
 	own.taken[l.queue] += at
 	tenant.taken[l.queue] += at
 	return at, float64(n) * min(own.fraction(), tenant.fraction())
-}
-
-// MaxAhead is the highest count that [Dispatcher.Ahead] returns for the runs in line
-// before a given run. The count is capped because dispatch is blocked during counting.
-const MaxAhead = 1000
-
-// Ahead returns how many runs of the same queue and tenant are in line before r. It
-// returns 0 on a follower, or if r is not due. The count includes canceled runs
-// that are still in the ready queue.
-func (d *Dispatcher) Ahead(r *store.Run) int {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading || r.Due-now.on(r.Clock) > releaseAhead {
-		return 0
-	}
-
-	run, n := entryOf(r, now), 0
-	rank := run.rank(r.Spec.Priority, r.Spec.Within, now.elapsed)
-	for key, l := range d.ready.partitions {
-		if key.queue != r.Spec.Queue || key.tenant != r.Spec.Tenant {
-			continue
-		}
-		for c := range l.heaps {
-			n += l.heaps[c].count(0, MaxAhead-n, func(e *queuedRun) bool {
-				if e.id == run.id { // its position may differ if the wall clock has moved
-					return false
-				}
-				other := e.rank(store.Priority(c), key.within, now.elapsed)
-				return other > rank || other == rank && e.before(&run)
-			})
-		}
-	}
-	return n
 }

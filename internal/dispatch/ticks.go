@@ -196,7 +196,7 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, spec *store
 	}
 
 	if t.Nominal != 0 && !sc.Contended() {
-		e.fresh = append(e.fresh, uncommittedRun{t.Run, spec, spec.KeyID(spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, false})
+		e.fresh = append(e.fresh, uncommittedRun{t.Run, spec, spec.KeyID(spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, tickLine})
 	}
 }
 

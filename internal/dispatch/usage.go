@@ -57,12 +57,12 @@ func freePermits(limit uint32, busy int) int {
 // slots. With a limit of 10 and 8 slots, only 8 runs can execute, and the rest wait in
 // the workers' buffers. The result is false while a run of Critical priority is pending,
 // because buffered runs would keep the queue at its limit and block that run.
-func (q *queueState) limitExceedsSlots(l *runStartCandidate) bool {
+func (q *limitState) limitExceedsSlots(l *runStartCandidate) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
 
 // executing estimates the number of running handlers, excluding prefetched runs.
-func (q *queueState) executing(slots uint64) int {
+func (q *limitState) executing(slots uint64) int {
 	return int(min(uint64(q.permits[store.PlaceHeld]), slots+uint64(q.critical)))
 }
 
@@ -70,25 +70,32 @@ func (u *rateAndConcurrencyUsage) unused() bool {
 	return u.partitions == 0 && u.permits == [len(u.permits)]int32{}
 }
 
+// A limitState holds the settings of a queue or tenant, and its usage of the limits that both have.
+type limitState struct {
+	*store.Queue        // tenants share these, so Queue.Name may be empty
+	Name         string // for a tenant, see [store.TenantQueue]
+	rateAndConcurrencyUsage
+
+	critical        int32 // leases of class Critical
+	urgent          int32 // pending Critical runs
+	reservedPermits int   // see [resumeReservation] and [preemptionClaim]
+}
+
 // queueState holds a queue's configuration and its usage of each limit.
 type queueState struct {
-	store.Queue
-	rateAndConcurrencyUsage
+	limitState
 	circuitBreaker
-	critical int // leases of class Critical
-	urgent   int // pending Critical runs
-	behind   int // see [store.AdmissionCounts]
-	groups   []*perQueueReadyRuns
-
-	rateShare       rateShare
-	reservedPermits int // see [resumeReservation] and [preemptionClaim]
+	behind    int // see [store.AdmissionCounts]
+	groups    []*perQueueReadyRuns
+	setAside  standingHeap // see [queueBranch.setAside]
+	rateShare rateShare
 
 	turns map[uint64]float64 // see [queueState.turn]; by session
 	last  float64            // turn of the most recently chosen worker
 }
 
 // atLimit reports whether run l finds no permit.
-func (q *queueState) atLimit(l *runStartCandidate) bool {
+func (q *limitState) atLimit(l *runStartCandidate) bool {
 	if l.claim != nil {
 		return q.full(q.Limit)
 	}
@@ -121,6 +128,9 @@ func (q *queueState) block(w *runHeap) { w.share.group.block(true) }
 func (q *queueState) unblock() {
 	for _, g := range q.groups {
 		g.block(false)
+	}
+	for len(q.setAside) > 0 {
+		q.setAside[0].owner.(*queueBranch).reconsider()
 	}
 }
 
@@ -162,7 +172,7 @@ func (k *concurrencyKeyUsage) unblock() {
 // Otherwise the result is nil, which selects a group shared with other concurrency keys.
 // Sharing makes it cheap to have many keys with a run or two each.
 func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *concurrencyKeyUsage {
-	if k == nil || !partitionPerKey(&q.Queue) && k.partitions == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
+	if k == nil || !partitionPerKey(q.Queue) && k.partitions == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil
 	}
 	return k

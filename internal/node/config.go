@@ -40,6 +40,7 @@ type Config struct {
 	Cluster       *cluster.Config                            // nil for a single node
 	TrailingBytes int64                                      // log bytes retained for followers; 0 means the default
 	RunCache      int                                        // bytes of pending runs cached in memory; 0 means the default
+	NoOvertaking  bool                                       // see [dispatch.Config]
 	DiskReserve   *int64                                     // available bytes below which runs are rejected; nil means an estimate
 
 	// Standby, if set, lets the node start while another process owns Dir. It is passed Host.

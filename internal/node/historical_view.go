@@ -88,7 +88,7 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: view.log, LostAfter: workerLossTimeout,
 		Now:     func() (wall, elapsed int64) { return view.Replica.Raft().Now() },
-		Compile: view.Triggers.compile, PlanPeriods: view.Triggers.planPeriods,
+		Compile: view.Triggers.compile, PlanPeriods: view.Triggers.planPeriods, NoOvertaking: cfg.NoOvertaking,
 	}
 	s.dispatch(&dispatchCfg)
 	view.setDispatcher(dispatch.New(dispatchCfg))

@@ -81,6 +81,8 @@ func (n *Node) openLog(ctx context.Context) error {
 		Logger:      n.log,
 		Retention:   n.cfg.Retention,
 		LostAfter:   workerLossTimeout,
+
+		NoOvertaking: n.cfg.NoOvertaking,
 	}
 	if timeskip.Of(n.cfg.Clock) != nil {
 		cfg.Steady, cfg.Alarm = true, silentAlarm{}

@@ -74,6 +74,7 @@ var Policies = map[string]Policy{
 	"scheduler.WithStrictScheduleFiles": Kept,
 	"scheduler.WithStrictValues":        Kept,
 	"scheduler.WithTasks":               Kept,
+	"scheduler.WithoutOvertaking":       Kept,
 	"scheduler.WithTenant":              Kept,
 	"scheduler.WithWorkflowCheck":       Kept,
 	"scheduler.WithZone":                Kept,

@@ -49,6 +49,7 @@ type Config struct {
 	schedules       string
 	tasks           []string
 	maxPayload      int // 0 for the default
+	noOvertaking    bool
 	retention       scheduler.Retention
 	webhooks        []console.Webhook
 	cluster         cluster.Config
@@ -99,6 +100,7 @@ func LoadConfig(env *Env) (*Config, error) {
 		patience:        parseEnv(env, "PATIENCE", 0, parsePatience),
 		workerDir:       env.Get("WORKER_DIR"),
 		standby:         env.flag("STANDBY"),
+		noOvertaking:    env.flag("WITHOUT_OVERTAKING"),
 		capacity:        loadCapacity(env),
 		retention:       loadRetention(env),
 		Console: console.Config{

@@ -103,6 +103,9 @@ func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	if cfg.maxPayload > 0 {
 		opts = append(opts, scheduler.WithMaxPayload(cfg.maxPayload))
 	}
+	if cfg.noOvertaking {
+		opts = append(opts, scheduler.WithoutOvertaking())
+	}
 	if app.Background != nil {
 		opts = append(opts, scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 			if root.Node(s).BecomesOwner(ctx) {

@@ -18,6 +18,7 @@ var Variables = []Variable{
 	{"WORKER_LABELS", "`labels` of this process, each as name=value, for commands with requires"},
 	{"WORKER_RESOURCES", "`resources` of this process, each as name=amount, for commands with uses"},
 	{"MAX_PAYLOAD", "limit in `bytes` of a run's input or result, up to 1048576 (default 262144)"},
+	{"WITHOUT_OVERTAKING", "do not let urgent runs overtake a backlog; set it on every node"},
 	{"DRAIN_TIMEOUT", "`time` that running tasks get at shutdown (default 5s)"},
 	{"GENERATION", "release `number`, for rolling deploys (default 1)"},
 	{"RETENTION", "`time` for which finished runs are kept (default 168h)"},

@@ -112,6 +112,7 @@ var guarantees = map[string]guarantee{
 	"WithStrictValues":     unchecked("no value loses data, so all other checkers apply"),
 	"WithStrictInputs":     unchecked("no input has unknown fields, so all other checkers apply"),
 	"WithCrashReports":     unchecked(noEffect),
+	"WithoutOvertaking":    unchecked("all other checkers apply to both orders, which package dispatch compares"),
 	"WithRouter":           unchecked(onlyPlaces),
 	"WithRunCache":         unchecked(noEffect), "WithMaxPayload": unchecked(noEffect), "WithDiskReserve": unchecked(noEffect),
 	"WithMiddleware": unchecked(noEffect), "WithMeterProvider": unchecked(noEffect), "WithTracerProvider": unchecked(noEffect),

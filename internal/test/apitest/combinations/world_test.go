@@ -68,12 +68,13 @@ var extraOptions = map[string]struct {
 	remote bool // remote workers accept it
 	option func(*world) scheduler.Option
 }{
-	"WithRunCache":     {false, func(*world) scheduler.Option { return apitest.TinyRunCache }},
-	"WithMaxPayload":   {false, func(*world) scheduler.Option { return scheduler.WithMaxPayload(8 << 10) }},
-	"WithDiskReserve":  {false, func(*world) scheduler.Option { return scheduler.WithDiskReserve(0) }},
-	"WithStrictValues": {true, func(*world) scheduler.Option { return scheduler.WithStrictValues() }},
-	"WithStrictInputs": {true, func(*world) scheduler.Option { return scheduler.WithStrictInputs() }},
-	"WithCrashReports": {true, func(*world) scheduler.Option { return scheduler.WithCrashReports() }},
+	"WithRunCache":      {false, func(*world) scheduler.Option { return apitest.TinyRunCache }},
+	"WithMaxPayload":    {false, func(*world) scheduler.Option { return scheduler.WithMaxPayload(8 << 10) }},
+	"WithDiskReserve":   {false, func(*world) scheduler.Option { return scheduler.WithDiskReserve(0) }},
+	"WithoutOvertaking": {false, func(*world) scheduler.Option { return scheduler.WithoutOvertaking() }},
+	"WithStrictValues":  {true, func(*world) scheduler.Option { return scheduler.WithStrictValues() }},
+	"WithStrictInputs":  {true, func(*world) scheduler.Option { return scheduler.WithStrictInputs() }},
+	"WithCrashReports":  {true, func(*world) scheduler.Option { return scheduler.WithCrashReports() }},
 	"WithRouter": {false, func(*world) scheduler.Option {
 		return scheduler.WithRouter(func(_ context.Context, _ string, candidates []scheduler.RouteCandidate) ([]float64, error) {
 			scores := make([]float64, len(candidates))

@@ -1,0 +1,45 @@
+package dispatch
+
+import "github.com/escapement-go/scheduler/store"
+
+// MaxAhead is the highest count that [Dispatcher.Ahead] returns for the runs in line
+// before a given run. The count is capped because dispatch is blocked during counting.
+const MaxAhead = 1000
+
+// Ahead returns how many runs of the same queue and tenant precede r in the regular order,
+// except for those that r may overtake. It returns 0 on a follower, or if r is not due. The
+// count includes canceled runs that are still in the ready queue.
+func (d *Dispatcher) Ahead(r *store.Run) int {
+	now := d.cfg.now()
+	d.mu.Lock()
+	defer d.unlockQuery()
+	if !d.leading || r.Due-now.on(r.Clock) > releaseAhead {
+		return 0
+	}
+
+	l, run := d.ready.inputOf(r, now), entryOf(r, now)
+	own, obstacle := l.lineKey(), d.ready.overtaking.obstacle(&l)
+	overtakes := obstacle == canOvertake || obstacle == quarterFull
+	rank, priority := run.rank(own.class, own.within, now.elapsed), own.priorityOf(&run, now.elapsed)
+
+	n := 0
+	for p := range l.tenant.allPartitions() {
+		if p.queue != l.queue {
+			continue
+		}
+		for w := range p.heaps() {
+			key := w.lineKey()
+			n += w.count(0, MaxAhead-n, func(e *queuedRun) bool {
+				if e.id == run.id { // its position may differ if the wall clock has moved
+					return false
+				}
+				if overtakes && key != own && key.priorityOf(e, now.elapsed) <= priority {
+					return false
+				}
+				other := e.rank(key.class, key.within, now.elapsed)
+				return other > rank || other == rank && e.before(&run)
+			})
+		}
+	}
+	return n
+}
