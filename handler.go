@@ -166,6 +166,7 @@ func callHandler(ctx context.Context, x *worker.Execution, watcher *workflow.Wat
 	defer func() {
 		steps, ok := x.Flow(nil).(*workflowAttempt)
 		if !ok {
+			watcher.MarkPlain()
 			return
 		}
 		watcher.MarkWorkflow()

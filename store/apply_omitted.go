@@ -13,17 +13,19 @@ const (
 	maxOmittedErrorBytes = 300
 )
 
-// recordOmittedStep replaces the [OmittedStep] of r's task that has the same value of
-// Unordered, unless cause is empty.
-func (s *stateMachineContext) recordOmittedStep(r *Run, cause string, unordered bool) {
-	if cause == "" {
+// recordOmittedStep completes step, and replaces the [OmittedStep] of r's task that is of
+// the same kind. It does nothing if step has no Error.
+func (s *stateMachineContext) recordOmittedStep(r *Run, step OmittedStep) {
+	if step.Error == "" {
 		return
 	}
-	list := slices.DeleteFunc(slices.Clone(s.meta.Omitted), func(o OmittedStep) bool { return o.Task == r.Spec.Task && o.Unordered == unordered })
-	list = append(list, OmittedStep{
-		Task: r.Spec.Task, Run: r.ID, Until: s.after(int64(omittedStepLifetime)), Unordered: unordered,
-		Error: strings.Clone(strings.ToValidUTF8(cause[:min(len(cause), maxOmittedErrorBytes)], "")),
+	step.Task, step.Run, step.Until = r.Spec.Task, r.ID, s.after(int64(omittedStepLifetime))
+	step.Error = strings.Clone(strings.ToValidUTF8(step.Error[:min(len(step.Error), maxOmittedErrorBytes)], ""))
+
+	list := slices.DeleteFunc(slices.Clone(s.meta.Omitted), func(o OmittedStep) bool {
+		return o.Task == step.Task && o.Unordered == step.Unordered && o.Repeated == step.Repeated && o.Blocked == step.Blocked
 	})
+	list = append(list, step)
 	s.meta.Omitted = list[max(len(list)-maxOmittedSteps, 0):]
 }
 

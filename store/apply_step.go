@@ -66,8 +66,10 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	}
 	if updatesWaits {
 		h.updateWaitSteps(r.ID, a.Waits)
-		h.recordOmittedStep(r, a.Waits.Omitted, false)
-		h.recordOmittedStep(r, a.Waits.Unordered, true)
+		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Omitted})
+		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Unordered, Unordered: true})
+		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Repeated, Repeated: true})
+		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Blocked, Blocked: true})
 	}
 
 	var more *RunMore // shared by steps without their own metadata

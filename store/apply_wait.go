@@ -91,7 +91,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	if len(u.Unread) > 0 {
 		st.Signals = slices.Concat(u.Unread, st.Signals)
 	}
-	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline && !u.Concurrent && u.Misuse == nil && u.Order == nil && u.StartedOver == 0 { // most workflows
+	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline && !u.Concurrent && u.Misuse == nil && u.Order == nil && u.StartedOver == 0 && u.UnorderedSteps == 0 { // most workflows
 		st.Waits = &noWaits
 		return
 	}
@@ -99,6 +99,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	w.Inline, w.Concurrent = w.Inline || u.Inline, w.Concurrent || u.Concurrent
 	w.Order = w.Order.with(u.Order)
+	w.UnorderedSteps = max(w.UnorderedSteps, u.UnorderedSteps)
 	if u.StartedOver != 0 {
 		w.StartedOver = u.StartedOver
 	}

@@ -177,6 +177,15 @@ var features = append([]versionGatedFeature{
 	{"recording the order of a workflow's waits", format.ReleaseOrder.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Order != nil || c.Steps.Waits.Unordered != "")
 	}},
+	{"recording a repeated step", format.RepeatedSteps.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Repeated != ""
+	}},
+	{"recording the steps before a lost order", format.UnorderedSteps.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.UnorderedSteps != 0
+	}},
+	{"recording a blocked branch", format.BlockedBranches.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Blocked != ""
+	}},
 	{"starting a replay over", format.ReplayStartsOver.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.StartedOver != 0
 	}},

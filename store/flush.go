@@ -174,6 +174,12 @@ type OmittedStep struct {
 	// Unordered marks a run that omitted no step, but could not keep its goroutines in
 	// order. It requires level 4.
 	Unordered bool `msg:"uo,omitempty"`
+	// Repeated marks a run that omitted no step, but gave a new step the input of a
+	// recorded one. It requires level 9.
+	Repeated bool `msg:"rp,omitempty"`
+	// Blocked marks a run that omitted no step, but has a branch that blocked outside of
+	// a wait. It requires level 9.
+	Blocked bool `msg:"bl,omitempty"`
 }
 
 // Origin identifies the backup from which a cluster was restored. Both clusters

@@ -1120,12 +1120,20 @@ func (z *Meta) Msgsize() (s int) {
 func (z *OmittedStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Unordered == false {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Repeated == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.Blocked == false {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1152,6 +1160,16 @@ func (z *OmittedStep) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "uo"
 			o = append(o, 0xa2, 0x75, 0x6f)
 			o = msgp.AppendBool(o, z.Unordered)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "rp"
+			o = append(o, 0xa2, 0x72, 0x70)
+			o = msgp.AppendBool(o, z.Repeated)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "bl"
+			o = append(o, 0xa2, 0x62, 0x6c)
+			o = msgp.AppendBool(o, z.Blocked)
 		}
 	}
 	return
@@ -1205,6 +1223,18 @@ func (z *OmittedStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Unordered")
 				return
 			}
+		case "rp":
+			z.Repeated, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Repeated")
+				return
+			}
+		case "bl":
+			z.Blocked, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Blocked")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1219,7 +1249,7 @@ func (z *OmittedStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *OmittedStep) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.Int64Size + 3 + msgp.BoolSize
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize
 	return
 }
 

@@ -10,6 +10,12 @@ import (
 // level 9 adds. Commands are appended in the order of their kinds.
 func format9Records() map[string]record {
 	records := format8Records()
+	records["step-repeated"] = &store.OmittedStep{Task: "t", Repeated: true}
+	records["step-repeated-update"] = &store.WaitUpdate{Repeated: "r"}
+	records["branch-blocked"] = &store.OmittedStep{Task: "t", Blocked: true}
+	records["branch-blocked-update"] = &store.WaitUpdate{Blocked: "b"}
+	records["wait-unordered-steps"] = &store.Waits{UnorderedSteps: 2}
+	records["wait-unordered-steps-update"] = &store.WaitUpdate{UnorderedSteps: 3}
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level9, store.Level9

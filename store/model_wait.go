@@ -42,8 +42,11 @@ type Waits struct {
 	Concurrent bool `msg:"cg,omitempty"`
 	// Order is the order in which the waits of a concurrent handler returned. It requires level 4.
 	Order *ReleaseOrder `msg:"ro,omitempty"`
+	// UnorderedSteps is the number of steps that the run had when an attempt last lost
+	// that order. It requires level 9.
+	UnorderedSteps uint32 `msg:"us,omitempty"`
 	// StartedOver counts the replays that were abandoned since the run last added a step,
-	// because they deviated from its records. It requires level 8.
+	// because they deviated from its records. It requires level 8. Only workers of 0.9.0 set it.
 	StartedOver uint32 `msg:"so,omitempty"`
 	// Misuse is kept until the handler is next suspended; see [Run.Misuse]. It requires level 3.
 	Misuse *Misuse `msg:"mu,omitempty"`
@@ -107,6 +110,10 @@ type WaitUpdate struct {
 	Unordered string        `msg:"uo,omitempty"` // the Error of an [OmittedStep] with Unordered; level 4
 
 	StartedOver uint32 `msg:"so,omitempty"` // replaces [Waits].StartedOver, unless zero; level 8
+
+	Repeated       string `msg:"rp,omitempty"` // the Error of an [OmittedStep] with Repeated; level 9
+	Blocked        string `msg:"bl,omitempty"` // the Error of an [OmittedStep] with Blocked; level 9
+	UnorderedSteps uint32 `msg:"us,omitempty"` // raises [Waits].UnorderedSteps; level 9
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same

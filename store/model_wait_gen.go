@@ -1346,8 +1346,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(19)
-	var zb0001Mask uint32 /* 19 bits */
+	zb0001Len := uint32(22)
+	var zb0001Mask uint32 /* 22 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1417,13 +1417,25 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.InheritUnread == false {
+	if z.Repeated == "" {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Unread == nil {
+	if z.Blocked == "" {
 		zb0001Len--
 		zb0001Mask |= 0x40000
+	}
+	if z.UnorderedSteps == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80000
+	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x100000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1626,11 +1638,26 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.StartedOver)
 		}
 		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "rp"
+			o = append(o, 0xa2, 0x72, 0x70)
+			o = msgp.AppendString(o, z.Repeated)
+		}
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+			// string "bl"
+			o = append(o, 0xa2, 0x62, 0x6c)
+			o = msgp.AppendString(o, z.Blocked)
+		}
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+			// string "us"
+			o = append(o, 0xa2, 0x75, 0x73)
+			o = msgp.AppendUint32(o, z.UnorderedSteps)
+		}
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
@@ -2003,6 +2030,24 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "StartedOver")
 				return
 			}
+		case "rp":
+			z.Repeated, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Repeated")
+				return
+			}
+		case "bl":
+			z.Blocked, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Blocked")
+				return
+			}
+		case "us":
+			z.UnorderedSteps, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UnorderedSteps")
+				return
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2096,7 +2141,7 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += z.Order.Msgsize()
 	}
-	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 3 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 3 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Repeated) + 3 + msgp.StringPrefixSize + len(z.Blocked) + 3 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0008 := range z.Unread {
 		s += z.Unread[za0008].Msgsize()
 	}
@@ -2107,8 +2152,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(22)
-	var zb0001Mask uint32 /* 22 bits */
+	zb0001Len := uint32(23)
+	var zb0001Mask uint32 /* 23 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -2166,37 +2211,41 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.StartedOver == 0 {
+	if z.UnorderedSteps == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Misuse == nil {
+	if z.StartedOver == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Requests == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.SentKeys == nil {
+	if z.Requests == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Origin.IsZero() {
+	if z.SentKeys == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.LowestID.IsZero() {
+	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x200000
+	}
+	if z.LowestID.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x400000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2350,11 +2399,16 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "us"
+			o = append(o, 0xa2, 0x75, 0x73)
+			o = msgp.AppendUint32(o, z.UnorderedSteps)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "so"
 			o = append(o, 0xa2, 0x73, 0x6f)
 			o = msgp.AppendUint32(o, z.StartedOver)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "mu"
 			o = append(o, 0xa2, 0x6d, 0x75)
 			if z.Misuse == nil {
@@ -2369,7 +2423,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Misuse.Error)
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "uq"
 			o = append(o, 0xa2, 0x75, 0x71)
 			if z.Requests == nil {
@@ -2382,7 +2436,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.SentKeys)))
@@ -2390,7 +2444,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.SentKeys[za0009])
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -2399,7 +2453,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -2412,7 +2466,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -2421,7 +2475,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "lo"
 			o = append(o, 0xa2, 0x6c, 0x6f)
 			o, err = z.LowestID.MarshalMsg(o)
@@ -2686,6 +2740,12 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "us":
+			z.UnorderedSteps, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UnorderedSteps")
+				return
+			}
 		case "so":
 			z.StartedOver, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
@@ -2849,7 +2909,7 @@ func (z *Waits) Msgsize() (s int) {
 	} else {
 		s += z.Order.Msgsize()
 	}
-	s += 3 + msgp.Uint32Size + 3
+	s += 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3
 	if z.Misuse == nil {
 		s += msgp.NilSize
 	} else {

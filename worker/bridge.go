@@ -12,6 +12,8 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	HasCodec:       (*Execution).hasCodec,
 	GoroutineID:    (*Execution).ownGoroutine,
 	CopyLog:        (*Execution).copyLog,
+	DiscardReplay:  (*Execution).discardReplay,
+	SharedState:    (*Execution).sharedState,
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
 
 	AppendItem:       (*Execution).appendItem,

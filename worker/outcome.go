@@ -50,11 +50,12 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	}
 
 	if x.steps != nil {
+		if d := x.steps.discarded.Load(); d != nil && rank(verdict) < rank(ErrCanceled) {
+			return x.reportDiscarded(rep, d.mismatch)
+		}
 		if x.steps.waits(verdict) {
 			rep.Outcome, rep.Awaits, rep.AwaitsAny = store.OutcomeWaits, x.steps.awaits, x.steps.awaitsAny
-			if flow, ok := x.steps.flow.(interface{ LoggedRecords() uint32 }); ok {
-				rep.Logged = flow.LoggedRecords()
-			}
+			rep.Logged = x.steps.loggedRecords()
 			return rep
 		}
 		if x.steps.left {

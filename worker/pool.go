@@ -53,6 +53,9 @@ type Pool struct {
 	yields  sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
 	streams streamSender   // has its own lock
 
+	sharedOnce sync.Once
+	shared     any // see workerbridge.SharedState
+
 	mu      sync.Mutex // guards the fields below
 	state   poolState
 	run     bool          // Run was called

@@ -3,12 +3,15 @@ package worker
 import (
 	"context"
 	"runtime"
+	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/store"
 )
 
 type workflowState struct {
 	flow any // owned by the host
+
+	discarded atomic.Pointer[discardedReplayError]
 
 	// Written on the handler's goroutine, before it ends.
 	left      bool  // the handler called Leave
@@ -101,6 +104,14 @@ func (x *Execution) Host() any { return x.pool.cfg.Host }
 
 // Left reports whether [Execution.Leave] stopped the handler's goroutine early.
 func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
+
+// loggedRecords returns the value of [store.Report].Logged.
+func (s *workflowState) loggedRecords() uint32 {
+	if flow, ok := s.flow.(interface{ LoggedRecords() uint32 }); ok {
+		return flow.LoggedRecords()
+	}
+	return 0
+}
 
 // waits reports whether the handler called [Execution.Leave] to suspend its workflow
 // until other runs finish. verdict is the cancellation cause of the handler's context.

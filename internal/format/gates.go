@@ -290,6 +290,17 @@ const NullableFields Gate = 8
 // had lost the recorded order always continued.
 const ReplayStartsOver Gate = 8
 
+// RepeatedSteps records that a workflow continued with a step that has the input of another.
+// Before, such a run was stopped.
+const RepeatedSteps Gate = 9
+
+// UnorderedSteps records which steps a run had when it lost the order of its goroutines.
+// Before, later replays could not tell that it had.
+const UnorderedSteps Gate = 9
+
+// BlockedBranches records that a branch of a workflow blocked outside of a wait.
+const BlockedBranches Gate = 9
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

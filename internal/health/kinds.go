@@ -143,6 +143,7 @@ var (
 	WorkflowsPaused          = define("workflow_paused", Warning, Task, message.WorkflowsPaused)
 	WorkflowsHeld            = define("workflow_paused/extended", Warning, Task, message.WorkflowsHeld)
 	WorkflowStepOmitted      = define("workflow_step_omitted", Warning, Task, message.WorkflowStepOmitted)
+	WorkflowStepRepeated     = define("workflow_step_repeated", Warning, Task, message.WorkflowStepRepeated)
 	WorkflowUnordered        = define("workflow_unordered", Warning, Task, message.WorkflowUnordered)
 	WorkflowMisuse           = define("workflow_misuse", Warning, Task, message.WorkflowMisuse)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)

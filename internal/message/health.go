@@ -76,6 +76,7 @@ const (
 	WorkflowsHeld           = "task %q has failed workflows that are paused before their cleanup (%d), and run %v waits until it is retried or resumed: %s"
 	StepsIncompatible       = "run %v is waiting for a worker whose workflow code matches its recorded steps: %s"
 	WorkflowStepOmitted     = "workflow %q declared an invalid step, which did not run (latest run: %v): %s"
+	WorkflowStepRepeated    = "workflow %q may have done the same work twice; check what both steps did, and whether an item was left out (latest run: %v): %s"
 	WorkflowUnordered       = "workflow %q could not keep its goroutines in order, so a replay may see other values in the variables that they share (run %v): %s"
 	WorkflowMisuse          = "workflow %q has a programming error that retries cannot fix (runs: %d, such as %v): %s"
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"

@@ -32,13 +32,16 @@ func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 }
 
 // describeOmittedSteps reports the tasks whose workflows recently went on without a step,
-// or without keeping their goroutines in order.
+// with a repeated one, or without keeping their goroutines in order.
 func (d *diagnosticsCollector) describeOmittedSteps() (problems []health.Problem) {
 	_, now := d.replica.Now()
 	for o := range cluster.Walk(d.replica.Raft(), func(s *store.State) iter.Seq[store.OmittedStep] { return slices.Values(s.Meta().Omitted) }) {
 		if now < o.Until { // an idle cluster applies no entry that would remove it
 			kind := health.WorkflowStepOmitted
-			if o.Unordered {
+			switch {
+			case o.Repeated:
+				kind = health.WorkflowStepRepeated
+			case o.Unordered:
 				kind = health.WorkflowUnordered
 			}
 			p := kind.New(o.Task, o.Task, o.Run, nodeerr.FirstLine(o.Error))

@@ -21,6 +21,8 @@ type Operations[E any] struct {
 	HasCodec       func(E) bool
 	GoroutineID    func(E) int64
 	CopyLog        func(E, context.Context, *slog.Logger)
+	DiscardReplay  func(E, error)
+	SharedState    func(E, func() any) any
 
 	AppendItem       func(E, context.Context, store.StreamItem, []byte) error
 	FlushStreams     func(E, context.Context) error
@@ -72,6 +74,15 @@ func GoroutineID[E any](x E) int64 { return operations[E]().GoroutineID(x) }
 // CopyLog also writes each further line of the run log of attempt x to a logger, which must
 // not block. The records have the context ctx.
 func CopyLog[E any](ctx context.Context, x E, to *slog.Logger) { operations[E]().CopyLog(x, ctx, to) }
+
+// DiscardReplay cancels the context of the workflow attempt x as a shutdown does, and
+// ignores its handler's result. The run is replayed at once if mismatch is nil, and
+// otherwise waits for compatible code. Any goroutine may call it.
+func DiscardReplay[E any](x E, mismatch error) { operations[E]().DiscardReplay(x, mismatch) }
+
+// SharedState returns the one value that the workflows in the pool of x share. The first
+// call creates it.
+func SharedState[E any](x E, create func() any) any { return operations[E]().SharedState(x, create) }
 
 // AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
 // plain is the item's value before the codec.

@@ -76,9 +76,10 @@ func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	defer t.validator.wait()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for t.executing > 0 && (t.attempt.Ended() || t.keepsWork()) {
+	for t.executing > 0 && (t.attempt.Ended() || t.isAbandoned()) {
 		t.inlineReturned.Wait()
 	}
+	t.cancelAbandoned()
 	t.validator.stop()
 	if t.replay != nil {
 		t.replay.exit(t.declared, succeeded, t.attempt.Left() && !t.attempt.Ended() && len(t.batch.steps) == 0)
@@ -87,7 +88,7 @@ func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	// Finish and Fail are not called for a handler that exited through Leave.
 	t.exited = true
 	interrupted := t.attempt.Left() && (t.attempt.Ended() || t.interruption != nil)
-	if (interrupted || t.keepsWork()) && !t.mismatch {
+	if (interrupted || t.isAbandoned()) && !t.mismatch {
 		ctx, cancel := FinalContext(ctx)
 		defer cancel()
 		t.storeKeptWorkLocked(ctx)

@@ -15,6 +15,7 @@
 //
 // A handler may start goroutines. It is suspended only while all of them wait for
 // steps (goroutines.go, block.go), and every attempt returns their waits in the same
-// order (release_order.go, release_log.go). A replay that loses that order starts over
-// (start_over.go), and so does one that would repeat a step under another name (input_guard.go).
+// order (release_order.go, release_log.go). A replay that would repeat a step under
+// another name (input_guard.go) starts over (start_over.go), until it is clear whether
+// the handler is deterministic (replay_comparison.go).
 package workflow

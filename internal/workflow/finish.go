@@ -68,20 +68,15 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	t.mu.Lock() // the handler may have left goroutines behind
 	defer t.mu.Unlock()
 
-	if err == nil && t.abortErr == nil {
-		err = t.abandonIfRepeatedLocked(ctx)
-		if errors.Is(err, errAbandoned) {
-			t.storeKeptWorkLocked(ctx)
-		}
+	if t.isAbandoned() {
+		return t.finishAbandoned()
 	}
-	if t.abandoned.Load() != nil && t.attempt.Ended() { // its result must not count
-		err = context.Cause(t.attempt.Context()) //nolint:contextcheck // the attempt's context, not the caller's
+	if err == nil && t.abortErr == nil {
+		err = t.closeGuardsLocked(ctx)
 	}
 	switch {
 	case t.mismatch:
 		return t.abortErr
-	case t.abandoned.Load() != nil && (err == nil || !t.attempt.Ended()):
-		return t.finishAbandoned()
 	case err == nil && t.abortErr == nil:
 		if err = t.succeedLocked(ctx, next); isMisuse(t.NoteMisuse(err)) {
 			t.recordMisuseLocked(ctx)
@@ -164,7 +159,7 @@ func (t *StepTracker) Fail(ctx context.Context) error {
 	defer cancel()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.mismatch {
+	if t.mismatch || t.isAbandoned() {
 		return nil
 	}
 	t.recordMisuseLocked(ctx)
@@ -176,7 +171,7 @@ func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 	if t.batch.sent == 0 {
 		t.signals.discard()
 	}
-	if t.attempt.Ended() || t.abandoned.Load() != nil {
+	if t.attempt.Ended() {
 		t.publisher.pending = nil
 	}
 	dropped := t.batch.discard()

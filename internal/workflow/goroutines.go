@@ -17,25 +17,32 @@ import (
 // errSuspended ends the calls of a handler's other goroutines when it is suspended.
 var errSuspended = fmt.Errorf("the workflow was suspended: %w", context.Canceled)
 
-// watchedAttempts is how many attempts of a task a [Watcher] watches before it
-// concludes that the task is not a workflow.
+// watchedAttempts is how many attempts of a task must end without a workflow call
+// before a [Watcher] concludes that the task is not a workflow.
 const watchedAttempts = 100
 
 // A Watcher lets the workflows of one task find their goroutines. Watching has to begin
 // before the handler shows whether it is a workflow, so a Watcher stops for tasks that
 // never do. Its zero value is ready to use.
 type Watcher struct {
-	attempts atomic.Int32
+	plain    atomic.Int32 // attempts that ended without a workflow call
 	workflow atomic.Bool
 }
 
 // Watch is called on the goroutine of a handler for run r, before the handler. Unless
 // the group is nil, the caller must close it afterward.
 func (w *Watcher) Watch(ctx context.Context, r *store.Run) (context.Context, *spawn.Group) {
-	if w.workflow.Load() || r.Steps() != nil || w.attempts.Load() < watchedAttempts && w.attempts.Add(1) > 0 {
+	if w.workflow.Load() || r.Steps() != nil || w.plain.Load() < watchedAttempts {
 		return spawn.Watch(ctx)
 	}
 	return ctx, nil
+}
+
+// MarkPlain records that an attempt of the task ended without using workflow functions.
+func (w *Watcher) MarkPlain() {
+	if w.plain.Load() < watchedAttempts {
+		w.plain.Add(1)
+	}
 }
 
 // MarkWorkflow records that an attempt of the task used workflow functions.

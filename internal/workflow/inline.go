@@ -138,9 +138,6 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption
 	}
-	if t.abandoned.Load() != nil { // even if the attempt has ended
-		return errAbandoned
-	}
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
@@ -173,6 +170,12 @@ func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
 func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, value []byte, stepErr error) (InlineStepResult, error) {
 	if t.attempt.Ended() || errors.Is(stepErr, worker.ErrLeaseLost) { // a shutdown is not the step's failure
 		return InlineStepResult{Err: t.abort(ctx, stepErr)}, nil
+	}
+
+	if t.isAbandoned() { // the call below must not wait for this step
+		t.mu.Lock()
+		t.scopes.exit(scope)
+		t.mu.Unlock()
 	}
 
 	rec := stepFailureRecord{Value: value}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
@@ -22,6 +21,9 @@ var maxUndecodedBytes = threshold.New(8<<20, 64)
 // Recorded inputs are decoded only once the handler adds a step of the task, or succeeds
 // after a step may have run early.
 type inputGuard struct {
+	key        comparisonKey
+	comparison *replayComparison // nil until this worker has found a trade
+
 	undecoded []redeclaredStep
 	size      int // of their recorded inputs
 
@@ -41,16 +43,22 @@ type redeclaredStep struct {
 // A displacedInput counts the recorded steps that have an input, minus those that the replay
 // gave it to.
 type displacedInput struct {
-	count int
-	step  string // one of the former
+	count  int
+	step   stepInput // one of the former
+	number uint32    // of that step
 }
 
 // guardInputLocked passes the task step n, whose input was plain before the codec, to the
-// guard of its task. It abandons the replay if a step would repeat the work of another.
+// guard of its task. It may abandon the replay if a step would repeat the work of another.
 func (t *StepTracker) guardInputLocked(ctx context.Context, found stepLookupResult, n *store.NewStep, spec *store.Spec, plain []byte) error {
 	if len(plain) == 0 || !t.mayAbandonLocked() {
 		return nil
 	}
+	g := t.guardLocked(spec.Task)
+	if g.comparison != nil {
+		g.comparison.observe(stepInput{n.Step.Name, sha256.Sum256(plain)})
+	}
+
 	record := found.record
 	if p := found.previous; p != nil && p.Spec.Task == spec.Task {
 		// A retried step is new work only if it gets another input.
@@ -65,29 +73,46 @@ func (t *StepTracker) guardInputLocked(ctx context.Context, found stepLookupResu
 		return nil
 	}
 
-	g := t.guards[spec.Task]
-	if g == nil {
-		if t.guards == nil {
-			t.guards = make(map[string]*inputGuard)
-		}
-		g = &inputGuard{displaced: make(map[inputHash]displacedInput), added: make(map[inputHash]string), holders: make(map[inputHash][]string)}
-		t.guards[spec.Task] = g
+	if g.displaced == nil {
+		g.displaced, g.added, g.holders = make(map[inputHash]displacedInput), make(map[inputHash]string), make(map[inputHash][]string)
 	}
 	recordedInput := func(r *store.Run) (inputHash, bool) { return t.hashRecordedInputLocked(ctx, r) }
 
-	var err error
+	var trades []inputTrade
 	switch {
 	case unchanged:
 		g.noteHolder(record, sha256.Sum256(plain))
 	case record != nil:
-		err = g.redeclare(record, plain, recordedInput)
+		trades = g.redeclare(record, plain, recordedInput)
 	default:
-		err = g.add(n.Step.Name, plain, t.history.last > 0, recordedInput)
+		trades = g.add(n.Step.Name, plain, t.history.last > 0, recordedInput)
 	}
-	if err != nil {
-		return t.abandonForLocked(ctx, err)
+
+	for _, trade := range trades {
+		var err error
+		if added := trade.added.name; added == n.Step.Name || t.batch.has(t.history.id(added)) {
+			err = t.resolveTradeLocked(ctx, g, trade)
+		} else { // stopping would prevent nothing
+			err = t.reportRepeatLocked(ctx, added, trade.recorded.name, repeatStarted)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+func (t *StepTracker) guardLocked(task string) *inputGuard {
+	g := t.guards[task]
+	if g == nil {
+		if t.guards == nil {
+			t.guards = make(map[string]*inputGuard)
+		}
+		key := comparisonKey{t.run.ID, t.history.generation, task}
+		g = &inputGuard{key: key, comparison: t.comparisons().find(key)}
+		t.guards[task] = g
+	}
+	return g
 }
 
 // hashRecordedInputLocked returns false if the input of r cannot be read. That does not stop the
@@ -110,7 +135,7 @@ func (t *StepTracker) hadInputLocked(ctx context.Context, r *store.Run, input in
 type inputHasher func(*store.Run) (_ inputHash, ok bool)
 
 // redeclare notes the input that the replay gave to a recorded step.
-func (g *inputGuard) redeclare(record *store.Run, plain []byte, recorded inputHasher) error {
+func (g *inputGuard) redeclare(record *store.Run, plain []byte, recorded inputHasher) []inputTrade {
 	g.undecoded = append(g.undecoded, redeclaredStep{record, sha256.Sum256(plain)})
 	g.size += len(record.Input)
 	if len(g.added) == 0 && g.size < maxUndecodedBytes.Get() {
@@ -120,18 +145,19 @@ func (g *inputGuard) redeclare(record *store.Run, plain []byte, recorded inputHa
 }
 
 // add checks a new step. early means that recorded steps may still follow.
-func (g *inputGuard) add(name string, plain []byte, early bool, recorded inputHasher) error {
-	if err := g.decode(recorded); err != nil || len(g.displaced) == 0 && !early {
-		return err
+func (g *inputGuard) add(name string, plain []byte, early bool, recorded inputHasher) []inputTrade {
+	trades := g.decode(recorded)
+	if len(g.displaced) == 0 && !early {
+		return trades
 	}
 	input := sha256.Sum256(plain)
 	if early {
 		g.added[input] = name
 	}
-	return g.check(name, input)
+	return g.appendTrade(trades, stepInput{name, input})
 }
 
-func (g *inputGuard) decode(recorded inputHasher) error {
+func (g *inputGuard) decode(recorded inputHasher) (trades []inputTrade) {
 	steps := g.undecoded
 	g.undecoded, g.size = nil, 0
 	for _, s := range steps {
@@ -143,27 +169,24 @@ func (g *inputGuard) decode(recorded inputHasher) error {
 			continue
 		}
 		given := g.displaced[s.input]
-		g.displaced[s.input] = displacedInput{given.count - 1, given.step}
-		g.displaced[old] = displacedInput{g.displaced[old].count + 1, s.record.Step.Name}
+		g.displaced[s.input] = displacedInput{given.count - 1, given.step, given.number}
+		g.displaced[old] = displacedInput{g.displaced[old].count + 1, stepInput{s.record.Step.Name, s.input}, s.record.Step.Number}
 
 		if name, ok := g.added[old]; ok {
-			if err := g.check(name, old); err != nil {
-				return err
-			}
+			trades = g.appendTrade(trades, stepInput{name, old})
 		}
 	}
-	return nil
+	return trades
 }
 
 func (g *inputGuard) noteHolder(record *store.Run, input inputHash) {
 	g.holders[input] = append(g.holders[input], record.Step.Name)
 }
 
-func (g *inputGuard) check(added string, input inputHash) error {
-	d := g.displaced[input]
-	if d.count <= 0 {
-		return nil
+// appendTrade adds a trade if the input of a new step was taken from a recorded one.
+func (g *inputGuard) appendTrade(trades []inputTrade, added stepInput) []inputTrade {
+	if d := g.displaced[added.input]; d.count > 0 {
+		return append(trades, inputTrade{added, d.step, d.number})
 	}
-	return fmt.Errorf("the new step %q would repeat the recorded step %q: the replay gave it that step's input, and gave that step another; "+
-		"the handler must pair names and inputs as it did before", added, d.step)
+	return trades
 }

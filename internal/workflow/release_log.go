@@ -67,6 +67,9 @@ func (l *releaseLog) noteReplaced(key uint32) {
 	}
 }
 
+// replaying reports whether stored outcomes remain to be returned.
+func (l *releaseLog) replaying() bool { return l.next < len(l.stored) }
+
 // overtakes reports whether the stored order has other outcomes due before position.
 func (l *releaseLog) overtakes(position int) bool { return l.next < min(position, len(l.stored)) }
 

@@ -28,6 +28,10 @@ const (
 	// maxTurn limits the time that a wait gives a running goroutine. The attempt then
 	// continues unordered.
 	maxTurn = 10 * time.Second
+
+	// replayAllowance replaces maxTurn and censusAllowance while recorded outcomes remain.
+	// The run has acted on their order, so a slow machine must not change it.
+	replayAllowance = 5 * time.Minute
 )
 
 // handlerName identifies the handler's own goroutine among the names of goroutines.
@@ -35,7 +39,7 @@ const handlerName = "handler"
 
 // The reasons why the order could not be established.
 const (
-	lostBusy      = "a goroutine ran for 10 seconds without waiting; move its work into a step"
+	lostBusy      = "a goroutine ran for too long without waiting; move its work into a step"
 	lostUnchecked = "its goroutines could not all be checked; wait for many steps with WaitAll instead"
 	lostOvertaken = "a replay did not reach a wait in its turn; the code has changed, goroutines race for a lock, or one sleeps or does I/O outside of a step"
 	lostShared    = "several goroutines wait for the same step; wait for it before starting them"
@@ -57,8 +61,7 @@ type releaseOrder struct {
 	total   uint32      // steps that earlier attempts declared
 	began   time.Time
 	attempt *worker.Execution
-
-	overtaken atomic.Bool // lost has become lostOvertaken, and the tracker has yet to react
+	timeout time.Duration // of the attempt, or 0
 
 	mu           sync.Mutex
 	log          releaseLog
@@ -72,11 +75,12 @@ type releaseOrder struct {
 	changes      uint64
 	changedAt    time.Time
 	changedMark  spawn.Mark
-	settled      uint64    // the value of changes at which no goroutine was running
-	waitedAt     time.Time // when a wait last began or returned
-	spent        time.Duration
-	abandoned    bool   // after maxTurn
-	lost         string // the first reason why the order could not be established
+	settled      uint64        // the value of changes at which no goroutine was running
+	waitedAt     time.Time     // when a wait last began or returned
+	spent        time.Duration // on censuses, after the recorded outcomes
+	replaySpent  time.Duration // on censuses before that
+	abandoned    bool          // a turn exceeded its limit
+	lost         string        // the first reason why the order could not be established
 
 	declared lazySet[uint32] // step numbers above reached
 	reached  uint32          // steps up to this number are declared again, or never will be
@@ -106,6 +110,8 @@ type census func(after spawn.Mark) (count spawn.Count, ok bool)
 
 func (o *releaseOrder) init(run *store.Run, attempt *worker.Execution) {
 	o.attempt, o.began = attempt, time.Now()
+	timeout, _ := run.Timeout()
+	o.timeout = time.Duration(timeout)
 	o.log.init(run.Waits().Order)
 	if run.Waits().Concurrent {
 		o.total = run.Steps().Added
@@ -245,7 +251,7 @@ func (o *releaseOrder) await(ctx context.Context, t *turn, count census) error {
 				case <-ctx.Done():
 				}
 			})
-		case time.Since(o.waitedAt) > maxTurn:
+		case time.Since(o.waitedAt) > o.limitLocked(maxTurn):
 			o.abandoned = true
 			o.loseLocked(lostBusy)
 		case o.calls > 0:
@@ -337,11 +343,27 @@ func (o *releaseOrder) settleLocked(t *turn, after spawn.Mark, take census) spaw
 // countLocked takes a census, unless the attempt has used up its allowance.
 func (o *releaseOrder) countLocked(after spawn.Mark, take census) (count spawn.Count, checked bool) {
 	start := time.Now()
-	if o.spent < censusAllowance+start.Sub(o.began)/censusShare {
+	spent := &o.spent
+	if o.log.replaying() {
+		spent = &o.replaySpent
+	}
+	if *spent < o.limitLocked(censusAllowance)+start.Sub(o.began)/censusShare {
 		o.unlocked(func() { count, checked = take(after) })
-		o.spent += time.Since(start)
+		*spent += time.Since(start)
 	}
 	return count, checked
+}
+
+// limitLocked extends a limit to replayAllowance while recorded outcomes remain. It leaves
+// an attempt with a timeout enough time to continue unordered.
+func (o *releaseOrder) limitLocked(usual time.Duration) time.Duration {
+	switch {
+	case !o.log.replaying():
+		return usual
+	case o.timeout > 0:
+		return max(usual, min(replayAllowance, o.timeout/2))
+	}
+	return replayAllowance
 }
 
 func (o *releaseOrder) releaseLocked(t *turn) error {
@@ -350,9 +372,6 @@ func (o *releaseOrder) releaseLocked(t *turn) error {
 		return err
 	}
 	if overtakes && !t.mayOvertake {
-		if o.lost == "" {
-			o.overtaken.Store(true)
-		}
 		o.loseLocked(lostOvertaken)
 	}
 	if !o.log.add(t.key(), t.position) {

@@ -3,7 +3,6 @@ package workflow
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +13,7 @@ import (
 
 // An [inputGuard] cannot stop a step that starts before the replay declares the one that it
 // repeats. From then on both are recorded, and one of them seems merely to have a changed
-// input. This file keeps such a run from succeeding. It needs only the records, so a
+// input. This file reports such a run when it succeeds. It needs only the records, so a
 // suspension or a crash in between hides nothing.
 
 // mayHaveRunEarly reports whether a step may have started before its replay had declared all
@@ -23,21 +22,25 @@ func (t *StepTracker) mayHaveRunEarly(step *store.Step) bool {
 	return t.run.Waits().Concurrent || step.More != nil && step.More.Precedes != 0
 }
 
-// abandonIfRepeatedLocked is called when the handler has succeeded. It abandons the replay if
+// closeGuardsLocked is called when the handler has succeeded. It reports a repeat if
 // more steps have recorded an input than the handler gave it to, because one of them ran early.
 // An input that the handler gave to no step has merely changed.
-func (t *StepTracker) abandonIfRepeatedLocked(ctx context.Context) error {
-	if !t.seeksRepeats || t.abandoned.Load() != nil {
+func (t *StepTracker) closeGuardsLocked(ctx context.Context) error {
+	for _, g := range t.guards {
+		if g.comparison != nil {
+			t.comparisons().remove(g.key)
+		}
+	}
+	if !t.seeksRepeats {
 		return nil
 	}
+
 	for _, task := range slices.Sorted(maps.Keys(t.guards)) {
 		g := t.guards[task]
-		if err := g.decode(func(r *store.Run) (inputHash, bool) { return t.hashRecordedInputLocked(ctx, r) }); err != nil {
-			return t.abandonForLocked(ctx, err)
-		}
+		g.decode(func(r *store.Run) (inputHash, bool) { return t.hashRecordedInputLocked(ctx, r) })
 		for input, d := range g.displaced {
 			if steps := g.holders[input]; d.count > 0 && d.count < len(steps) {
-				if err := t.abandonIfEarlyLocked(ctx, input, steps); err != nil {
+				if err := t.reportIfEarlyLocked(ctx, input, steps); err != nil {
 					return err
 				}
 			}
@@ -46,9 +49,9 @@ func (t *StepTracker) abandonIfRepeatedLocked(ctx context.Context) error {
 	return nil
 }
 
-// abandonIfEarlyLocked examines the named steps, which have all recorded input. Only numbered
+// reportIfEarlyLocked examines the named steps, which have all recorded input. Only numbered
 // steps count, since a deploy may well change the input of one of two unrelated steps.
-func (t *StepTracker) abandonIfEarlyLocked(ctx context.Context, input inputHash, names []string) error {
+func (t *StepTracker) reportIfEarlyLocked(ctx context.Context, input inputHash, names []string) error {
 	var steps []*store.Step // the first execution of each with that input
 	for _, name := range names {
 		records, err := t.history.records(ctx, name, inserted)
@@ -65,8 +68,7 @@ func (t *StepTracker) abandonIfEarlyLocked(ctx context.Context, input inputHash,
 	for _, step := range steps {
 		series := strings.Join(strings.FieldsFunc(step.Name, unicode.IsDigit), "")
 		if repeated, ok := earlier[series]; ok && t.mayHaveRunEarly(step) {
-			return t.abandonForLocked(ctx, fmt.Errorf("step %q has repeated step %q: both were recorded with the same input, but the replay gives it to fewer steps; "+
-				"check what they did and which item was left out", step.Name, repeated))
+			return t.reportRepeatLocked(ctx, step.Name, repeated, repeatStarted)
 		}
 		earlier[series] = step.Name
 	}

@@ -3,117 +3,78 @@ package workflow
 import (
 	"context"
 	"errors"
+	"time"
 
-	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/store"
-	"github.com/escapement-go/scheduler/worker"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 )
 
-// A replay that deviates from the run's records by chance, as when goroutines race for a lock,
-// may follow them the next time. It is therefore abandoned: it starts no more steps, and the
-// run is suspended for no time, which uses no attempt.
+// An [inputGuard] abandons a replay that would repeat a step. The replay ends as
+// in a shutdown: it starts no more steps, its inline steps get time to finish,
+// and then its context is canceled. No call fails before that, so the handler
+// cannot act on an error with a live context. This uses no attempt.
 
-// maxStartOvers limits the replays that are abandoned until the run next adds a step.
-const maxStartOvers = 10
+// inlineDrainTimeout limits the time for which an abandoned replay lets its inline
+// steps continue. One of them may be waiting for a goroutine that is held up.
+const inlineDrainTimeout = time.Minute
 
-// errAbandoned fails the writes of an abandoned replay. [StepTracker.Check] then ends it.
+// errAbandoned fails the calls of an abandoned replay. [StepTracker.Check] then ends it.
 var errAbandoned = errors.New("the replay was abandoned")
 
 // An abandonment describes how an abandoned replay ends. It is immutable.
 type abandonment struct {
-	err error // the attempt's result, or nil to start over
-
-	// keepsWork means that the buffered inline results and cleanup steps precede the deviation.
-	keepsWork bool
-}
-
-// countStartOverLocked records that the replay starts over. It returns false if it may not.
-func (t *StepTracker) countStartOverLocked(ctx context.Context, reason string) (ok bool, err error) {
-	count := t.run.Waits().StartedOver + 1
-	if count > maxStartOvers {
-		return false, nil
-	}
-	if ok, err := t.level.reaches(ctx, format.ReplayStartsOver.Level()); !ok {
-		return false, err
-	}
-	if err := t.updateWaitsLocked(ctx, store.WaitUpdate{StartedOver: count}); err != nil {
-		return false, err
-	}
-	t.attempt.PoolLogger().InfoContext(ctx, "workflow replay is starting over", keyError, reason)
-	return true, nil
+	mismatch error // why the run must wait for compatible code, or nil to start over
 }
 
 // mayAbandonLocked reports whether the attempt is a real one that can still be abandoned.
 func (t *StepTracker) mayAbandonLocked() bool {
-	return t.history.total > 0 && t.probe == nil && !t.exited && t.abandoned.Load() == nil && !t.attempt.Ended()
+	return t.history.total > 0 && t.probe == nil && !t.exited && !t.isAbandoned() && !t.attempt.Ended()
 }
 
-// abandonIfOvertakenLocked abandons a replay that has just lost the recorded order. It ends
-// only at its next write, which is usually on the handler's goroutine, so that the other
-// goroutines see no error.
-func (t *StepTracker) abandonIfOvertakenLocked(ctx context.Context) error {
-	if !t.order.overtaken.Load() {
-		return nil
-	}
-	t.order.overtaken.Store(false)
-
-	wouldRepeatInline := t.executing > 0 || len(t.batch.failedOn) > 0
-	if wouldRepeatInline || !t.mayAbandonLocked() {
-		return nil
-	}
-	ok, err := t.countStartOverLocked(ctx, lostOvertaken)
-	if ok {
-		t.abandoned.Store(new(abandonment))
-	}
-	return err
-}
-
-// abandonForLocked ends a replay that must not continue. Once it may no longer start over, the
-// run waits for compatible code, since failing it would undo steps that may be correct.
-func (t *StepTracker) abandonForLocked(ctx context.Context, reason error) error {
-	ok, err := t.countStartOverLocked(ctx, reason.Error())
-	if err != nil {
-		return err
-	}
-	a := &abandonment{keepsWork: true}
-	if !ok {
-		a.err = worker.Misfit(reason)
-	}
-	t.abandoned.Store(a)
+func (t *StepTracker) abandonReplayLocked(mismatch error) error {
+	t.abandoned.Store(&abandonment{mismatch})
 	return errAbandoned
 }
 
-// writesBarredLocked reports whether the replay is abandoned. The last writes of an attempt,
-// which start no ordinary step, are exempt.
-func (t *StepTracker) writesBarredLocked() bool {
-	return t.abandoned.Load() != nil && !t.finalWrite && !t.attempt.Ended()
+func (t *StepTracker) isAbandoned() bool { return t.abandoned.Load() != nil }
+
+// writesBarredLocked reports whether the replay is abandoned. The last write of an
+// attempt, which starts no ordinary step, is exempt.
+func (t *StepTracker) writesBarredLocked() bool { return t.isAbandoned() && !t.finalWrite }
+
+// leaveAbandoned ends a call of an abandoned replay; see [StepTracker.finishAbandoned].
+// It first waits for the inline steps of other goroutines, which the next replay would
+// otherwise repeat. The last of them to return cancels the context.
+func (t *StepTracker) leaveAbandoned(ctx context.Context) error {
+	t.mu.Lock()
+	drains := t.scopes.current(ctx) == nil && t.scopes.othersActive(ctx)
+	t.mu.Unlock()
+
+	if drains {
+		resume := workerbridge.PauseHeartbeat(t.attempt)
+		select {
+		case <-t.attempt.Context().Done():
+		case <-time.After(inlineDrainTimeout):
+		}
+		resume()
+	}
+	return t.finishAbandoned()
 }
 
-// leaveAbandoned ends the waits of an abandoned replay. On the handler's goroutine it does not
+// finishAbandoned cancels an abandoned replay. On the handler's goroutine it does not
 // return. The others get the error of a suspension.
-func (t *StepTracker) leaveAbandoned() error {
-	t.goroutines.stop(nil)
-	switch a := t.abandoned.Load(); {
-	case !t.attempt.OnOwnGoroutine():
-	case a.err != nil:
-		t.attempt.Leave(a.err)
-	default:
-		t.attempt.Leave(nil, t.replayAtOnce()...)
+func (t *StepTracker) finishAbandoned() error {
+	t.cancelAbandoned()
+	if t.attempt.OnOwnGoroutine() {
+		t.attempt.Leave(nil)
 	}
 	return errSuspended
 }
 
-// finishAbandoned replaces the result of a handler that has returned from an abandoned replay.
-func (t *StepTracker) finishAbandoned() error {
-	_ = t.leaveAbandoned() // returns only if middleware has moved the handler to another goroutine
-	if err := t.abandoned.Load().err; err != nil {
-		return err
+// cancelAbandoned cancels the handler's context and fixes the attempt's outcome, if the
+// replay is abandoned.
+func (t *StepTracker) cancelAbandoned() {
+	if a := t.abandoned.Load(); a != nil {
+		workerbridge.DiscardReplay(t.attempt, a.mismatch)
+		t.goroutines.stop(nil)
 	}
-	return worker.Snooze(0)
-}
-
-// keepsWork reports whether the replay is abandoned, and [StepTracker.Exit] must store its work.
-func (t *StepTracker) keepsWork() bool {
-	a := t.abandoned.Load()
-	return a != nil && a.keepsWork
 }

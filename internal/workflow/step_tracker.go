@@ -63,6 +63,7 @@ type StepTracker struct {
 	guards            map[string]*inputGuard // by task
 	seeksRepeats      bool                   // a recorded step may have run early, so guards also note unchanged inputs
 	reportedUnguarded bool
+	reportedRepeats   lazySet[string] // step names
 
 	addedWork      bool  // the handler has added or resumed a step, so it is no longer repeating itself
 	usesInline     bool  // as stored in [store.Waits].Inline
@@ -111,7 +112,7 @@ func (t *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.
 }
 
 // DeclareGuarded is like Declare for a step that the application has named. plain is its input
-// before the codec. If a replay has moved that input from a recorded step, the attempt ends.
+// before the codec. If a replay has moved that input from a recorded step, the attempt may end.
 func (t *StepTracker) DeclareGuarded(ctx context.Context, n store.NewStep, spec *store.Spec, plain []byte) (id store.RunID, err error) {
 	if n.Step.Kind == store.StepTask && (spec.SharedTrace || t.run.Spec.SharedTrace) {
 		n.Run.Trace = telemetry.CaptureTrace(ctx)
@@ -337,14 +338,10 @@ func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context
 		if t.abortErr != nil && !t.attempt.Ended() { // deferred calls may still declare cleanup
 			return t.abortErr
 		}
-		logCtx := t.logContext(ctx)
-		if err := t.abandonIfOvertakenLocked(logCtx); err != nil {
-			return err
-		}
-		if t.writesBarredLocked() && (t.keepsWork() || t.goroutines.stopped.Load()) { // another goroutine has ended it
+		if t.isAbandoned() {
 			return errAbandoned
 		}
-		return do(logCtx)
+		return do(t.logContext(ctx))
 	}())
 }
 
@@ -369,7 +366,7 @@ func (t *StepTracker) Check(ctx context.Context, err error) error {
 		return t.NoteMisuse(err)
 	}
 	if errors.Is(err, errAbandoned) {
-		return t.leaveAbandoned()
+		return t.leaveAbandoned(ctx)
 	}
 	if mismatch, ok := errors.AsType[replayMismatchError](err); ok {
 		return t.AbortMismatch(errors.New(string(mismatch)))

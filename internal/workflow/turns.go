@@ -55,15 +55,11 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 	return t.reportUnordered(ctx)
 }
 
-// reportUnordered reports, once per attempt, that the order could not be established,
-// unless the replay starts over.
+// reportUnordered reports, once per attempt, that the order could not be established.
 func (t *StepTracker) reportUnordered(ctx context.Context) error {
 	reason := t.order.lostReason()
-	if reason == "" || t.attempt.Ended() || t.reportedUnordered.Swap(true) {
+	if reason == "" || t.attempt.Ended() || t.isAbandoned() || t.reportedUnordered.Swap(true) {
 		return nil
-	}
-	if err := t.locked(ctx, t.abandonIfOvertakenLocked); err != nil || t.abandoned.Load() != nil {
-		return err
 	}
 
 	t.order.beginCall()
@@ -73,14 +69,18 @@ func (t *StepTracker) reportUnordered(ctx context.Context) error {
 		if ok, err := t.level.reaches(logCtx, format.ReleaseOrder.Level()); !ok {
 			return err
 		}
-		return t.updateWaitsLocked(logCtx, store.WaitUpdate{Unordered: reason})
+		update := store.WaitUpdate{Unordered: reason}
+		if format.UnorderedSteps.Open(&t.level) {
+			update.UnorderedSteps = t.batch.written
+		}
+		return t.updateWaitsLocked(logCtx, update)
 	})
 }
 
 // recordsOrderLocked reports whether the release order is stored. It is false until the
 // cluster's level is known.
 func (t *StepTracker) recordsOrderLocked() bool {
-	return t.goroutines.concurrent.Load() && format.ReleaseOrder.Open(&t.level) && t.abandoned.Load() == nil
+	return t.goroutines.concurrent.Load() && format.ReleaseOrder.Open(&t.level) && !t.isAbandoned()
 }
 
 // orderUnsavedLocked reports whether the release order must be written before the

@@ -142,6 +142,15 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 		u.Order = &store.ReleaseOrder{Version: g.rng.Uint32N(8), From: number(), Outcomes: []uint32{g.rng.Uint32()}}
 		u.Unordered = "a goroutine was busy"
 	}
+	if format.RepeatedSteps.Open(s) && s.Meta().Index%5 == 0 {
+		u.Repeated = "a step got the input of another"
+	}
+	if format.BlockedBranches.Open(s) && s.Meta().Index%7 == 0 {
+		u.Blocked = "a branch blocked"
+	}
+	if format.UnorderedSteps.Open(s) && u.Unordered != "" {
+		u.UnorderedSteps = a.Before
+	}
 	if format.ReplayStartsOver.Open(s) {
 		u.StartedOver = uint32(s.Meta().Index % 3)
 	}

@@ -341,7 +341,10 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		}
 	}
 	if u := add.Waits; u != nil {
-		if u.Omitted, u.Unordered = worker.CutError(u.Omitted), worker.CutError(u.Unordered); u.Misuse != nil {
+		for _, text := range []*string{&u.Omitted, &u.Unordered, &u.Repeated, &u.Blocked} {
+			*text = worker.CutError(*text)
+		}
+		if u.Misuse != nil {
 			u.Misuse.Error = worker.CutError(u.Misuse.Error)
 		}
 	}

@@ -92,6 +92,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'workflow_paused': 'WorkflowsPaused',
   'workflow_paused/extended': 'WorkflowsHeld',
   'workflow_step_omitted': 'WorkflowStepOmitted',
+  'workflow_step_repeated': 'WorkflowStepRepeated',
   'workflow_unordered': 'WorkflowUnordered',
   'workflow_misuse': 'WorkflowMisuse',
   'input_undecodable': 'InputUndecodable',

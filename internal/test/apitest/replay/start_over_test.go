@@ -5,10 +5,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -70,12 +72,12 @@ func TestLongReplay_DoesNotRepeatInputUnderNewName(t *testing.T) {
 	}
 }
 
-func TestLongReplay_StopsIfInputStaysMoved(t *testing.T) {
+func TestLongReplay_StopsIfReplaysDiffer(t *testing.T) {
 	for _, level := range []uint16{store.Level7, store.FormatLevel} {
 		onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 			f.codec = saltingCodec{}
 			f.onDisk(apitest.WithMaxLevel(level), apitest.TinyRunCache)
-			f.run(paysInOrders("secret bob cy", "cy bob secret"))
+			f.run(paysInOrders("secret bob cy", "di bob secret", "cy bob secret"))
 			time.Sleep(2 * long)
 
 			run := apitest.Get(t, f.s, f.id)
@@ -117,11 +119,11 @@ func TestReplay_RetriedStepMayKeepSharedInput(t *testing.T) {
 }
 
 // The handler goes on after a failed payment, so a retry pays before it declares the later steps.
-func TestLongReplay_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
+func TestLongReplay_ReportsStepThatAlreadyRepeated(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, retried, want string
 		delay                time.Duration
-		stops                bool
+		repeats              bool
 	}{
 		"moved":            {"ann bob cy", "ann cy bob", "ann cy cy", 0, true},
 		"moved, suspended": {"ann bob cy", "ann cy bob", "ann cy cy", long, true},
@@ -148,10 +150,11 @@ func TestLongReplay_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
 					})
 					retried.Store(true)
 					f.retry(scheduler.Failed)
-					if tc.stops {
-						f.wantStoppedFor("pay 1", "pay 2")
+					f.wantState(scheduler.Succeeded)
+					if tc.repeats {
+						f.wantRepeated("pay 1", "pay 2")
 					} else {
-						f.wantState(scheduler.Succeeded)
+						f.wantProblem("workflow_step_repeated")
 					}
 					f.wantEffects(strings.Fields(tc.want)...)
 				})
@@ -160,7 +163,7 @@ func TestLongReplay_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
 	}
 }
 
-func TestLongGoroutine_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
+func TestLongGoroutine_ReportsStepThatAlreadyRepeated(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.run(func(ctx context.Context, _ string) (_ string, err error) {
 			payments := [][2]string{{"pay 1", "bob"}, {"pay 2", "ann"}, {"pay 0", "cy"}}
@@ -174,16 +177,28 @@ func TestLongGoroutine_DoesNotSucceedAfterRepeatingInput(t *testing.T) {
 			}
 			return "", err
 		})
-		f.wantStoppedFor("pay 2", "pay 0")
+		f.wantState(scheduler.Succeeded)
+		f.wantRepeated("pay 2", "pay 0")
 	})
 }
 
-func (f *fixture) wantStoppedFor(repeating, repeated string) {
+func (f *fixture) wantRepeated(repeating, repeated string) {
 	f.t.Helper()
-	time.Sleep(3 * long)
-	run, want := apitest.Get(f.t, f.s, f.id), fmt.Sprintf("%q has repeated step %q", repeating, repeated)
-	if run.State.Final() || !strings.Contains(run.Error, want) {
-		f.t.Errorf("run is %v with error %q, want it to wait because %s", run.State, run.Error, want)
+	f.wantProblem("workflow_step_repeated", f.id.String(), fmt.Sprintf("%q got the input of step %q", repeating, repeated))
+}
+
+// wantProblem checks that Health has a problem of a kind with the given texts, or none without texts.
+func (f *fixture) wantProblem(kind string, texts ...string) {
+	f.t.Helper()
+	var reason string
+	for _, p := range f.s.Health(f.t.Context()).Problems {
+		if p.Kind == kind {
+			reason = p.Reason
+		}
+	}
+	missing := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(reason, text) })
+	if missing || len(texts) == 0 && reason != "" {
+		f.t.Errorf("%s = %q, want %q", kind, reason, texts)
 	}
 }
 
@@ -204,8 +219,9 @@ func TestReplay_StartingOverKeepsInlineResult(t *testing.T) {
 			var wg sync.WaitGroup
 			wg.Go(func() {
 				_, _ = scheduler.Step(ctx, "audit", func(ctx context.Context) (string, error) {
+					_, _ = f.do(ctx, "audit")
 					time.Sleep(5 * time.Second)
-					return f.do(ctx, "audit")
+					return "", ctx.Err()
 				})
 			})
 			wg.Go(func() {
@@ -222,43 +238,161 @@ func TestReplay_StartingOverKeepsInlineResult(t *testing.T) {
 	})
 }
 
-func TestLongGoroutine_ReplayInAnotherOrderStartsOver(t *testing.T) {
-	for name, tc := range map[string]struct {
-		level        uint16
-		wrongReplays int64
-		want         string
-		unordered    bool
-	}{
-		"by chance": {store.FormatLevel, 3, "ab in call 5, attempt 1", false},
-		"always":    {store.FormatLevel, 100, "ba in call 12, attempt 1", true},
-		"level 7":   {store.Level7, 3, "ba in call 2, attempt 1", true},
+func TestGoroutine_ReplayInAnotherOrderContinues(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var calls atomic.Int64
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			names := []string{"a", "b"}
+			if calls.Add(1) > 1 {
+				names = []string{"b", "a", "c"}
+			}
+			for _, name := range names { // as if they had won a lock in this order
+				var wg sync.WaitGroup
+				wg.Go(func() {
+					if _, err := step(ctx, name); err != nil {
+						t.Errorf("step %s: %v", name, err)
+					}
+				})
+				wg.Wait()
+			}
+			return fmt.Sprint("call ", calls.Load()), scheduler.Sleep(ctx, "rest", 2*long)
+		})
+		f.wantResult("call 2")
+		f.wantEffects("a", "b", "c")
+		f.wantUnordered(true)
+	})
+}
+
+func TestLongReplay_ContinuesIfReplaysAgree(t *testing.T) {
+	for level, kind := range map[uint16]string{store.Level7: "workflow_unordered", store.Level8: "workflow_unordered", store.FormatLevel: "workflow_step_repeated"} {
+		onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+			f.codec = saltingCodec{}
+			f.onDisk(apitest.WithMaxLevel(level))
+			f.run(paysInOrders("30 20 10", "50 40 30 20 10"))
+			f.wantResult("attempt 1")
+			f.wantEffects("30", "20", "30", "20", "10")
+			f.restart()
+			f.wantProblem(kind, f.id.String(), `"pay 2" got the input of step "pay 0"`)
+		})
+	}
+}
+
+// The replay that loses the order stores its own, which the later ones follow.
+func TestLongGoroutine_StopsIfLostOrderMovesInput(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var calls atomic.Int64
+		f.onDisk()
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			names := []string{"ann", "bob"}
+			if calls.Add(1) > 1 {
+				slices.Reverse(names)
+			}
+			for _, name := range names { // as if they had won a lock in this order
+				var wg sync.WaitGroup
+				wg.Go(func() { _, _ = step(ctx, "load "+name) })
+				wg.Wait()
+			}
+			_, err := effect.Step(ctx, "pay 0", names[0]).Wait(ctx)
+			err = errors.Join(err, scheduler.Sleep(ctx, "rest", 2*long), scheduler.Sleep(ctx, "rest again", 2*long))
+			if err != nil {
+				return "", err
+			}
+			return effect.Step(ctx, "pay 1", names[1]).Wait(ctx)
+		})
+		time.Sleep(3 * long)
+		f.restart()
+		time.Sleep(3 * long)
+		f.wantProblem("workflow_incompatible", `"pay 1" would repeat the recorded step "pay 0"`)
+		f.wantEffects("load ann", "load bob", "ann")
+	})
+}
+
+// A small map has its most common order many times in a row.
+func TestLongReplay_OutlastsChanceAgreement(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		lists := slices.Repeat([]string{"cy bob ann"}, 80)
+		lists[0], lists[79] = "ann bob cy", "ann bob cy"
+		f.run(paysInOrders(lists...))
+		f.wantResult("attempt 1")
+		f.wantEffects("ann", "bob", "cy")
+		f.wantProblem("workflow_step_repeated")
+	})
+}
+
+// tradesOnce returns a handler whose first replay is abandoned on another goroutine. It
+// passes that goroutine's error to react.
+func tradesOnce(react func(context.Context, error) error) handlerFunc {
+	pay := paysInOrders("ann bob cy", "cy bob ann", "ann bob cy")
+	var calls atomic.Int64
+	return func(ctx context.Context, in string) (result string, err error) {
+		if calls.Add(1) != 2 {
+			return pay(ctx, in)
+		}
+		var wg sync.WaitGroup
+		wg.Go(func() { result, err = pay(ctx, in) })
+		wg.Wait()
+		return result, react(ctx, err)
+	}
+}
+
+func TestLongReplay_AbandonedHandlerHasNoEffect(t *testing.T) {
+	for name, end := range map[string]func(context.Context) error{
+		"succeeds":  func(context.Context) error { return nil },
+		"fails":     func(context.Context) error { return scheduler.Permanent(errBroken) },
+		"panics":    func(context.Context) error { panic("no result") },
+		"cleans up": func(ctx context.Context) error { effect.Step(ctx, "close", "close", scheduler.Finally()); return nil },
+		"enqueues": func(ctx context.Context) error {
+			_, err := effect.Enqueue(ctx, scheduler.Current(ctx).Client(), "apology")
+			return err
+		},
+		"cancels": func(ctx context.Context) error {
+			return scheduler.Current(ctx).Client().Cancel(ctx, scheduler.Current(ctx).ID())
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
-				f.node = []scheduler.Option{apitest.WithMaxLevel(tc.level)}
-				var calls atomic.Int64
-				f.run(func(ctx context.Context, _ string) (order string, _ error) {
-					call, names := calls.Add(1), []string{"a", "b"}
-					if call > 1 && call <= 1+tc.wrongReplays {
-						names = []string{"b", "a"}
+				f.run(tradesOnce(func(ctx context.Context, err error) error {
+					if cause := context.Cause(ctx); !errors.Is(err, context.Canceled) || !errors.Is(cause, scheduler.ErrShutdown) {
+						t.Errorf("error = %v with cause %v, want those of a shutdown", err, cause)
 					}
-					for _, name := range names { // as if they had won a lock in this order
-						var wg sync.WaitGroup
-						wg.Go(func() { _, _ = step(ctx, name) })
-						wg.Wait()
-						order += name
-					}
-					if err := scheduler.Sleep(ctx, "rest", 2*long); err != nil {
-						return "", err
-					}
-					return f.inline(ctx, fmt.Sprintf("%s in call %d, attempt %d", order, call, scheduler.Current(ctx).Attempt()))
-				})
-				f.wantResult(tc.want)
-				f.wantEffects("a", "b", tc.want)
-				f.wantUnordered(tc.unordered)
+					return end(ctx)
+				}))
+				f.wantResult("attempt 1")
+				f.wantEffects("ann", "bob", "cy")
 			})
 		})
 	}
+}
+
+func TestLongReplay_ReportsAbandonedHandlerThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t}
+		release := make(chan struct{})
+		f.run(tradesOnce(func(context.Context, error) error { <-release; return nil }))
+		time.Sleep(5 * time.Minute)
+		f.wantProblem("handler_stuck", "parent")
+		close(release)
+		f.wantResult("attempt 1")
+	})
+}
+
+func TestLongGoroutine_ManyOpenWorkflowsStayOrdered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t}
+		f.serve(func(ctx context.Context, _ string) (string, error) {
+			var wg sync.WaitGroup
+			wg.Go(func() {
+				_, _ = step(ctx, "reserve")
+				_, _ = reply.Next(ctx).Wait(ctx)
+			})
+			wg.Wait()
+			return "", ctx.Err()
+		})
+		for range 105 {
+			f.enqueue()
+		}
+		f.wantUnordered(false)
+	})
 }
 
 func TestGoroutine_OfOlderPoolPreventsSuspension(t *testing.T) {

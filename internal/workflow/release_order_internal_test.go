@@ -1,0 +1,49 @@
+package workflow
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+func TestReleaseOrder_WaitsLongerForRecordedOutcomes(t *testing.T) {
+	for name, tc := range map[string]struct {
+		recorded              bool
+		busy, census, timeout time.Duration
+		want                  string
+	}{
+		"busy goroutine":         {busy: time.Minute, want: lostBusy},
+		"slow census":            {busy: time.Minute, census: 6 * time.Second, want: lostUnchecked},
+		"replay, busy goroutine": {recorded: true, busy: time.Minute},
+		"replay, slow census":    {recorded: true, busy: time.Minute, census: 6 * time.Second},
+		"replay, endless loop":   {recorded: true, busy: time.Hour, want: lostBusy},
+		"replay, short timeout":  {recorded: true, busy: time.Minute, timeout: time.Minute, want: lostBusy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				id := store.RunID{15: 1}
+				w := &turn{id: id, step: newOutcome(id), refuse: func(bool) error { return nil }}
+				o := &releaseOrder{attempt: new(worker.Execution), began: time.Now(), timeout: tc.timeout}
+				if tc.recorded {
+					o.log.init(&store.ReleaseOrder{Outcomes: []uint32{w.key()}})
+				}
+				o.enable()
+
+				err := o.await(t.Context(), w, func(spawn.Mark) (count spawn.Count, ok bool) {
+					time.Sleep(tc.census)
+					if time.Since(o.began) < tc.busy {
+						count.Running = 1
+					}
+					return count, true
+				})
+				if got := o.lostReason(); err != nil || got != tc.want {
+					t.Errorf("await = %v with reason %q, want %q", err, got, tc.want)
+				}
+			})
+		})
+	}
+}
