@@ -43,14 +43,16 @@ type redeclaredStep struct {
 // A displacedInput counts the recorded steps that have an input, minus those that the replay
 // gave it to.
 type displacedInput struct {
-	count  int
-	step   stepInput // one of the former
-	number uint32    // of that step
+	count int
+	step  displacedStep // one of the former
 }
 
 // guardInputLocked passes the task step n, whose input was plain before the codec, to the
 // guard of its task. It may abandon the replay if a step would repeat the work of another.
 func (t *StepTracker) guardInputLocked(ctx context.Context, found stepLookupResult, n *store.NewStep, spec *store.Spec, plain []byte) error {
+	if len(plain) > 0 && found.record == nil && t.probe == nil {
+		t.memory().created.add(found.id, n.Run.Input)
+	}
 	if len(plain) == 0 || !t.mayAbandonLocked() {
 		return nil
 	}
@@ -109,7 +111,7 @@ func (t *StepTracker) guardLocked(task string) *inputGuard {
 			t.guards = make(map[string]*inputGuard)
 		}
 		key := comparisonKey{t.run.ID, t.history.generation, task}
-		g = &inputGuard{key: key, comparison: t.comparisons().find(key)}
+		g = &inputGuard{key: key, comparison: t.memory().comparisons.find(key)}
 		t.guards[task] = g
 	}
 	return g
@@ -169,8 +171,8 @@ func (g *inputGuard) decode(recorded inputHasher) (trades []inputTrade) {
 			continue
 		}
 		given := g.displaced[s.input]
-		g.displaced[s.input] = displacedInput{given.count - 1, given.step, given.number}
-		g.displaced[old] = displacedInput{g.displaced[old].count + 1, stepInput{s.record.Step.Name, s.input}, s.record.Step.Number}
+		g.displaced[s.input] = displacedInput{given.count - 1, given.step}
+		g.displaced[old] = displacedInput{g.displaced[old].count + 1, newDisplacedStep(s)}
 
 		if name, ok := g.added[old]; ok {
 			trades = g.appendTrade(trades, stepInput{name, old})
@@ -186,7 +188,7 @@ func (g *inputGuard) noteHolder(record *store.Run, input inputHash) {
 // appendTrade adds a trade if the input of a new step was taken from a recorded one.
 func (g *inputGuard) appendTrade(trades []inputTrade, added stepInput) []inputTrade {
 	if d := g.displaced[added.input]; d.count > 0 {
-		return append(trades, inputTrade{added, d.step, d.number})
+		return append(trades, inputTrade{added, d.step})
 	}
 	return trades
 }

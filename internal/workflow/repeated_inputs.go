@@ -28,7 +28,7 @@ func (t *StepTracker) mayHaveRunEarly(step *store.Step) bool {
 func (t *StepTracker) closeGuardsLocked(ctx context.Context) error {
 	for _, g := range t.guards {
 		if g.comparison != nil {
-			t.comparisons().remove(g.key)
+			t.memory().comparisons.remove(g.key)
 		}
 	}
 	if !t.seeksRepeats {

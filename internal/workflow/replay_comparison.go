@@ -71,7 +71,7 @@ func (c *replayComparison) markDifferent() {
 func (c *replayComparison) judge(trade inputTrade, steps uint32) tradeVerdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range [...]stepInput{trade.added, trade.recorded} {
+	for _, s := range [...]stepInput{trade.added, trade.recorded.stepInput} {
 		c.observeLocked(s)
 		if !c.differs {
 			c.inputs[s.name] = s.input

@@ -7,7 +7,7 @@ import (
 )
 
 func TestReplayComparison_Judge(t *testing.T) {
-	trade := inputTrade{added: stepInput{"b", inputHash{1}}, recorded: stepInput{"a", inputHash{2}}}
+	trade := inputTrade{added: stepInput{"b", inputHash{1}}, recorded: displacedStep{stepInput: stepInput{"a", inputHash{2}}}}
 	c := new(comparisonTable).add(comparisonKey{})
 	want := func(times int, steps uint32, verdict tradeVerdict) {
 		t.Helper()

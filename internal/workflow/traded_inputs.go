@@ -12,8 +12,20 @@ import (
 // An inputTrade is a new step that has the stored input of a recorded step, to which the
 // replay gave another.
 type inputTrade struct {
-	added, recorded stepInput
-	number          uint32 // of the recorded step
+	added    stepInput
+	recorded displacedStep
+}
+
+// A displacedStep is a recorded step to which a replay gave another input.
+type displacedStep struct {
+	stepInput
+	number      uint32
+	fingerprint uint64 // of its record; see [recentInputs]
+}
+
+func newDisplacedStep(s redeclaredStep) displacedStep {
+	r := s.record
+	return displacedStep{stepInput{r.Step.Name, s.input}, r.Step.Number, inputFingerprint(r.ID, r.Input)}
 }
 
 // A stepInput is the input that a replay gave to the named step.
@@ -28,8 +40,14 @@ const (
 	repeatAgreed  = "all replays agree, so the code or its data has changed"
 )
 
-func (t *StepTracker) comparisons() *comparisonTable {
-	return workerbridge.SharedState(t.attempt, func() any { return new(comparisonTable) }).(*comparisonTable)
+// A workerMemory is what the guards of one worker keep between attempts.
+type workerMemory struct {
+	comparisons comparisonTable
+	created     recentInputs
+}
+
+func (t *StepTracker) memory() *workerMemory {
+	return workerbridge.SharedState(t.attempt, func() any { return new(workerMemory) }).(*workerMemory)
 }
 
 // resolveTradeLocked abandons the replay, or reports that it continues despite a trade
@@ -39,13 +57,14 @@ func (t *StepTracker) resolveTradeLocked(ctx context.Context, g *inputGuard, tra
 	reason := fmt.Errorf("the new step %q would repeat the recorded step %q: the replay gave it that step's input, and gave that step another; "+
 		"the handler must pair names and inputs as it did before", added, recorded)
 	if g.comparison == nil {
-		g.comparison = t.comparisons().add(g.key)
+		g.comparison = t.memory().comparisons.add(g.key)
 		t.attempt.PoolLogger().InfoContext(ctx, "workflow replay is starting over", keyError, reason.Error())
 	}
 
-	// A race for a lock has the same winner nearly every time, so replays may well agree with
-	// each other and not with the first execution. The lost order shows that difference.
-	if t.order.lostReason() != "" || trade.number <= t.run.Waits().UnorderedSteps {
+	// Replays can agree with each other and differ from the first execution without a deploy,
+	// as when a race for a lock has the same winner nearly every time.
+	unordered := t.order.lostReason() != "" || trade.recorded.number <= t.run.Waits().UnorderedSteps
+	if unordered || t.memory().created.has(trade.recorded.fingerprint) {
 		g.comparison.markDifferent()
 	}
 

@@ -78,6 +78,7 @@ func TestLongReplay_StopsIfReplaysDiffer(t *testing.T) {
 			f.codec = saltingCodec{}
 			f.onDisk(apitest.WithMaxLevel(level), apitest.TinyRunCache)
 			f.run(paysInOrders("secret bob cy", "di bob secret", "cy bob secret"))
+			f.deploy()
 			time.Sleep(2 * long)
 
 			run := apitest.Get(t, f.s, f.id)
@@ -182,6 +183,13 @@ func TestLongGoroutine_ReportsStepThatAlreadyRepeated(t *testing.T) {
 	})
 }
 
+// deploy replaces the processes, and keeps their options.
+func (f *fixture) deploy() {
+	f.stop()
+	apitest.Shutdown(f.t, f.s)
+	f.start()
+}
+
 func (f *fixture) wantRepeated(repeating, repeated string) {
 	f.t.Helper()
 	f.wantProblem("workflow_step_repeated", f.id.String(), fmt.Sprintf("%q got the input of step %q", repeating, repeated))
@@ -269,6 +277,7 @@ func TestLongReplay_ContinuesIfReplaysAgree(t *testing.T) {
 			f.codec = saltingCodec{}
 			f.onDisk(apitest.WithMaxLevel(level))
 			f.run(paysInOrders("30 20 10", "50 40 30 20 10"))
+			f.deploy()
 			f.wantResult("attempt 1")
 			f.wantEffects("30", "20", "30", "20", "10")
 			f.restart()
@@ -312,7 +321,9 @@ func TestLongReplay_OutlastsChanceAgreement(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		lists := slices.Repeat([]string{"cy bob ann"}, 80)
 		lists[0], lists[79] = "ann bob cy", "ann bob cy"
+		f.onDisk()
 		f.run(paysInOrders(lists...))
+		f.deploy()
 		f.wantResult("attempt 1")
 		f.wantEffects("ann", "bob", "cy")
 		f.wantProblem("workflow_step_repeated")
