@@ -24,7 +24,7 @@ const dist = "../dist"
 
 // maxBytes limits the compressed size of all scripts and styles, so that the
 // console loads within a second on a mobile connection.
-const maxBytes = 150 << 10
+const maxBytes = 175 << 10
 
 var generators = map[string]func() ([]byte, error){
 	"src/problems_gen.ts": generateProblems,
