@@ -53,6 +53,10 @@ type comparison struct {
 	exact    bool           // see Exact
 	bypassed bool           // marshalers that need a pointer were not called
 	visited  map[visit]bool // a custom marshaler may allow cycles
+
+	// shallow is set inside a value with a marshaler, which may take a lock that the type does
+	// not show. Following a reference without that lock could crash the process.
+	shallow bool
 }
 
 type visit struct {
@@ -62,8 +66,18 @@ type visit struct {
 
 func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	info := infoOf(sent.Type())
-	if info.opaque && c.usedMarshaler(info) {
+	marshaled := info.methods.marshals && (!c.bypassed || info.marshalsAt(sent))
+	switch {
+	case marshaled && info.hasLock: // only its marshaler can read it safely
 		return nil
+	case marshaled && info.opaque: // an enclosing type's unmarshaler may still have dropped it
+		return differsUnless(!c.bypassed || !got.IsZero() || isEmpty(sent))
+	case marshaled && sent.Kind() != reflect.String && !c.shallow:
+		inside := *c
+		inside.shallow = true
+		return inside.compare(sent, got)
+	case c.shallow && isReference(sent) || isPrivateReference(sent) && c.bypassed:
+		return compareSizes(sent, got)
 	}
 
 	switch sent.Kind() {
@@ -96,16 +110,8 @@ func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	}
 }
 
-func (c *comparison) usedMarshaler(info *typeInfo) bool {
-	return info.methods.marshals && (!c.bypassed || !info.skippedByValue.paired)
-}
-
 func (c *comparison) compareStructs(info *typeInfo, sent, got reflect.Value) *Loss {
 	t := info.typ
-	if c.usedMarshaler(info) && hasLock(t) { // only its marshaler can read it safely
-		return nil
-	}
-
 	for i := range t.NumField() {
 		var loss *Loss
 		f := t.Field(i)
@@ -115,6 +121,8 @@ func (c *comparison) compareStructs(info *typeInfo, sent, got reflect.Value) *Lo
 			loss = c.compare(sent.Field(i), got.Field(i))
 		case !isEmpty(sent.Field(i)) && isEmpty(got.Field(i)): // an unmarshaler may restore it
 			loss = &Loss{format: message.LossUnexported}
+		case c.bypassed && !isEmpty(sent.Field(i)): // or set a default
+			loss = c.compare(sent.Field(i), got.Field(i))
 		}
 		if loss == nil {
 			continue
@@ -183,6 +191,31 @@ func (c *comparison) compareHeld(sent, got reflect.Value) *Loss {
 		return nil
 	}
 	return &Loss{format: message.LossRetyped, types: []any{sent.Type().String(), decodedType}}
+}
+
+// compareSizes compares two references without following them.
+func compareSizes(sent, got reflect.Value) *Loss {
+	switch sent.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		mayBeNull := sent.CanInterface() // an exported one, whose target may encode as null
+		return differsUnless(sent.IsNil() || !got.IsNil() || mayBeNull)
+	default:
+		return differsUnless(sent.Len() == got.Len())
+	}
+}
+
+func isReference(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface, reflect.Map, reflect.Slice, reflect.String:
+		return true
+	default:
+		return false
+	}
+}
+
+// isPrivateReference reports whether v is unexported and refers to data that may be changing.
+func isPrivateReference(v reflect.Value) bool {
+	return !v.CanInterface() && isReference(v) && v.Kind() != reflect.String
 }
 
 func encodesAs(v reflect.Value, text string) bool {

@@ -68,10 +68,13 @@ func (info *typeInfo) marshal(v any) ([]byte, error) {
 		}
 	}
 
-	if !info.skippedByValue.unpaired {
-		value = addressable(info.typ, value).Addr()
+	if info.methods.paired() {
+		return marshalPaired(info, value)
 	}
-	data, err := json.Marshal(value.Interface())
+	if !info.skippedByValue.unpaired { // a pointer reaches the marshalers and keeps the members' order
+		v = addressable(info.typ, value).Addr().Interface()
+	}
+	data, err := json.Marshal(v)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +94,7 @@ func callSkipped(v reflect.Value, data []byte) ([]byte, error) {
 	case !skipped.paired || !v.CanInterface():
 		return data, nil
 	case info.methods.paired():
-		return json.Marshal(addressable(info.typ, v).Addr().Interface())
+		return marshalPaired(info, v)
 	case string(data) == "null":
 		return data, nil
 	case v.Kind() == reflect.Pointer:

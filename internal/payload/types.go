@@ -19,6 +19,9 @@ type typeInfo struct {
 	opaque  bool                 // see isOpaque
 	lossy   bool                 // a value can lose more than invalid UTF-8
 
+	hasLock    bool // in its fields, or in theirs
+	sharesLock bool // through a pointer, so that it also guards what a copy refers to
+
 	// The marshalers that encoding/json skips in a value, and in a pointer to one.
 	skippedByValue, skippedByPointer skippedMarshalers
 
@@ -35,11 +38,18 @@ func infoOf(t reflect.Type) *typeInfo {
 	info := &typeInfo{typ: t, methods: methodsOf(reflect.PointerTo(t)), opaque: isOpaque(t), lossy: isLossy(t, make(map[reflect.Type]bool))}
 	if t.Kind() == reflect.Struct {
 		info.members, _ = inputfields.Members(t)
+		info.findLocks(t, false, make(map[position]bool))
 	}
 	info.skippedByValue.add(position{t, false}, make(map[position]bool))
 	info.skippedByPointer.add(position{t, true}, make(map[position]bool))
 	stored, _ := infos.LoadOrStore(t, info)
 	return stored.(*typeInfo)
+}
+
+// marshalsAt reports whether encoding/json calls a marshaler for v, which has this type.
+func (info *typeInfo) marshalsAt(v reflect.Value) bool {
+	skipped := info.skippedByValue.paired || info.skippedByValue.unpaired
+	return info.methods.marshals && (v.CanAddr() || !skipped)
 }
 
 // A methodSet lists a type's methods for JSON or text.
@@ -137,13 +147,23 @@ var lockTypes = []reflect.Type{
 
 func isLock(t reflect.Type) bool { return slices.Contains(lockTypes, pointee(t)) }
 
-func hasLock(t reflect.Type) bool {
+// findLocks sets hasLock and sharesLock from the fields of t. shared means that t is behind a
+// pointer.
+func (info *typeInfo) findLocks(t reflect.Type, shared bool, seen map[position]bool) {
+	at := position{t, shared}
+	if t.Kind() != reflect.Struct || seen[at] {
+		return
+	}
+	seen[at] = true
+
 	for f := range t.Fields() {
+		behindPointer := shared || f.Type.Kind() == reflect.Pointer
 		if isLock(f.Type) {
-			return true
+			info.hasLock, info.sharesLock = true, info.sharesLock || behindPointer
+		} else if f.Anonymous || !isOpaque(pointee(f.Type)) {
+			info.findLocks(pointee(f.Type), behindPointer, seen)
 		}
 	}
-	return false
 }
 
 func pointee(t reflect.Type) reflect.Type {
