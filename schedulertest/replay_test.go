@@ -137,6 +137,7 @@ var recordings = map[string]string{
 	"3dd86e94": "testdata/night-3dd86e94.log",
 	"73b42ea4": "testdata/night-73b42ea4.log",
 	"4001e350": "testdata/night-4001e350.log",
+	"ccd718cc": "testdata/night-ccd718cc.log",
 }
 
 func TestLongReplay_CurrentBuild(t *testing.T) {

@@ -23,7 +23,8 @@ ce73d4f1) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
 9bc8fd90) shared=(snapshot workflow level2 level3 level4) kinds+=(encrypted) ;;
 3dd86e94) shared=(snapshot workflow level2 level3 level4 level5) kinds+=(encrypted hub) ;;
 73b42ea4) shared=(snapshot workflow level2 level3 level4 level5 level6) kinds+=(encrypted hub customers) ;;
-*) shared=(snapshot workflow level2 level3 level4 level5 level6 level7) kinds+=(encrypted hub customers billing) ;;
+4001e350) shared=(snapshot workflow level2 level3 level4 level5 level6 level7) kinds+=(encrypted hub customers billing) ;;
+*) shared=(snapshot workflow level2 level3 level4 level5 level6 level7 level8) kinds+=(encrypted hub customers billing regions) ;;
 esac
 for name in "${shared[@]}"; do
 	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/shared_$name.go"
