@@ -121,7 +121,7 @@ func (t *chatCompletionAttempt) complete(ctx context.Context, m *Model, p openai
 	if len(res.Choices) > 0 {
 		msg := res.Choices[0].Message
 		t.finishReason = res.Choices[0].FinishReason
-		reply.Text, reply.Extra = msg.Content+msg.Refusal, extrasOf(msg.RawJSON())
+		reply.Text, reply.Extra = contentText(msg.Content, msg.JSON.Content.Raw())+msg.Refusal, extrasOf(msg.RawJSON())
 		for _, c := range msg.ToolCalls {
 			reply.Calls = append(reply.Calls, ai.Call{
 				ID: c.ID, Tool: c.Function.Name, Input: json.RawMessage(c.Function.Arguments), Extra: extrasOf(c.RawJSON()),
@@ -137,6 +137,7 @@ func (t *chatCompletionAttempt) stream(ctx context.Context, m *Model, p openai.C
 	defer func() { _ = s.Close() }()
 	var text strings.Builder
 	extra, emitted := make(vendorFields), 0
+	assembler := callAssembler{byIndex: make(map[int64]int)}
 
 	for s.Next() {
 		chunk := s.Current()
@@ -150,11 +151,12 @@ func (t *chatCompletionAttempt) stream(ctx context.Context, m *Model, p openai.C
 		t.finishReason = cmp.Or(chunk.Choices[0].FinishReason, t.finishReason)
 		extra.merge(msg.RawJSON())
 		for _, c := range msg.ToolCalls {
-			reply.Calls = mergeDelta(reply.Calls, c)
+			assembler.add(c)
 		}
+		reply.Calls = assembler.calls
 
 		// Withhold text that might turn out to be a tool call.
-		text.WriteString(msg.Content + msg.Refusal)
+		text.WriteString(contentText(msg.Content, msg.JSON.Content.Raw()) + msg.Refusal)
 		begins := strings.TrimSpace(text.String())
 		if begins == "" || strings.ContainsRune("{[<`", rune(begins[0])) {
 			continue
@@ -171,27 +173,6 @@ func (t *chatCompletionAttempt) stream(ctx context.Context, m *Model, p openai.C
 		t.rejection = parseServerError(http.StatusOK, failed.Event.Data)
 	}
 	return reply, s.Err()
-}
-
-// mergeDelta adds a streamed fragment to its tool call. Some servers omit indexes
-// and distinguish calls only by ID.
-func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaToolCall) []ai.Call {
-	i := int(chunk.Index)
-	if last := len(calls) - 1; last >= 0 && chunk.ID != "" && chunk.ID != calls[last].ID && chunk.Function.Name != "" {
-		i = last + 1
-	}
-	if i < 0 || i >= len(calls) {
-		i = len(calls)
-		calls = append(calls, ai.Call{})
-	}
-	c := &calls[i]
-	c.ID = cmp.Or(chunk.ID, c.ID)
-	c.Tool = cmp.Or(chunk.Function.Name, c.Tool)
-	c.Input = append(c.Input, chunk.Function.Arguments...)
-	if extra := extrasOf(chunk.RawJSON()); extra != nil {
-		c.Extra = extrasOf(string(c.Extra), string(extra))
-	}
-	return calls
 }
 
 func (t *chatCompletionAttempt) messages() (list []openai.ChatCompletionMessageParamUnion) {
