@@ -82,8 +82,10 @@ func (t *conversation) run(ctx context.Context) {
 	toolCtx, cancel := context.WithTimeout(ctx, budget.Time*4/5)
 	defer cancel()
 
+	// The time follows the question, so that servers can cache the prompt, the tools and the
+	// earlier turns.
 	now := t.toolset.console.currentTime(toolCtx)
-	t.messages[0].Text += "\nThe current time is " + now + "." // last, so that servers can cache the rest
+	t.messages[t.question].Text += "\n\nThe current time is " + now + "."
 	t.sources.WriteString(now)
 
 	stale := 0 // consecutive rounds without a new tool result

@@ -38,12 +38,15 @@ func withShops(t *testing.T, c ai.Config, f func(t *testing.T, s *schedulertest.
 
 func TestTools_StateTimesWithTheirZone(t *testing.T) {
 	model := ai.ModelFunc(func(_ context.Context, r ai.Request) (ai.Reply, error) {
-		return ai.Reply{Text: r.Messages[0].Text}, nil
+		if strings.Contains(r.Messages[0].Text, "2000-01-01") {
+			t.Error("the system prompt has the time, so a server cannot cache what follows it")
+		}
+		return ai.Reply{Text: r.Messages[len(r.Messages)-1].Text}, nil
 	})
 	withShops(t, ai.Config{Model: model}, func(t *testing.T, s *schedulertest.Scheduler, a *ai.Advisor) {
 		const now = "Saturday 2000-01-01T00:00:00Z, or Friday 1999-12-31T19:00:00-05:00"
 		if steps := ask(t, a, "What runs tonight?"); !strings.Contains(steps[len(steps)-1].Text, now) {
-			t.Errorf("the prompt lacks %q: %+v", now, steps)
+			t.Errorf("the question lacks %q: %+v", now, steps)
 		}
 		wantResult(t, a, reader, "overview", `{}`, now)
 		wantResult(t, a, reader, "get_schedule", `{"id": "shop00"}`, "version 1 at 2000-01-01 00:00:00 UTC")
