@@ -57,7 +57,7 @@ groups:
         annotations: {summary: "{{ $labels.instance }} will run out of disk space within four hours"}
 
       - alert: CertificateExpiring
-        expr: escapement_certificate_remaining_seconds < escapement_certificate_lifetime_seconds / 5
+        expr: escapement_certificate_remaining_seconds < escapement_certificate_lifetime_seconds / 8
         labels: {severity: warning}
         annotations: {summary: "The {{ $labels.listener }} certificate of {{ $labels.instance }} needs renewal"}
 

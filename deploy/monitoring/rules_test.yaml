@@ -110,9 +110,9 @@ tests:
       - {series: 'escapement_certificate_remaining_seconds{instance="a",listener="grpc"}', values: 3600-60x60}
       - {series: 'escapement_certificate_lifetime_seconds{instance="a",listener="grpc"}', values: 3600x60}
     alert_rule_test:
-      - {alertname: CertificateExpiring, eval_time: 40m}
+      - {alertname: CertificateExpiring, eval_time: 50m}
       - alertname: CertificateExpiring
-        eval_time: 50m
+        eval_time: 54m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, listener: grpc}
             exp_annotations: {summary: "The grpc certificate of a needs renewal"}

@@ -15,8 +15,9 @@ import (
 )
 
 // warningShare is the inverse of the part of its lifetime in which a certificate
-// is reported. Tools usually renew it when a third is left.
-const warningShare = 5
+// is reported. Tools usually renew it when a third is left, but a common
+// setting of cert-manager leaves only a sixth.
+const warningShare = 8
 
 // Status describes the certificate that a listener presents.
 type Status struct {

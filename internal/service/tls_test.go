@@ -93,8 +93,8 @@ func TestTLS_FollowsRenewedFiles(t *testing.T) {
 		}
 
 		write(oldCert, oldKey, oldCert)
-		wantCertificateProblem(t, s, 2*time.Minute, "")
-		wantCertificateProblem(t, s, 2*time.Minute, "expiring")
+		wantCertificateProblem(t, s, 200*time.Second, "") // a sixth of the lifetime is left
+		wantCertificateProblem(t, s, 40*time.Second, "expiring")
 		wantCertificateProblem(t, s, 2*time.Minute, "expired")
 		cert, key = selfSigned(t, 0)
 		write(cert, key, cert)
