@@ -25,7 +25,7 @@ jobs:
         with:
           fetch-depth: 0 # the compatibility checks build earlier releases
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Trust the checkout, which another user owns
