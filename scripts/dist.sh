@@ -43,8 +43,12 @@ try_archive() {
       echo "dist: ${program##*/} in $1 is linked dynamically" >&2
       return 1
     fi
-    "$program" --version
+    "$program" --version | tee -a "$work/versions"
   done
+  if [ "$(awk '{print $NF}' "$work/versions" | sort -u | wc -l)" != 1 ]; then
+    echo "dist: the programs in $1 report different versions" >&2
+    return 1
+  fi
   "$work/try/$1/escapement" import - --zone Europe/Berlin --dry-run <<<'@daily /bin/true' >/dev/null
 }
 
@@ -55,8 +59,13 @@ for platform in "$@"; do
   mkdir "$work/$name"
   (
     export CGO_ENABLED=0 GOOS=${platform%/*} GOARCH=${platform#*/}
+    "$GO" build -trimpath -ldflags '-s -w' -o "$work/$name/" ./cmd/...
+
+    # The tags of ai are not on main, so Go would record v0.0.0 for the advisor.
+    recorded=$("$GO" version -m "$work/$name" | awk '$1 == "mod" {print $3}')
+    "$GO" -C ai build -trimpath -ldflags "-s -w -X $("$GO" list -m)/internal/version.stamp=$recorded" -o "$work/$name/" ./cmd/...
+
     for module in . ai; do
-      "$GO" -C "$module" build -trimpath -ldflags '-s -w' -o "$work/$name/" ./cmd/...
       copy_licenses "$work/$name/licenses" "$module"
     done
   )

@@ -29,10 +29,10 @@ quietly() {
   "$@" >"$work/output" 2>&1 || fail "$* failed:"$'\n'"$(grep -v '^go: downloading' "$work/output")"
 }
 
-# Publishes HEAD in an untagged repository.
+# Publishes HEAD with the root module's existing tags, on which ai's requirement is based.
 publish() {
   git init -q --bare -b main "$work/origin.git"
-  git -C "$work/origin.git" fetch -q --no-tags "$repo" HEAD:main
+  git -C "$work/origin.git" fetch -q --no-tags "$repo" HEAD:main 'refs/tags/v*:refs/tags/v*'
 }
 
 # Usage: install_module SOURCE MODULE_DIR
@@ -89,7 +89,9 @@ install_tagged_advisor() {
 #
 # A static proxy cannot resolve branches, so zips use the version Git selected.
 version_query() {
-  if [ "$1" = git ]; then
+  if [ "$1" = git ] && [ -n "$(git -C "$work/origin.git" tag)" ]; then
+    echo main # latest would be the last tag
+  elif [ "$1" = git ]; then
     echo latest
   else
     grep -o "$2 v[^ ]*" "$work/git/${2##*/}/go.mod" | cut -d ' ' -f 2

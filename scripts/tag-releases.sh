@@ -5,8 +5,8 @@
 # It moves no tag and pushes nothing. A commit cannot contain its own hash, so the
 # newest row may name main instead.
 #
-# On main, ai requires the root module at a v0.0.0 pseudo-version, which works without
-# tags but sorts below all of them. Each ai tag therefore gets its own commit on top of
+# On main, ai requires the root module at a pseudo-version, which sorts below the
+# release's own tag. Each ai tag therefore gets its own commit on top of
 # the release, which requires the root's tag. Otherwise Go would keep an older root.
 # That commit also drops the replace directive, which "go install PACKAGE@VERSION" rejects.
 set -euo pipefail

@@ -2,6 +2,7 @@
 package version
 
 import (
+	"cmp"
 	"runtime/debug"
 	"strings"
 )
@@ -12,10 +13,14 @@ const Release = "0.10.0"
 
 const module = "github.com/escapement-go/scheduler"
 
+// stamp replaces the recorded version. scripts/dist.sh sets it through the linker.
+var stamp string
+
 // Of returns the version of a program's main module. A version that Go has recorded is
 // returned unchanged, so that scripts can pass it to "go install". Without one,
 // Escapement's own commands report the release, and applications "(devel)".
 func Of(main debug.Module) string {
+	main.Version = cmp.Or(stamp, main.Version)
 	switch {
 	case main.Version != "" && main.Version != "(devel)":
 		return main.Version
