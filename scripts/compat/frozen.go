@@ -42,6 +42,9 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "73b42ea4", path: "store/testdata/format6"},
 	{commit: "4001e350", path: "store/boltstore/testdata/format7"},
 	{commit: "4001e350", path: "store/testdata/format7"},
+	{commit: "ccd718cc", path: "store/boltstore/testdata/format8"},
+	{commit: "ccd718cc", path: "store/testdata/format8"},
+	{commit: "ccd718cc", path: "worker/remote/testdata/standby-requests-0.9.0.jsonl"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
@@ -58,6 +61,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "dccf07b7", path: "schedulertest/testdata/night-73b42ea4.log"},
 	{commit: "bd93d3fe", path: "internal/test/releasedata/testdata/4001e350"},
 	{commit: "bd93d3fe", path: "schedulertest/testdata/night-4001e350.log"},
+	{commit: "ac302035", path: "internal/test/releasedata/testdata/ccd718cc"},
+	{commit: "ac302035", path: "schedulertest/testdata/night-ccd718cc.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
