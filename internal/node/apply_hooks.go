@@ -103,7 +103,11 @@ func attemptEnd(e *store.Event, now int64) int64 {
 func (rec *eventTelemetryReporter) recordEnd(st *store.State, e *store.Event) {
 	now := st.Meta()
 	if e.Outcome != store.OutcomeSucceeded {
-		rec.tel.Failed(e.Run, e.Outcome, time.Duration(max(e.Run.Due-now.Elapsed, 0)))
+		var parent *store.Run
+		if step := e.Run.Step; step != nil {
+			parent = st.LiveRun(step.Parent)
+		}
+		rec.tel.Failed(e.Run, parent, e.Outcome, time.Duration(max(e.Run.Due-now.Elapsed, 0)))
 	}
 	rec.alerts.addForRun(e.Run, now.Wall, now.Elapsed)
 

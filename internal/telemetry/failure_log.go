@@ -24,7 +24,7 @@ type dedupingFailureLogger struct {
 	recent map[failureDedupKey]*suppressedFailures // failures logged within the last second; nil once closed
 }
 
-type failureDedupKey struct{ message, task, text string }
+type failureDedupKey struct{ message, task, workflow, text string }
 
 type suppressedFailures struct {
 	newest failedAttempt
@@ -48,6 +48,9 @@ const (
 const (
 	keyTask        = "task"
 	keyRun         = "run_id"
+	keyStep        = "step"
+	keyWorkflow    = "workflow"
+	keyWorkflowRun = "workflow_run_id"
 	keyAttempt     = "attempt"
 	keyLastAttempt = "of" // the number of the last attempt, if all fail
 	keyRetryDelay  = "next"
@@ -64,13 +67,16 @@ const (
 )
 
 // Failed logs an unsuccessful attempt, unless it was canceled. r is the run after
-// the attempt.
-func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, retryDelay time.Duration) {
+// the attempt. If it is a step, parent is its workflow, or nil if that has finished.
+func (t *Telemetry) Failed(r, parent *store.Run, outcome store.Outcome, retryDelay time.Duration) {
 	if t == nil || t.logs == nil {
 		return
 	}
 	f := failedAttempt{level: slog.LevelWarn, run: r, retryDelay: retryDelay}
 	f.task = r.Spec.Task
+	if parent != nil {
+		f.workflow = parent.Spec.Task
+	}
 	panicked := false
 	if m := r.More; m != nil {
 		f.text, panicked = m.Error, m.Panicked
@@ -196,6 +202,12 @@ func (l *dedupingFailureLogger) writeLocked(f failedAttempt, suppressed int) {
 		}
 	}
 
+	if r.Step != nil {
+		attrs = append(attrs, slog.String(keyStep, r.Step.Name), slog.String(keyWorkflowRun, r.Step.Parent.String()))
+	}
+	if f.workflow != "" {
+		attrs = append(attrs, slog.String(keyWorkflow, f.workflow))
+	}
 	if suppressed > 0 {
 		attrs = append(attrs, slog.Int(keySuppressed, suppressed))
 	}

@@ -33,9 +33,9 @@ func TestFailed_RateLimitsDuplicates(t *testing.T) {
 		}
 		burst := func() {
 			for range 100 {
-				tel.Failed(newFailedRun("boom"), store.OutcomeFailed, 1734567*time.Microsecond)
+				tel.Failed(newFailedRun("boom"), nil, store.OutcomeFailed, 1734567*time.Microsecond)
 			}
-			tel.Failed(newFailedRun("greylisted"), store.OutcomeRetryAfter, 1734567*time.Microsecond)
+			tel.Failed(newFailedRun("greylisted"), nil, store.OutcomeRetryAfter, 1734567*time.Microsecond)
 			synctest.Wait()
 		}
 
@@ -84,7 +84,7 @@ func TestFailed_CarriesTraceOfRun(t *testing.T) {
 
 			r := newFailedRun("worker lost")
 			r.More.Trace = stored
-			tel.Failed(r, store.OutcomeCrashed, 0)
+			tel.Failed(r, nil, store.OutcomeCrashed, 0)
 			if err := tel.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -104,7 +104,7 @@ func TestFailed_FinalFailureIsLast(t *testing.T) {
 			if r.Attempt = attempt + 1; r.Attempt == 4 {
 				r.State = store.Failed
 			}
-			tel.Failed(r, store.OutcomeFailed, time.Millisecond)
+			tel.Failed(r, nil, store.OutcomeFailed, time.Millisecond)
 		}
 		if err := tel.Close(); err != nil {
 			t.Fatal(err)
@@ -121,7 +121,7 @@ func TestLongFailed_LimitsDistinctErrors(t *testing.T) {
 		tel, _, buf := newLog(t, slog.LevelWarn, nil)
 		tel.Start()
 		for i := range 50_000 {
-			tel.Failed(newFailedRun(fmt.Sprint("no customer ", i)), store.OutcomeFailed, time.Second)
+			tel.Failed(newFailedRun(fmt.Sprint("no customer ", i)), nil, store.OutcomeFailed, time.Second)
 			if i%100 == 0 {
 				synctest.Wait()
 			}
@@ -169,7 +169,7 @@ func TestFailed_LevelAndAttributes(t *testing.T) {
 				tel.Start()
 				r := newFailedRun("boom")
 				c.run(r)
-				tel.Failed(r, c.outcome, time.Second)
+				tel.Failed(r, nil, c.outcome, time.Second)
 				synctest.Wait()
 				got := strings.Join(buf.take(), "\n")
 				if want := strings.Replace(c.want, "ID", runID.String(), 1); got != want {
