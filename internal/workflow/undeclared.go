@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -24,12 +25,18 @@ type undeclaredError struct {
 	read     atomic.Bool
 }
 
+// needsReport is false if the handler has read an error that it can deal with, such as a
+// duplicate name. An invalid option is a mistake that it may take for the step's failure.
+func (e *undeclaredError) needsReport() bool {
+	return !e.read.Load() || errors.Is(e.error, store.ErrInvalid) && !errors.Is(e.error, errTooManySteps)
+}
+
 // NoteUndeclared is [StepTracker.NoteMisuse] for an error that is returned in a future,
 // which must pass the result through [ReadError] before it hands it to the handler.
 //
 // The handler may never read the error, and cannot wait for a cleanup step. So the first
-// such error of an attempt is logged, and the attempt's next write records one that is
-// still unread. It does not fail the attempt, which would compensate workflows that have
+// such error of an attempt is logged, and the attempt's next write records one that
+// needs a report. It does not fail the attempt, which would compensate workflows that have
 // always succeeded without the step.
 func (t *StepTracker) NoteUndeclared(ctx context.Context, err error) error {
 	if !isMisuse(t.NoteMisuse(err)) {
@@ -53,6 +60,8 @@ func (t *StepTracker) NoteUndeclared(ctx context.Context, err error) error {
 // lets a handler react to the first errors, as by continuing as a new run.
 const maxExcessSteps = 1000
 
+var errTooManySteps = fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
+
 // rejectExcessStepLocked returns the error for a step beyond [store.MaxSteps]. Once the
 // handler is evidently ignoring those errors, it returns one that [StepTracker.Check]
 // turns into a permanent failure, since a retry would replay the same loop.
@@ -60,7 +69,7 @@ func (t *StepTracker) rejectExcessStepLocked() error {
 	if t.excessSteps++; t.excessSteps > maxExcessSteps {
 		return worker.Permanent(fmt.Errorf("the workflow kept declaring steps after it reached the limit of %d: end its loop, or use child workflows or ContinueAsNew", store.MaxSteps))
 	}
-	return fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
+	return errTooManySteps
 }
 
 // ReadError returns the error of a future, and notes that the handler has received it.
@@ -73,7 +82,7 @@ func ReadError(err error) error {
 	return e.error
 }
 
-// recordOmittedLocked stores the first unread error of an undeclared step, once per
+// recordOmittedLocked stores the first error that needs a report, once per
 // attempt, so that every node can report it.
 func (t *StepTracker) recordOmittedLocked(ctx context.Context) {
 	latest := t.undeclared.latest.Load()
@@ -82,7 +91,7 @@ func (t *StepTracker) recordOmittedLocked(ctx context.Context) {
 	}
 	var first error
 	for e := latest; e != nil; e = e.previous {
-		if !e.read.Load() {
+		if e.needsReport() {
 			first = e.error
 		}
 	}

@@ -166,6 +166,22 @@ func TestWorkflow_LogsInvalidStepThatIsNeverAwaited(t *testing.T) {
 	}
 }
 
+func TestWorkflow_LogNamesFailedInlineStep(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var log apitest.LogBuffer
+		f.node = []scheduler.Option{log.Capture(slog.LevelError)}
+		f.failSteps("notify")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_, _ = f.inline(ctx, "notify")
+			return "done", nil
+		})
+		f.wantResult("done")
+		if want := "step=notify workflow_run_id=" + f.id.String() + " workflow=parent"; log.CountLines(want) != 1 {
+			t.Errorf("log = %q, want %q", log.String(), want)
+		}
+	})
+}
+
 func omittedSteps(t *testing.T, s *scheduler.Scheduler) []scheduler.HealthProblem {
 	return slices.DeleteFunc(s.Health(t.Context()).Problems, func(p scheduler.HealthProblem) bool { return p.Kind != "workflow_step_omitted" })
 }
@@ -184,6 +200,10 @@ func TestHealth_ReportsInvalidStepThatIsNeverAwaited(t *testing.T) {
 			effect.Step(ctx, "refund", "refund", scheduler.Unique("key"))
 			return nil
 		}, "Unique"},
+		"option taken for a failure": {func(ctx context.Context) error {
+			_, _ = effect.Step(ctx, "ship", "ship", scheduler.Unique("key")).Wait(ctx)
+			return nil
+		}, `step "ship": Unique`},
 		"still waits": {func(ctx context.Context) error {
 			twice(ctx, scheduler.Finally())
 			return scheduler.Sleep(ctx, "rest", time.Hour)
