@@ -25,8 +25,10 @@ import (
 // on the scheduler, such as [scheduler.Future.Wait]. Outbox relays deliver their rows
 // before it moves.
 //
-// Package time and the deadlines of contexts stay real. A handler that blocks for
-// 30 seconds fails Advance or the wait, with its task and stack.
+// Package time and the deadlines of contexts stay real. A wait may therefore skip
+// past its deadline, which the test's log reports; whether it times out then depends
+// on the machine's speed. A handler that blocks for 30 seconds fails Advance or the
+// wait, with its task and stack.
 //
 // To identify the test's goroutines, RealIO adds tracebacklabels=1 to GODEBUG.
 func RealIO() scheduler.Option {
@@ -99,7 +101,7 @@ func (m *realIOMode) options() []scheduler.Option {
 }
 
 func (m *realIOMode) start(s *scheduler.Scheduler) (err error) {
-	k := &skipper{idleDetector: idleDetector{clock: m.clock.Load(), node: internals.Node(s), label: m.label}}
+	k := &skipper{idleDetector: idleDetector{clock: m.clock.Load(), node: internals.Node(s), label: m.label}, logf: m.t.Logf}
 	m.skipper.Store(k)
 	pprof.Do(k.clock.Attach(m.ctx), pprof.Labels(schedulerLabel, "1"), func(ctx context.Context) { err = s.Start(ctx) })
 	if err != nil {

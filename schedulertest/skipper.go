@@ -20,6 +20,9 @@ type skipper struct {
 	mu chansync.Locker // guards the fields below; a goroutine that waits for it is blocked
 	idleDetector
 	flushedAt uint64 // Counts.Changes at the last flush
+
+	logf      func(format string, args ...any) // writes to the test's log
+	deadlines map[*timeskip.Wait]time.Time     // see [skipper.trackDeadlinesLocked]
 }
 
 // awaitBackground lets the functions of WithBackground get going, so that the clock

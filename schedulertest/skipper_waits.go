@@ -87,9 +87,11 @@ func (k *skipper) stepFor(ctx context.Context, w *waitProgress) (stepped bool, e
 		return false, fmt.Errorf("still waiting after %d days on the test's clock; the run may need a signal or a worker", w.skipped/(24*time.Hour))
 	}
 
+	k.trackDeadlinesLocked(w.waits)
 	before := k.clock.Now()
 	k.stepLocked(ctx, state, maxWaitSkip-w.skipped)
 	w.skipped += k.clock.Since(before)
+	k.logSkippedDeadlinesLocked(before)
 	return true, nil
 }
 
