@@ -153,7 +153,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 			}
 			time.Sleep(time.Second) // stay below the write rate limit
 			call, body := exampleRequest(r, run)
-			if strings.HasSuffix(r.Path, "/canary") || strings.HasPrefix(r.Path, "sites") { // shared by all tenants, so not hidden
+			if strings.HasSuffix(r.Path, "/canary") || strings.HasSuffix(r.Path, "/follow") || strings.HasPrefix(r.Path, "sites") { // shared by all tenants, so not hidden
 				w.wantProblem(http.StatusForbidden, call, body)
 				continue
 			}

@@ -82,6 +82,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET tasks/{name}/command", ReadInput, "Get a task's command, if it is from a commands file.", h.runs.taskCommand),
 		newRoute("PUT tasks/{name}/canary", ChangeCluster, "Route a share of a task's runs to the workers of a new version.", h.cluster.setCanary),
 		newRoute("DELETE tasks/{name}/canary", ChangeCluster, "End a task's canary, so that workers of every version receive its runs.", h.cluster.endCanary),
+		newRoute("POST tasks/{name}/follow", ChangeCluster, "Make a task's schedules inherit its tenant and labels again, after its processes have differed in them.", h.cluster.followTask),
 
 		newRoute("GET schedules", Read, "List matching schedules by ID, with their recent ticks.", h.schedules.list),
 		newRoute("POST schedules", ChangeSchedule, "Create or update a schedule.", h.editor.upsert),

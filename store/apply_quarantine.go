@@ -21,6 +21,7 @@ func (t *sessionTable) lose(c *LoseSession) Result {
 		return Result{Code: CodeStale}
 	}
 	ses.Lost = true
+	t.recordOmittedLabels()
 	t.dirtySessions[c.ID] = struct{}{}
 
 	h := t.mutableLosses()

@@ -38,6 +38,7 @@ func (t *taskDefaultsTable) storeTakeovers() {
 	for task := range t.contested { // order does not matter
 		if all := afterTakeover(t.byTask[task], t.meta.Elapsed); len(all) < len(t.byTask[task]) {
 			t.store(task, slices.Clone(all))
+			t.endReplacedMarks(task)
 		}
 	}
 }
@@ -58,7 +59,8 @@ var _ = storebridge.RegisterTakeovers(func(st any) (next int64) {
 // completesLike reports whether d and other, which may be nil, give schedules the same options.
 func (d *TaskDefaults) completesLike(other *TaskDefaults) bool {
 	d, other = cmp.Or(d, new(TaskDefaults)), cmp.Or(other, new(TaskDefaults))
-	return sameEncoding(d.options(), other.options()) && slices.Equal(d.Meta, other.Meta) && slices.Equal(d.Varying, other.Varying)
+	variesAlike := slices.Equal(d.Varying, other.Varying) && d.marks().placesLike(other.marks())
+	return variesAlike && sameEncoding(d.options(), other.options()) && slices.Equal(d.Meta, other.Meta)
 }
 
 // followTaskChanges passes the noted changes on to unstarted runs.
@@ -148,7 +150,7 @@ func (r *Run) hasOptions(spec *Spec, meta []Pair) bool {
 // changesUnrecordedLabel reports whether from and to differ in a varying label for which the
 // schedule with the options own has recorded no value. The new one may be any region's.
 func (d *TaskDefaults) changesUnrecordedLabel(own, from, to *Spec) bool {
-	recorded := cmp.Or(own.Caller, new(CallerOptions)).Labels
+	recorded := cmp.Or(d.pinned(own).Caller, new(CallerOptions)).Labels
 	return slices.ContainsFunc(from.Labels, func(l Pair) bool {
 		isRecorded := slices.ContainsFunc(recorded, func(other Pair) bool { return other.Key == l.Key })
 		return d.varies(labelOption(l)) && !isRecorded && !slices.Contains(to.Labels, l)

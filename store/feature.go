@@ -88,6 +88,7 @@ var features = append([]versionGatedFeature{
 		return c.Enqueue != nil && slices.ContainsFunc(c.Enqueue.Runs, func(n NewRun) bool { return n.InputSchedule != "" })
 	}},
 	{"confirming that a task varies by process", format.VaryingPlacement.Level(), func(c *Command) bool { return c.Kind == KindSettleVarying }},
+	{"making schedules follow their task again", format.PlacementMarks.Level(), (*Command).endsMarks},
 	{"copying the tick of a run", format.InheritedTicks.Level(), copiesTick},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
 	{"ChangeRuns", format.RunChanges.Level(), func(c *Command) bool { return c.Kind == KindChangeRun }},

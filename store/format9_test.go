@@ -17,6 +17,16 @@ func format9Records() map[string]record {
 	records["wait-unordered-steps"] = &store.Waits{UnorderedSteps: 2}
 	records["wait-unordered-steps-update"] = &store.WaitUpdate{UnorderedSteps: 3}
 
+	records["marked-task"] = &store.TaskVersions{All: []store.TaskVersion{{ID: 1}}, Marks: &store.PlacementMarks{
+		All: []store.PlacementMark{
+			{Option: "requires=region", Number: 1, Pinned: store.PlacementValue{Labels: []store.Pair{{Key: "region", Value: "eu"}}}},
+			{Option: "tenant", Number: 2, Regions: []store.PlacementValue{{Tenant: "a"}}, Unreplaced: []store.PlacementValue{{Tenant: "b"}}},
+		},
+		Last: 2, Omitted: []string{"requires=region"}, LeftAt: 5,
+	}}
+	records["marked-caller"] = &store.CallerOptions{Mark: 2}
+	records["ended-marks"] = &store.Command{Kind: store.KindSettleVarying, Varying: &store.SettleVarying{Task: "t", Ended: []string{"tenant"}}}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level9, store.Level9
 

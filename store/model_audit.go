@@ -193,6 +193,8 @@ func (c *Command) auditEntry() Change {
 		set("purge", "", "")
 	case KindSetCluster:
 		set("remove node", strings.Join(c.Cluster.Remove, ", "), "")
+	case KindSettleVarying:
+		set("follow task", c.Varying.Task, strings.ReplaceAll(strings.Join(c.Varying.Ended, ", "), "=", "."))
 	case KindRemoveSite:
 		set("remove site", c.RemoveSite, "")
 	case KindRefused:

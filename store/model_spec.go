@@ -117,6 +117,9 @@ type CallerOptions struct {
 	// Kept lists the options, such as "timeout" or "meta=team", that became the schedule's own
 	// because no registered definition had their values.
 	Kept []string `msg:"k,omitempty"`
+
+	// Mark is the task's [PlacementMarks].Last at that time. Level 9.
+	Mark uint64 `msg:"mk,omitempty" json:",omitempty"`
 }
 
 // encodedRunSpec is the encoded form of a Spec's fields. It is a type of its own so
@@ -179,6 +182,7 @@ var specFeatures = []struct {
 	{"following a task's options", format.FollowingSchedules.Level(), "as", func(s *Spec) bool { return s.Assumed != 0 }},
 	{"following a task's options", format.FollowingSchedules.Level(), "ae", func(s *Spec) bool { return len(s.AssumedEntries) > 0 }},
 	{"keeping a caller's options", format.VaryingPlacement.Level(), "ca", func(s *Spec) bool { return s.Caller != nil }},
+	{"recording when a schedule took its placement", format.PlacementMarks.Level(), "mk", func(s *Spec) bool { return s.Caller != nil && s.Caller.Mark != 0 }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 

@@ -10,8 +10,8 @@ import (
 func (z *CallerOptions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(2)
-	var zb0001Mask uint8 /* 2 bits */
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
 	_ = zb0001Mask
 	if z.Labels == nil {
 		zb0001Len--
@@ -20,6 +20,10 @@ func (z *CallerOptions) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2
+	}
+	if z.Mark == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -47,6 +51,11 @@ func (z *CallerOptions) MarshalMsg(b []byte) (o []byte, err error) {
 			for za0002 := range z.Kept {
 				o = msgp.AppendString(o, z.Kept[za0002])
 			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "mk"
+			o = append(o, 0xa2, 0x6d, 0x6b)
+			o = msgp.AppendUint64(o, z.Mark)
 		}
 	}
 	return
@@ -137,6 +146,12 @@ func (z *CallerOptions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "mk":
+			z.Mark, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Mark")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -159,6 +174,7 @@ func (z *CallerOptions) Msgsize() (s int) {
 	for za0002 := range z.Kept {
 		s += msgp.StringPrefixSize + len(z.Kept[za0002])
 	}
+	s += 3 + msgp.Uint64Size
 	return
 }
 

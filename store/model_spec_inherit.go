@@ -92,6 +92,7 @@ func (d *TaskDefaults) Complete(own *Spec, meta []Pair) (*Spec, []Pair) {
 		return own, meta
 	}
 
+	own = d.pinned(own)
 	task := d.options()
 	s := task.Copy()
 	s.Task, s.Zone, s.SiteDefaults = own.Task, own.Zone, 0

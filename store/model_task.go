@@ -18,6 +18,9 @@ type TaskDefaults struct {
 
 	// Varying is the task's [TaskVersions].Varying, in the defaults that a [State] returns.
 	Varying []string `msg:"-" json:"-"`
+
+	// Marks is likewise its [TaskVersions].Marks.
+	Marks *PlacementMarks `msg:"-" json:"-"`
 }
 
 // HandlerInfo describes which JSON fields of its input a handler reads, so that another
@@ -94,13 +97,51 @@ type TaskVersions struct {
 	// Recent is like Earlier, but has the last distinct options and metadata. Level 8.
 	Recent []TaskVersion `msg:"r,omitempty" json:",omitempty"`
 
-	// Varying lists, sorted, on what live processes of one generation have ever disagreed:
+	// Varying lists, sorted, on what live processes of one generation have disagreed:
 	// "tenant", or a label such as "requires=region". Schedules do not follow the task in
 	// those; see [CallerOptions]. Level 8.
 	Varying []string `msg:"p,omitempty" json:",omitempty"`
 
 	// Unconfirmed lists the entries of Varying that await a [SettleVarying]. Level 8.
 	Unconfirmed []string `msg:"u,omitempty" json:",omitempty"`
+
+	// Marks is nil unless the task has varied. Level 9.
+	Marks *PlacementMarks `msg:"m,omitempty" json:",omitempty"`
+}
+
+// PlacementMarks describes how a task varies by process. A value is immutable once it is stored.
+type PlacementMarks struct {
+	All  []PlacementMark `msg:"a,omitempty"` // sorted by Option; none for what began to vary at level 8
+	Last uint64          `msg:"n,omitempty"` // the highest Number so far
+
+	// Omitted lists the varying labels that a live process does not require. A schedule without
+	// a value for one of them does not inherit it.
+	Omitted []string `msg:"o,omitempty"`
+
+	LeftAt int64 `msg:"e,omitempty"` // ns elapsed at which a version was last removed
+}
+
+// A PlacementMark describes one entry of [TaskVersions].Varying.
+type PlacementMark struct {
+	Option string `msg:"o"`
+
+	// Pinned is the value that schedules inherited when the disagreement began. Those whose
+	// [CallerOptions].Mark is below Number keep it, unless they were set with one of Regions.
+	Number uint64         `msg:"n,omitempty"`
+	Pinned PlacementValue `msg:"p"`
+
+	// Regions has the values that processes have declared since, except in superseded generations.
+	Regions []PlacementValue `msg:"r,omitempty"`
+
+	// Unreplaced has the values that any process has declared since, and that no reload has
+	// replaced. The mark ends when one is left.
+	Unreplaced []PlacementValue `msg:"u,omitempty"`
+}
+
+// A PlacementValue is a tenant, or the accepted values of one label. The zero value is none.
+type PlacementValue struct {
+	Tenant string `msg:"t,omitempty"`
+	Labels []Pair `msg:"l,omitempty"`
 }
 
 // SettleVarying is the leader's decision on entries of [TaskVersions].Varying. It requires
@@ -109,6 +150,9 @@ type SettleVarying struct {
 	Task      string   `msg:"t"`
 	Confirmed []string `msg:"c,omitempty"` // connected processes disagree on these
 	Withdrawn []string `msg:"w,omitempty"` // the process that disagreed was gone; ignored once confirmed
+
+	// Ended is an operator's decision instead: these no longer vary. Level 9.
+	Ended []string `msg:"e,omitempty" json:",omitempty"`
 }
 
 // A TaskVersion is a task's defaults as one release of an application declares them.

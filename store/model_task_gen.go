@@ -520,6 +520,659 @@ func (z *LastHandler) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *PlacementMark) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.Number == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Regions == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Unreplaced == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o = msgp.AppendString(o, z.Option)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendUint64(o, z.Number)
+		}
+		// string "p"
+		o = append(o, 0xa1, 0x70)
+		// check for omitted fields
+		zb0002Len := uint32(2)
+		var zb0002Mask uint8 /* 2 bits */
+		_ = zb0002Mask
+		if z.Pinned.Tenant == "" {
+			zb0002Len--
+			zb0002Mask |= 0x1
+		}
+		if z.Pinned.Labels == nil {
+			zb0002Len--
+			zb0002Mask |= 0x2
+		}
+		// variable map header, size zb0002Len
+		o = append(o, 0x80|uint8(zb0002Len))
+
+		// skip if no fields are to be emitted
+		if zb0002Len != 0 {
+			if (zb0002Mask & 0x1) == 0 { // if not omitted
+				// string "t"
+				o = append(o, 0xa1, 0x74)
+				o = msgp.AppendString(o, z.Pinned.Tenant)
+			}
+			if (zb0002Mask & 0x2) == 0 { // if not omitted
+				// string "l"
+				o = append(o, 0xa1, 0x6c)
+				o = msgp.AppendArrayHeader(o, uint32(len(z.Pinned.Labels)))
+				for za0001 := range z.Pinned.Labels {
+					o, err = z.Pinned.Labels[za0001].MarshalMsg(o)
+					if err != nil {
+						err = msgp.WrapError(err, "Pinned", "Labels", za0001)
+						return
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Regions)))
+			for za0002 := range z.Regions {
+				// check for omitted fields
+				zb0003Len := uint32(2)
+				var zb0003Mask uint8 /* 2 bits */
+				_ = zb0003Mask
+				if z.Regions[za0002].Tenant == "" {
+					zb0003Len--
+					zb0003Mask |= 0x1
+				}
+				if z.Regions[za0002].Labels == nil {
+					zb0003Len--
+					zb0003Mask |= 0x2
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					if (zb0003Mask & 0x1) == 0 { // if not omitted
+						// string "t"
+						o = append(o, 0xa1, 0x74)
+						o = msgp.AppendString(o, z.Regions[za0002].Tenant)
+					}
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
+						// string "l"
+						o = append(o, 0xa1, 0x6c)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Regions[za0002].Labels)))
+						for za0003 := range z.Regions[za0002].Labels {
+							o, err = z.Regions[za0002].Labels[za0003].MarshalMsg(o)
+							if err != nil {
+								err = msgp.WrapError(err, "Regions", za0002, "Labels", za0003)
+								return
+							}
+						}
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Unreplaced)))
+			for za0004 := range z.Unreplaced {
+				// check for omitted fields
+				zb0004Len := uint32(2)
+				var zb0004Mask uint8 /* 2 bits */
+				_ = zb0004Mask
+				if z.Unreplaced[za0004].Tenant == "" {
+					zb0004Len--
+					zb0004Mask |= 0x1
+				}
+				if z.Unreplaced[za0004].Labels == nil {
+					zb0004Len--
+					zb0004Mask |= 0x2
+				}
+				// variable map header, size zb0004Len
+				o = append(o, 0x80|uint8(zb0004Len))
+
+				// skip if no fields are to be emitted
+				if zb0004Len != 0 {
+					if (zb0004Mask & 0x1) == 0 { // if not omitted
+						// string "t"
+						o = append(o, 0xa1, 0x74)
+						o = msgp.AppendString(o, z.Unreplaced[za0004].Tenant)
+					}
+					if (zb0004Mask & 0x2) == 0 { // if not omitted
+						// string "l"
+						o = append(o, 0xa1, 0x6c)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Unreplaced[za0004].Labels)))
+						for za0005 := range z.Unreplaced[za0004].Labels {
+							o, err = z.Unreplaced[za0004].Labels[za0005].MarshalMsg(o)
+							if err != nil {
+								err = msgp.WrapError(err, "Unreplaced", za0004, "Labels", za0005)
+								return
+							}
+						}
+					}
+				}
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PlacementMark) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "o":
+			z.Option, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Option")
+				return
+			}
+		case "n":
+			z.Number, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Number")
+				return
+			}
+		case "p":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadMapHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Pinned")
+				return
+			}
+			for zb0002 > 0 {
+				zb0002--
+				field, bts, err = msgp.ReadMapKeyZC(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Pinned")
+					return
+				}
+				switch msgp.UnsafeString(field) {
+				case "t":
+					z.Pinned.Tenant, bts, err = msgp.ReadStringBytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Pinned", "Tenant")
+						return
+					}
+				case "l":
+					var zb0003 uint32
+					zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Pinned", "Labels")
+						return
+					}
+					if cap(z.Pinned.Labels) >= int(zb0003) {
+						z.Pinned.Labels = (z.Pinned.Labels)[:zb0003]
+					} else {
+						z.Pinned.Labels = make([]Pair, zb0003)
+					}
+					for za0001 := range z.Pinned.Labels {
+						bts, err = z.Pinned.Labels[za0001].UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Pinned", "Labels", za0001)
+							return
+						}
+					}
+				default:
+					bts, err = msgp.Skip(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Pinned")
+						return
+					}
+				}
+			}
+		case "r":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Regions")
+				return
+			}
+			if cap(z.Regions) >= int(zb0004) {
+				z.Regions = (z.Regions)[:zb0004]
+			} else {
+				z.Regions = make([]PlacementValue, zb0004)
+			}
+			for za0002 := range z.Regions {
+				var zb0005 uint32
+				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Regions", za0002)
+					return
+				}
+				for zb0005 > 0 {
+					zb0005--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Regions", za0002)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "t":
+						z.Regions[za0002].Tenant, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Regions", za0002, "Tenant")
+							return
+						}
+					case "l":
+						var zb0006 uint32
+						zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Regions", za0002, "Labels")
+							return
+						}
+						if cap(z.Regions[za0002].Labels) >= int(zb0006) {
+							z.Regions[za0002].Labels = (z.Regions[za0002].Labels)[:zb0006]
+						} else {
+							z.Regions[za0002].Labels = make([]Pair, zb0006)
+						}
+						for za0003 := range z.Regions[za0002].Labels {
+							bts, err = z.Regions[za0002].Labels[za0003].UnmarshalMsg(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Regions", za0002, "Labels", za0003)
+								return
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Regions", za0002)
+							return
+						}
+					}
+				}
+			}
+		case "u":
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unreplaced")
+				return
+			}
+			if cap(z.Unreplaced) >= int(zb0007) {
+				z.Unreplaced = (z.Unreplaced)[:zb0007]
+			} else {
+				z.Unreplaced = make([]PlacementValue, zb0007)
+			}
+			for za0004 := range z.Unreplaced {
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Unreplaced", za0004)
+					return
+				}
+				for zb0008 > 0 {
+					zb0008--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Unreplaced", za0004)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "t":
+						z.Unreplaced[za0004].Tenant, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Unreplaced", za0004, "Tenant")
+							return
+						}
+					case "l":
+						var zb0009 uint32
+						zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Unreplaced", za0004, "Labels")
+							return
+						}
+						if cap(z.Unreplaced[za0004].Labels) >= int(zb0009) {
+							z.Unreplaced[za0004].Labels = (z.Unreplaced[za0004].Labels)[:zb0009]
+						} else {
+							z.Unreplaced[za0004].Labels = make([]Pair, zb0009)
+						}
+						for za0005 := range z.Unreplaced[za0004].Labels {
+							bts, err = z.Unreplaced[za0004].Labels[za0005].UnmarshalMsg(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Unreplaced", za0004, "Labels", za0005)
+								return
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Unreplaced", za0004)
+							return
+						}
+					}
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PlacementMark) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Option) + 2 + msgp.Uint64Size + 2 + 1 + 2 + msgp.StringPrefixSize + len(z.Pinned.Tenant) + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Pinned.Labels {
+		s += z.Pinned.Labels[za0001].Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Regions {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Regions[za0002].Tenant) + 2 + msgp.ArrayHeaderSize
+		for za0003 := range z.Regions[za0002].Labels {
+			s += z.Regions[za0002].Labels[za0003].Msgsize()
+		}
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0004 := range z.Unreplaced {
+		s += 1 + 2 + msgp.StringPrefixSize + len(z.Unreplaced[za0004].Tenant) + 2 + msgp.ArrayHeaderSize
+		for za0005 := range z.Unreplaced[za0004].Labels {
+			s += z.Unreplaced[za0004].Labels[za0005].Msgsize()
+		}
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *PlacementMarks) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.All == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Last == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Omitted == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.LeftAt == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.All)))
+			for za0001 := range z.All {
+				o, err = z.All[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "All", za0001)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendUint64(o, z.Last)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Omitted)))
+			for za0002 := range z.Omitted {
+				o = msgp.AppendString(o, z.Omitted[za0002])
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendInt64(o, z.LeftAt)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PlacementMarks) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "a":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "All")
+				return
+			}
+			if cap(z.All) >= int(zb0002) {
+				z.All = (z.All)[:zb0002]
+			} else {
+				z.All = make([]PlacementMark, zb0002)
+			}
+			for za0001 := range z.All {
+				bts, err = z.All[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "All", za0001)
+					return
+				}
+			}
+		case "n":
+			z.Last, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Last")
+				return
+			}
+		case "o":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Omitted")
+				return
+			}
+			if cap(z.Omitted) >= int(zb0003) {
+				z.Omitted = (z.Omitted)[:zb0003]
+			} else {
+				z.Omitted = make([]string, zb0003)
+			}
+			for za0002 := range z.Omitted {
+				z.Omitted[za0002], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Omitted", za0002)
+					return
+				}
+			}
+		case "e":
+			z.LeftAt, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LeftAt")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PlacementMarks) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.All {
+		s += z.All[za0001].Msgsize()
+	}
+	s += 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Omitted {
+		s += msgp.StringPrefixSize + len(z.Omitted[za0002])
+	}
+	s += 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *PlacementValue) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Tenant == "" {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Labels == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendString(o, z.Tenant)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
+			for za0001 := range z.Labels {
+				o, err = z.Labels[za0001].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Labels", za0001)
+					return
+				}
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *PlacementValue) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "t":
+			z.Tenant, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tenant")
+				return
+			}
+		case "l":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Labels")
+				return
+			}
+			if cap(z.Labels) >= int(zb0002) {
+				z.Labels = (z.Labels)[:zb0002]
+			} else {
+				z.Labels = make([]Pair, zb0002)
+			}
+			for za0001 := range z.Labels {
+				bts, err = z.Labels[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Labels", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *PlacementValue) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Labels {
+		s += z.Labels[za0001].Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *SessionUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -879,8 +1532,8 @@ func (z *SetDefaults) Msgsize() (s int) {
 func (z *SettleVarying) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Confirmed == nil {
 		zb0001Len--
@@ -889,6 +1542,10 @@ func (z *SettleVarying) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Withdrawn == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Ended == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -912,6 +1569,14 @@ func (z *SettleVarying) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Withdrawn)))
 			for za0002 := range z.Withdrawn {
 				o = msgp.AppendString(o, z.Withdrawn[za0002])
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Ended)))
+			for za0003 := range z.Ended {
+				o = msgp.AppendString(o, z.Ended[za0003])
 			}
 		}
 	}
@@ -980,6 +1645,25 @@ func (z *SettleVarying) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "e":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Ended")
+				return
+			}
+			if cap(z.Ended) >= int(zb0004) {
+				z.Ended = (z.Ended)[:zb0004]
+			} else {
+				z.Ended = make([]string, zb0004)
+			}
+			for za0003 := range z.Ended {
+				z.Ended[za0003], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Ended", za0003)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1001,6 +1685,10 @@ func (z *SettleVarying) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Withdrawn {
 		s += msgp.StringPrefixSize + len(z.Withdrawn[za0002])
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.Ended {
+		s += msgp.StringPrefixSize + len(z.Ended[za0003])
 	}
 	return
 }
@@ -1589,8 +2277,8 @@ func (z *TaskVersion) Msgsize() (s int) {
 func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.First == nil {
 		zb0001Len--
@@ -1611,6 +2299,10 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Unconfirmed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Marks == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1678,6 +2370,19 @@ func (z *TaskVersions) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unconfirmed)))
 			for za0005 := range z.Unconfirmed {
 				o = msgp.AppendString(o, z.Unconfirmed[za0005])
+			}
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			if z.Marks == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Marks.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Marks")
+					return
+				}
 			}
 		}
 	}
@@ -1814,6 +2519,23 @@ func (z *TaskVersions) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "m":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Marks = nil
+			} else {
+				if z.Marks == nil {
+					z.Marks = new(PlacementMarks)
+				}
+				bts, err = z.Marks.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Marks")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1853,6 +2575,12 @@ func (z *TaskVersions) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0005 := range z.Unconfirmed {
 		s += msgp.StringPrefixSize + len(z.Unconfirmed[za0005])
+	}
+	s += 2
+	if z.Marks == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Marks.Msgsize()
 	}
 	return
 }

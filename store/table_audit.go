@@ -66,7 +66,8 @@ func (s *State) applyAudited(c *Command) Result {
 
 	events := len(s.events)
 	res := s.execute(c)
-	if res.Code != OK || len(s.events) == events && c.Kind != KindRefused {
+	hasNoEvent := c.Kind == KindRefused || c.endsMarks()
+	if res.Code != OK || len(s.events) == events && !hasNoEvent {
 		return res
 	}
 	if c.Kind == KindDeleteRuns && c.DeleteRuns.Runs[0].IsPage { // part of a purge, which has its own entry

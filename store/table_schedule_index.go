@@ -179,10 +179,10 @@ func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*schedtable.Set) {
 		}
 	}
 
-	consider(t.withHeirs(t.index.byTenant, q.Tenants, func(task *Spec) string { return task.Tenant })...)
+	consider(t.withHeirs(t.index.byTenant, q.Tenants, (*TaskDefaults).passesTenant)...)
 	consider(t.index.byTask.named(q.Tasks)...)
 	if !slices.Contains(q.Queues, unindexedQueue) {
-		consider(t.withHeirs(t.index.byQueue, q.Queues, func(task *Spec) string { return task.Queue })...)
+		consider(t.withHeirs(t.index.byQueue, q.Queues, (*TaskDefaults).passesQueue)...)
 	}
 	if q.Paused != nil && *q.Paused {
 		consider(&t.index.paused)
@@ -206,17 +206,33 @@ func (t *scheduleTable) candidates(q *ScheduleQuery) (best []*schedtable.Set) {
 
 // withHeirs returns the sets of index with the given names, and those of the tasks whose
 // schedules may inherit one of the names. A deploy thus changes no index.
-func (t *scheduleTable) withHeirs(index scheduleSets, names []string, name func(task *Spec) string) []*schedtable.Set {
+func (t *scheduleTable) withHeirs(index scheduleSets, names []string, passes func(*TaskDefaults, []string) bool) []*schedtable.Set {
 	if len(names) == 0 {
 		return nil
 	}
 	sets := index.named(names)
 	for task, set := range t.index.byTask {
-		if _, inherited := slices.BinarySearch(names, name(t.defaults.TaskDefaults(task, 0).options())); inherited {
+		if passes(t.defaults.TaskDefaults(task, 0), names) {
 			sets = append(sets, set)
 		}
 	}
 	return sets
+}
+
+// passesQueue reports whether schedules may inherit one of the sorted names from d, which may be nil.
+func (d *TaskDefaults) passesQueue(names []string) bool {
+	_, found := slices.BinarySearch(names, d.options().Queue)
+	return found
+}
+
+// passesTenant is like passesQueue.
+func (d *TaskDefaults) passesTenant(names []string) bool {
+	tenant := d.options().Tenant
+	if mark := d.tenantMark(); mark.Number > 0 {
+		tenant = mark.Pinned.Tenant
+	}
+	_, found := slices.BinarySearch(names, tenant)
+	return found
 }
 
 func (t *scheduleTable) matches(q *ScheduleQuery, ref schedtable.Ref, id string) bool {

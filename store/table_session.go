@@ -104,9 +104,9 @@ func (t *sessionTable) open(o *OpenSession) Result {
 
 	t.register(slices.Concat(o.Tasks, o.Asks), o.Uses)
 	if o.Defaults != nil {
-		t.defaults.register(&t.byID[id].Session, o.Defaults)
-		t.comparePlacements(&t.byID[id].Session)
+		t.registerDefaults(&t.byID[id].Session, o.Defaults, false)
 	}
+	t.recordOmittedLabels()
 	t.emit(Event{Kind: EventSessionOpened, Session: id})
 	return Result{N: id}
 }
@@ -129,8 +129,8 @@ func (t *sessionTable) setDefaults(c *SetDefaults) Result {
 	if ses == nil || ses.Ended {
 		return Result{Code: CodeNotFound}
 	}
-	t.defaults.register(&ses.Session, c)
-	t.comparePlacements(&ses.Session)
+	t.registerDefaults(&ses.Session, c, c.Update != nil)
+	t.recordOmittedLabels()
 	t.dirtySessions[c.Session] = struct{}{}
 
 	if u := c.Update; u != nil {
@@ -150,6 +150,7 @@ func (t *sessionTable) stop(e *EndSession) Result {
 		return Result{Code: CodeNotFound}
 	}
 	ses.Stops = true
+	t.recordOmittedLabels()
 	t.dirtySessions[e.ID] = struct{}{}
 	return Result{}
 }
@@ -167,6 +168,7 @@ func (t *sessionTable) remove(ses *sessionState) {
 	t.queues.slots -= ses.capacity()
 	t.defaults.release(&ses.Session)
 	delete(t.byID, ses.ID)
+	t.recordOmittedLabels()
 	t.dirtySessions[ses.ID] = struct{}{}
 	t.emit(Event{Kind: EventSessionEnded, Session: ses.ID})
 }

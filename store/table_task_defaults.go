@@ -30,7 +30,8 @@ type taskDefaultsTable struct {
 	recent  map[string][]TaskVersion // likewise
 	varying map[string][]string      // likewise
 
-	unconfirmed map[string][]string // likewise
+	unconfirmed map[string][]string        // likewise
+	marks       map[string]*PlacementMarks // likewise; never nil
 
 	contested map[string]struct{}      // the tasks whose first version awaits a takeover
 	replaced  map[string]*TaskDefaults // by task, before the current command; empty between commands
@@ -45,7 +46,7 @@ func newTaskDefaultsTable(shared *stateMachineContext) *taskDefaultsTable {
 	return &taskDefaultsTable{
 		stateMachineContext: shared,
 		byTask:              make(map[string][]TaskVersion), taskOf: make(map[uint64]string), holders: make(map[uint64]int),
-		first:   make(map[string]*TaskVersion),
+		first: make(map[string]*TaskVersion), marks: make(map[string]*PlacementMarks),
 		earlier: make(map[string][]TaskVersion), recent: make(map[string][]TaskVersion), varying: make(map[string][]string),
 		contested: make(map[string]struct{}), replaced: make(map[string]*TaskDefaults), unconfirmed: make(map[string][]string),
 	}
@@ -57,6 +58,9 @@ func (t *taskDefaultsTable) load(r *Record) error {
 		return fmt.Errorf("%w: defaults of task %q: %v", ErrFormat, r.Key, err)
 	}
 	t.recent[r.Key], t.varying[r.Key], t.unconfirmed[r.Key] = versions.Recent, versions.Varying, versions.Unconfirmed
+	if versions.Marks != nil {
+		t.marks[r.Key] = versions.Marks
+	}
 	t.index(r.Key, versions.All)
 	if versions.First != nil {
 		t.first[r.Key] = versions.First
@@ -176,7 +180,7 @@ func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
 	}
 	for i := range all {
 		t.taskOf[all[i].ID] = task
-		all[i].Defaults.Varying = t.varying[task]
+		all[i].Defaults.Varying, all[i].Defaults.Marks = t.varying[task], t.marks[task]
 	}
 	t.byTask[task] = all
 
@@ -188,7 +192,7 @@ func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
 }
 
 func (t *taskDefaultsTable) taskDefaultsRecord(task string, all []TaskVersion) *Record {
-	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task]}
+	versions := TaskVersions{All: all, First: t.first[task], Earlier: t.earlier[task], Marks: t.marks[task]}
 	versions.Recent, versions.Varying, versions.Unconfirmed = t.recent[task], t.varying[task], t.unconfirmed[task]
 	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode(versions.MarshalMsg(nil))}
 }

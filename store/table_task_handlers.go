@@ -49,6 +49,9 @@ func (t *taskDefaultsTable) retire(task string, next []TaskVersion) {
 			if format.VaryingPlacement.Open(t) {
 				t.recent[task] = withRecent(t.recent[task], v)
 			}
+			if len(t.varying[task]) > 0 && format.PlacementMarks.Open(t) {
+				t.editMarks(task).LeftAt = t.meta.Elapsed
+			}
 		}
 	}
 }
@@ -81,7 +84,7 @@ func (h *HandlerInfo) Equal(other *HandlerInfo) bool {
 // modify them.
 func (t *taskDefaultsTable) TaskVersions(task string, now int64) TaskVersions {
 	stored := t.byTask[task]
-	versions := TaskVersions{All: afterTakeover(stored, max(now, t.meta.Elapsed)), First: t.first[task], Earlier: t.earlier[task]}
+	versions := TaskVersions{All: afterTakeover(stored, max(now, t.meta.Elapsed)), First: t.first[task], Earlier: t.earlier[task], Marks: t.marks[task]}
 	versions.Recent, versions.Varying, versions.Unconfirmed = t.recent[task], t.varying[task], t.unconfirmed[task]
 	if len(versions.All) < len(stored) {
 		versions.Earlier = withRetired(versions.Earlier, stored[0])

@@ -100,8 +100,12 @@ func (t *taskDefaultsTable) currentNames(e *scheduleEntry) scheduleNames {
 	if own.inherits(ownQueue, first != nil && names.Queue == first.options().Queue) {
 		names.Queue = defaults.options().Queue
 	}
-	if !defaults.varies(tenantOption) && own.inherits(ownTenant, first != nil && names.Tenant == first.options().Tenant) {
+	switch mark := defaults.tenantMark(); {
+	case !own.inherits(ownTenant, first != nil && names.Tenant == first.options().Tenant):
+	case !defaults.varies(tenantOption):
 		names.Tenant = defaults.options().Tenant
+	case mark.pins(names.Tenant, own.Caller):
+		names.Tenant = mark.Pinned.Tenant
 	}
 	return names
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -39,16 +40,37 @@ func (d *TaskDefaults) varies(option string) bool {
 
 // inheritedLabels returns the labels that a schedule with the options own takes from d.
 func (d *TaskDefaults) inheritedLabels(own *Spec) []Pair {
+	labels := d.options().Labels
+	if omitted := d.marks().Omitted; len(omitted) > 0 {
+		labels = keepEntries(labels, func(l Pair) bool { return !slices.Contains(omitted, labelOption(l)) })
+	}
 	if own.Caller == nil {
-		return d.options().Labels
+		return labels
 	}
 	kept := keepEntries(own.Caller.Labels, func(l Pair) bool { return d.varies(labelOption(l)) })
-	return mergeEntries(kept, d.options().Labels, pairKey)
+	return mergeEntries(kept, labels, pairKey)
+}
+
+// registerDefaults replaces the task defaults of ses. reload means that its process has changed them.
+func (t *sessionTable) registerDefaults(ses *Session, c *SetDefaults, reload bool) {
+	var replaced map[string]*TaskDefaults
+	if reload {
+		replaced = t.defaults.markedDefaults(ses)
+	}
+	t.defaults.register(ses, c)
+	t.recordValues(ses, replaced)
+	t.comparePlacements(ses, t.defaults.beforeCommand)
+}
+
+// beforeCommand returns the defaults that task had before the current command.
+func (t *taskDefaultsTable) beforeCommand(task string) *TaskDefaults {
+	return cmp.Or(t.replaced[task], t.TaskDefaults(task, 0))
 }
 
 // comparePlacements records in what the placements of the tasks of ses differ from those of
-// the other sessions, until the leader decides; see [SettleVarying].
-func (t *sessionTable) comparePlacements(ses *Session) {
+// the other sessions, until the leader decides; see [SettleVarying]. current returns the argument
+// of [sessionTable.beginMark].
+func (t *sessionTable) comparePlacements(ses *Session, current func(task string) *TaskDefaults) {
 	if !format.VaryingPlacement.Open(t) || !ses.declaresPlacement() || ses.Lost {
 		return
 	}
@@ -67,7 +89,7 @@ func (t *sessionTable) comparePlacements(ses *Session) {
 			}
 			options := slices.DeleteFunc(placementDifferences(own.options(), other.Defaults.options()), own.varies)
 			if len(options) > 0 && t.hasLiveHolder(other.ID) {
-				t.defaults.markVarying(task, options)
+				t.markVarying(task, options, current(task))
 			}
 		}
 	}
@@ -78,10 +100,11 @@ func (v *TaskVersion) isOtherGeneration(other *TaskVersion) bool {
 	return v.App == other.App && v.Gen != other.Gen
 }
 
-// compareAllPlacements covers the sessions that were opened at an earlier format level.
+// compareAllPlacements covers the sessions that were opened at an earlier format level. Their
+// disagreements are not new, so the defaults in force may be any region's.
 func (t *sessionTable) compareAllPlacements() {
 	for _, ses := range t.byID { // order does not matter
-		t.comparePlacements(&ses.Session)
+		t.comparePlacements(&ses.Session, func(string) *TaskDefaults { return nil })
 	}
 }
 
@@ -97,14 +120,18 @@ func (t *sessionTable) hasLiveHolder(version uint64) bool {
 	return false
 }
 
-func (t *taskDefaultsTable) markVarying(task string, options []string) {
-	t.setVarying(task, withOptions(t.varying[task], options), withOptions(t.unconfirmed[task], options))
+func (t *sessionTable) markVarying(task string, options []string, current *TaskDefaults) {
+	d := t.defaults
+	varying := withOptions(d.varying[task], options)
+	for _, option := range withoutOptions(varying, d.varying[task]) {
+		t.beginMark(task, option, current, false)
+	}
+	d.setVarying(task, varying, withOptions(d.unconfirmed[task], options))
 }
 
 func (t *taskDefaultsTable) setVarying(task string, varying, unconfirmed []string) {
 	t.varying[task], t.unconfirmed[task] = varying, unconfirmed
-	t.completed = nil
-	t.store(task, slices.Clone(t.byTask[task]))
+	t.storeMarks(task)
 }
 
 // withRecent adds v to a [TaskVersions].Recent. It replaces a version with the same options, so

@@ -84,14 +84,37 @@ func disagreements(versions []TaskVersion) (options []string) {
 	return options
 }
 
-func (t *taskDefaultsTable) settleVarying(c *SettleVarying) Result {
-	if len(t.byTask[c.Task]) == 0 {
+func (t *sessionTable) settleVarying(c *SettleVarying) Result {
+	d := t.defaults
+	if len(d.byTask[c.Task]) == 0 {
 		return Result{Code: CodeNotFound, Text: c.Task}
 	}
-	confirmed := withOptions(withoutOptions(t.varying[c.Task], t.unconfirmed[c.Task]), c.Confirmed)
-	unconfirmed := withoutOptions(t.unconfirmed[c.Task], slices.Concat(c.Confirmed, c.Withdrawn))
-	t.setVarying(c.Task, withOptions(confirmed, unconfirmed), unconfirmed)
+	if len(c.Ended) > 0 {
+		return t.endMarks(c.Task, c.Ended)
+	}
+
+	confirmed := withOptions(withoutOptions(d.varying[c.Task], d.unconfirmed[c.Task]), c.Confirmed)
+	unconfirmed := withoutOptions(d.unconfirmed[c.Task], slices.Concat(c.Confirmed, c.Withdrawn))
+	for _, option := range withoutOptions(confirmed, d.varying[c.Task]) {
+		t.beginMark(c.Task, option, t.beforeDisagreement(c.Task), true)
+	}
+	d.setVarying(c.Task, withOptions(confirmed, unconfirmed), unconfirmed)
+	d.endReplacedMarks(c.Task) // the last process may have reloaded while c was in flight
+	t.recordOmittedLabels()
 	return Result{}
+}
+
+// beforeDisagreement returns the defaults that task had when a disagreement began that is only
+// noticed now, because a process was disconnected. They are the oldest of the current release.
+func (t *sessionTable) beforeDisagreement(task string) *TaskDefaults {
+	inForce := &t.defaults.byTask[task][0]
+	oldest := inForce
+	for _, v := range t.declaredVersions(task) {
+		if v.Since < oldest.Since && !v.isOtherGeneration(inForce) {
+			oldest = &v
+		}
+	}
+	return &oldest.Defaults
 }
 
 // withOptions returns the sorted union of two lists.

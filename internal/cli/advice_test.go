@@ -27,6 +27,7 @@ var suggestsCommand = regexp.MustCompile(`escapement [a-z]|\b(resume|resolve|ret
 // checks that the alert ends.
 var adviceScenarios = map[string]func(*operator){
 	message.ScheduleUndeclared: undeclaredSchedule,
+	message.SchedulesStranded:  strandedSchedules,
 	message.QueueUndeclared:    func(o *operator) { undeclaredLimits(o, "queues: {old: {limit: 1}}", "queues delete", "old -y") },
 	message.TenantUndeclared:   func(o *operator) { undeclaredLimits(o, "tenants: {old: {limit: 1}}", "tenants set", "old") },
 

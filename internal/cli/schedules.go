@@ -31,6 +31,7 @@ func (a *app) schedulesCommand() *cobra.Command {
 		a.changeSchedulesCommand("Pause"),
 		a.changeSchedulesCommand("Resume"),
 		a.undoSchedulesCommand(),
+		a.followTaskCommand(),
 		a.buildEnqueue(apiCommand{use: "run SCHEDULE", route: "POST schedules/{id}/run"}),
 		a.buildCommand(apiCommand{
 			use: "backfill SCHEDULE", route: "POST schedules/{id}/backfill", confirm: "Run all ticks of schedule %q in this range that have not run?",

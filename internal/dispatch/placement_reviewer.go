@@ -37,7 +37,7 @@ func (p *placementReviewer) propose(e *logEntryBuilder, tracker *leaseTracker) {
 	}
 	verdicts, unsettled := storebridge.ReviewPlacements(e.st, func(session uint64) storebridge.Presence { return tracker.presence(e, session) })
 	for _, v := range verdicts {
-		e.add(store.Command{Kind: store.KindSettleVarying, Varying: new(store.SettleVarying(v))})
+		e.add(store.Command{Kind: store.KindSettleVarying, Varying: &store.SettleVarying{Task: v.Task, Confirmed: v.Confirmed, Withdrawn: v.Withdrawn}})
 	}
 	p.pending, p.at = unsettled || len(verdicts) > 0, e.elapsed+int64(time.Second)
 }

@@ -368,6 +368,10 @@ const FollowingSchedules Gate = 7
 // moved all schedules to its region.
 const VaryingPlacement Gate = 8
 
+// PlacementMarks keeps schedules where they are when a task begins to vary by process, and lets
+// reloads or an operator end that. Before, they returned for good to the values they were set with.
+const PlacementMarks Gate = 9
+
 // UnstartedRunsFollow passes a task's new defaults on to the unstarted runs of the schedules that
 // follow it. Before, a tick in the downtime of a deploy could run with the old ones.
 const UnstartedRunsFollow Gate = 8

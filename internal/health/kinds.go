@@ -148,6 +148,7 @@ var (
 	WorkflowMisuse           = define("workflow_misuse", Warning, Task, message.WorkflowMisuse)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)
+	SchedulesStranded        = define("schedules_stranded", Warning, Task, message.SchedulesStranded)
 	TaskCrashing             = define("task_crashing", Warning, Task, message.TaskCrashing)
 	TaskAwaitsVoter          = define("task_awaits_voter", Warning, Task, message.TaskAwaitsVoter)
 	TaskQuarantined          = define("task_quarantined", Warning, Task, message.TaskQuarantined)

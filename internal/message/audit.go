@@ -15,6 +15,7 @@ const (
 	AuditRunSchedule      = "run schedule"
 	AuditSetSchedule      = "set schedule"
 	AuditReloadCommands   = "reload commands"
+	AuditFollowTask       = "follow task"
 	AuditPauseSchedule    = "pause schedule"
 	AuditResumeSchedule   = "resume schedule"
 	AuditDeleteSchedule   = "delete schedule"

@@ -81,6 +81,7 @@ const (
 	WorkflowMisuse          = "workflow %q has a programming error that retries cannot fix (runs: %d, such as %v): %s"
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"
 	TaskUnschedulable       = "task %[2]q cannot run (%[1]d pending): %[3]s"
+	SchedulesStranded       = "schedules of task %q keep a value of %s that no process declares (%d, such as %q). Unless their workers are only stopped, make them follow the task: escapement schedules follow %q (preview it with --dry-run)"
 	TaskNoHandler           = "no live worker has a handler for this task"
 	QueueStalled            = "queue %q is stalled: it has had free capacity for %v but has not started due run %v"
 	DispatcherRebuilt       = "the dispatcher was rebuilt after an internal error (rebuilds: %d, last %v ago): %s"

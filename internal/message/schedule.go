@@ -70,7 +70,7 @@ const (
 	LintOldGeneration    = "this schedule definition would be ignored: it is from release %d of app %q, but the newer release %d has already defined the schedule (compare their generation numbers)"
 	LintUnchanged        = "this definition would be ignored because the schedule was edited after it was applied: version %d stays active until you change the definition"
 	LintKeptOptions      = "no process declares task %q with the %s that some schedules have kept (%d, such as %q). Unless their workers are only stopped, set them again from your application, or unset those options"
-	LintTaskVaries       = "the processes of task %q differ in %s, and some schedules follow whichever started last (%d, such as %q). Set each again with the value that it needs"
+	LintTaskVaries       = "the processes of task %q differ in %s, and some schedules were set without a value (%d, such as %q). Set each again with the value that it needs"
 	LintTaskOptions      = "task %q differs in %s from schedules that keep a copy of its earlier options (%d, such as %q). To make one follow the task, set it again from your application, or unset those options"
 	LintNoTicks          = "the schedule will not fire again: check its trigger, calendars and maximum number of runs"
 	SkippedInARow        = "schedule %q has skipped %d ticks in a row: run %v from %s is still unfinished (set a timeout to limit its duration)"

@@ -12,7 +12,7 @@ import (
 // withCaller sets the caller's options in t, whose spec must not be shared.
 func (t RunTemplate) withCaller(c store.CallerOptions) RunTemplate {
 	t.Caller = nil
-	if len(c.Labels)+len(c.Kept) > 0 {
+	if len(c.Labels)+len(c.Kept) > 0 || c.Mark > 0 {
 		t.Caller = &c
 	}
 	return t

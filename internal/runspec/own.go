@@ -144,8 +144,28 @@ type Origin struct {
 
 	// Explicit lists the options that were passed to the call or the schedule, as
 	// [RunTemplate.SetOptions] does. The others come from the caller's definition of the task.
+	// [Origin.WithHandler] adds entries that name no option.
 	Explicit []string
 }
+
+// ofHandler prefixes the entries of [Origin.WithHandler]. They share a list with the explicit
+// options because an earlier release ignores unknown names, but rejects an unknown field.
+const ofHandler = "handler:"
+
+// WithHandler returns o for a caller whose handler has the defaults d, and is not registered yet.
+// A schedule inherits the options in which t equals d, as it would after the registration.
+func (o Origin) WithHandler(t RunTemplate, d *store.TaskDefaults) Origin {
+	handler := TemplateOf(d)
+	o.Explicit = slices.Clip(o.Explicit)
+	for _, option := range t.SetOptions(o.Flags) {
+		if !slices.Contains(o.Explicit, option) && t.sameValue(handler, option) {
+			o.Explicit = append(o.Explicit, ofHandler+option)
+		}
+	}
+	return o
+}
+
+func (o Origin) isHandlers(option string) bool { return slices.Contains(o.Explicit, ofHandler+option) }
 
 // OwnForm returns the own form of t, which has the origin o. An option from the caller's
 // definition of the task is the schedule's own, unless the registered defaults d have it too.

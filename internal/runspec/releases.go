@@ -30,7 +30,7 @@ func (r Releases) varies(option string) bool { return slices.Contains(r.Versions
 // definition of the task, which may be that of an earlier release or another region.
 func (r Releases) OwnForm(t RunTemplate, o Origin) RunTemplate {
 	own := o.OwnForm(t, r.InForce())
-	var caller store.CallerOptions
+	caller := store.CallerOptions{Mark: r.LastMark()}
 	for _, option := range t.SetOptions(o.Flags) {
 		if slices.Contains(o.Explicit, option) {
 			continue
@@ -38,7 +38,7 @@ func (r Releases) OwnForm(t RunTemplate, o Origin) RunTemplate {
 		caller.Labels = append(caller.Labels, t.labelsOf(option)...)
 		switch {
 		case !own.has(option):
-		case r.inherits(t, option):
+		case r.inherits(t, option), r.InForce() != nil && o.isHandlers(option):
 			own = own.unset(option)
 		default:
 			caller.Kept = append(caller.Kept, option)
@@ -50,11 +50,11 @@ func (r Releases) OwnForm(t RunTemplate, o Origin) RunTemplate {
 		caller.Kept = append(caller.Kept, optionQueue)
 	}
 
-	own = own.Indexed(r.InForce())
+	own = own.withCaller(caller).Indexed(r.InForce())
 	if t.Tenant != "" {
 		own.Tenant = t.Tenant
 	}
-	return own.withCaller(caller)
+	return own
 }
 
 // inherits reports whether the value that a caller's definition t has for option is the task's.
@@ -107,7 +107,7 @@ func (r Releases) latestInRegion(versions []store.TaskVersion, t RunTemplate) *s
 
 // A Replacement describes what a definition that only names its task replaces.
 type Replacement struct {
-	Previous RunTemplate  // the schedule's or step's options; zero if it is new
+	Previous RunTemplate  // the schedule's or step's options, from [Releases.Pinned]; zero if it is new
 	Partial  bool         // the definition is an edit of Previous
 	Options  OptionValues // as written
 }
@@ -126,7 +126,7 @@ func (r Releases) Place(own RunTemplate, of Replacement) RunTemplate {
 		return task
 	}
 
-	caller := store.CallerOptions{Kept: filter(own.kept(), func(option string) bool {
+	caller := store.CallerOptions{Mark: r.LastMark(), Kept: filter(own.kept(), func(option string) bool {
 		name, _, _ := strings.Cut(option, "=")
 		_, named := of.Options[name]
 		// Writing a definition back names every option, and must change nothing.
@@ -194,9 +194,9 @@ func (r Releases) Disputed(t RunTemplate) []string {
 }
 
 // Unplaced lists the [Releases.Disputed] options for which t has recorded no value either. Its
-// runs go wherever the defaults in force send them.
+// runs may go to any region.
 func (r Releases) Unplaced(t RunTemplate) []string {
-	return filter(r.Disputed(t), func(option string) bool { return !t.records(option) })
+	return filter(r.Disputed(t), func(option string) bool { return !t.records(option) || !r.Pinned(t).records(option) })
 }
 
 // Outdated lists the options for which the own form t has kept a value from a definition of the
@@ -206,9 +206,7 @@ func (r Releases) Outdated(t RunTemplate) []string {
 		wasDeclared := r.varies(option) || declares(r.Versions.Recent, t, option)
 		return wasDeclared && !declares(r.Versions.All, t, option)
 	})
-	return append(own, filter(r.unnamed(t), func(option string) bool {
-		return t.records(option) && !declares(r.Versions.All, t.placement(), option)
-	})...)
+	return append(own, r.undeclared(t)...)
 }
 
 // declares reports whether one of the versions has the value of t for option.

@@ -24,7 +24,7 @@ func (f *Forwarder) Apply(ctx context.Context, action reconcile.Action, edits []
 			continue
 		}
 		e.Invalid = f.reconciler.Declared().Finalize(e.Definition)
-		e.Definition.ZoneResolved = true
+		e.Definition.ZoneResolved, e.Definition.Origin = true, f.originOf(e.Definition)
 		if err := f.introduceSchedule(ctx, &e.Definition.Schedule); err != nil {
 			return nil, err
 		}
@@ -41,7 +41,17 @@ func (f *Forwarder) SetSchedule(ctx context.Context, d *reconcile.ScheduleDefini
 		return err
 	}
 	put := command{store.Command{Kind: store.KindPutSchedule, Schedule: &d.PutSchedule}}
-	return f.write(ctx, request{SetSchedule: &setSchedule{Command: put, ByName: d.ByName, Flags: d.Origin.Flags, Explicit: d.Origin.Explicit}})
+	return f.write(ctx, request{SetSchedule: &setSchedule{Command: put, ByName: d.ByName, Flags: d.Origin.Flags, Explicit: f.originOf(d).Explicit}})
+}
+
+// originOf adds to the origin of d which options are the defaults of the standby's handler. The
+// owner has only those of earlier releases, and would take new values for the schedule's own.
+func (f *Forwarder) originOf(d *reconcile.ScheduleDefinition) *runspec.Origin {
+	defaults := f.cfg.Defaults[d.Schedule.Spec.Task]
+	if defaults == nil || d.Origin == nil || d.ByName != 0 {
+		return d.Origin
+	}
+	return new(d.Origin.WithHandler(runspec.RunTemplate{Spec: d.Schedule.Spec, Meta: d.Schedule.Meta}, defaults))
 }
 
 // awaitDeclaration waits for the takeover if that will create the schedule or, for a call

@@ -389,6 +389,9 @@ func (g *Generator) endSession(s *store.State) store.Command {
 	}
 	if _, exists := s.Session(e.ID); !exists && e.ID%2 == 0 && format.VaryingPlacement.Open(s) {
 		verdict := &store.SettleVarying{Task: tasks[0], Confirmed: []string{"requires=zone"}, Withdrawn: []string{"tenant"}}
+		if format.PlacementMarks.Open(s) && s.Meta().Index%2 == 0 {
+			verdict = &store.SettleVarying{Task: tasks[0], Ended: []string{"requires=zone", "tenant"}}
+		}
 		return store.Command{Kind: store.KindSettleVarying, Varying: verdict}
 	}
 	return store.Command{Kind: kind, End: e}

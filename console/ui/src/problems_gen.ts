@@ -97,6 +97,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'workflow_misuse': 'WorkflowMisuse',
   'input_undecodable': 'InputUndecodable',
   'task_unschedulable': 'TaskUnschedulable',
+  'schedules_stranded': 'SchedulesStranded',
   'task_crashing': 'TaskCrashing',
   'task_awaits_voter': 'TaskAwaitsVoter',
   'task_quarantined': 'TaskQuarantined',

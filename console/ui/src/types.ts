@@ -385,6 +385,18 @@ export type FirstTick = {
   tenant?: string;
 };
 
+export type FollowTaskRequest = {
+  dry_run?: boolean;
+};
+
+export type FollowTaskResult = {
+  changes: Array<PlacementChange>;
+  disputed?: Array<string>;
+  dry_run: boolean;
+  options: Array<string>;
+  schedules: number;
+};
+
 export type Forecast = {
   computed_at?: string;
   counts: Array<Load>;
@@ -609,6 +621,14 @@ export type PauseGroup = {
   author?: string;
   n: number;
   operation?: string;
+};
+
+export type PlacementChange = {
+  example: string;
+  from: string;
+  option: string;
+  schedules: number;
+  to: string;
 };
 
 export type PlannedStep = {

@@ -60,6 +60,7 @@ var fieldRules = map[string]redactionRule{
 	"SessionUpdate.Tasks": keepField, "SessionUpdate.Asks": keepField, "SessionUpdate.Uses": keepField,
 	"LastHandler.Peers": keepField, "Spec.AssumedEntries": keepField, "Spec.Caller": keepField, "TaskVersions.Varying": keepField,
 	"TaskVersions.Unconfirmed": keepField, "SettleVarying.Task": keepField, "SettleVarying.Confirmed": keepField, "SettleVarying.Withdrawn": keepField,
+	"SettleVarying.Ended": keepField, "PlacementMarks.Omitted": keepField, "PlacementMark.Option": keepField, "PlacementValue.Labels": keepField,
 	"OpenSession.Labels": keepField, "OpenSession.Resources": keepField,
 	"Session.Tasks": keepField, "Session.App": keepField, "Session.Labels": keepField, "Session.Resources": keepField,
 }

@@ -161,6 +161,8 @@ func isExternal(c *store.Command) bool {
 		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindUndoSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
 		store.KindPutCalendar, store.KindOpenSession, store.KindSetDefaults, store.KindStopSession, store.KindAcceptRuns, store.KindRemoveSite, store.KindChangeRun:
 		return true
+	case store.KindSettleVarying:
+		return len(c.Varying.Ended) > 0
 	case store.KindPutQueue:
 		return c.QueuePart != store.QueueShut && c.QueuePart != store.QueueKeyShut // the leader trips circuit breakers
 	default:

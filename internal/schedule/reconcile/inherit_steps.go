@@ -21,6 +21,9 @@ type followingSteps struct {
 
 	// Labels holds the [store.CallerOptions].Labels of each step. Level 8.
 	Labels map[string][]store.Pair `json:"task_labels,omitempty"`
+
+	// Marks holds the [store.CallerOptions].Mark of each step. Level 9.
+	Marks map[string]uint64 `json:"task_marks,omitempty"`
 }
 
 // splitInherited returns the input of [StepsTask] as fields of a schedule, and in decoded
@@ -47,8 +50,8 @@ func (def *WorkflowDefinition) follow(stored *followingSteps) {
 		if slices.Contains(stored.Inherited[s.Name], optionTenant) {
 			s.own.Tenant = s.Spec.Tenant
 		}
-		if labels := stored.Labels[s.Name]; len(labels) > 0 {
-			s.own.Caller = &store.CallerOptions{Labels: labels}
+		if labels, mark := stored.Labels[s.Name], stored.Marks[s.Name]; len(labels) > 0 || mark > 0 {
+			s.own.Caller = &store.CallerOptions{Labels: labels, Mark: mark}
 		}
 	}
 }
@@ -76,13 +79,16 @@ func (c *Config) encodeSteps(def *WorkflowDefinition, old *store.Schedule) ([]by
 		return complete, nil
 	}
 
-	in := followingSteps{Inherited: make(map[string][]string), Labels: make(map[string][]store.Pair)}
+	in := followingSteps{Inherited: make(map[string][]string), Labels: make(map[string][]store.Pair), Marks: make(map[string]uint64)}
 	def.follow(&in)
 	previous := c.previousSteps()
 	in.workflowInput, err = def.encodeWith(func(s *WorkflowStep, input []byte) (json.RawMessage, error) {
 		own := c.place(s.own, runspec.Replacement{Previous: previous[s.Name], Options: s.options})
 		if own.Caller != nil {
 			in.Labels[s.Name] = own.Caller.Labels
+		}
+		if own.Caller != nil && own.Caller.Mark > 0 {
+			in.Marks[s.Name] = own.Caller.Mark
 		}
 		if !own.Sets("queue") && own.Queue != runspec.DefaultQueue {
 			in.Inherited[s.Name] = append(in.Inherited[s.Name], "queue")

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +12,7 @@ import (
 )
 
 // A schedule or step that follows its task records the task's tenant and labels, and keeps them
-// if they turn out to vary by process. [runspec.Releases] has the rules.
+// if they vary by process. [runspec.Releases] has the rules.
 
 // releases returns the definitions of a task. One that only ended sessions have counts as recent
 // unless it is in force, since an idle cluster takes up to an hour to remove them.
@@ -61,6 +62,9 @@ func (c *Config) place(own runspec.RunTemplate, of runspec.Replacement) runspec.
 	if c.releases == nil {
 		return own.Indexed(c.inCluster(own.Task))
 	}
+	if of.Previous.Spec != nil {
+		of.Previous = c.releases(of.Previous.Task).Pinned(of.Previous)
+	}
 	return c.releases(own.Task).Place(own, of)
 }
 
@@ -103,6 +107,44 @@ func ownForms(sc *store.Schedule) (forms []runspec.RunTemplate) {
 	return forms
 }
 
+// A followerCursor pages through the [ownForms] of the schedules of some tasks, and of all
+// schedules with steps.
+type followerCursor struct {
+	r     *Reconciler
+	query store.ScheduleQuery
+	read  int // schedules so far
+}
+
+func (r *Reconciler) followersOf(tasks ...string) followerCursor {
+	tasks = append(slices.Clone(tasks), StepsTask)
+	slices.Sort(tasks)
+	return followerCursor{r: r, query: store.ScheduleQuery{Tasks: tasks}}
+}
+
+// next visits one page, and reports whether more may follow. The state must not be locked.
+func (c *followerCursor) next(visit func(id string, own runspec.RunTemplate)) bool {
+	var page []store.ScheduleRef
+	c.r.node.Replica.View(func(st *store.State) { page, c.query.After = st.SchedulePage(&c.query) })
+	for _, ref := range page {
+		sc := c.r.settled(ref.Schedule())
+		for _, own := range ownForms(sc) {
+			visit(sc.ID, own)
+		}
+	}
+	c.read += len(page)
+	return c.query.After != ""
+}
+
+// rest visits the remaining pages.
+func (c *followerCursor) rest(ctx context.Context, visit func(id string, own runspec.RunTemplate)) error {
+	for c.next(visit) {
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // samePlacement reports whether two own forms of one task now give their runs the same tenant and labels.
 func (r *Reconciler) samePlacement(a, b runspec.RunTemplate) bool {
 	defaults := r.clusterDefaults(a.Task)
@@ -129,7 +171,9 @@ func (r *Reconciler) placementWarnings(old, sc *store.Schedule) []Warning {
 func listOptions(options []string) string {
 	names := make([]string, len(options))
 	for i, option := range options {
-		names[i] = strings.Replace(option, "=", ".", 1)
+		names[i] = optionName(option)
 	}
 	return strings.Join(names, ", ")
 }
+
+func optionName(option string) string { return strings.Replace(option, "=", ".", 1) }

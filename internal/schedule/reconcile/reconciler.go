@@ -54,6 +54,8 @@ type Reconciler struct {
 	pruned   atomic.Pointer[prunedRecord] // a cache
 	crons    cronChecks
 
+	placements placementMonitor
+
 	// Owned by Start, and then by watchFiles.
 	sources      []*cachedScheduleFile
 	polledAt     time.Time                                // when the sources were last polled
@@ -112,8 +114,8 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	return err
 }
 
-// Problems describes the declared schedules that could not be applied, and those that an
-// older generation has recreated.
+// Problems describes the declared schedules that could not be applied, those that an older
+// generation has recreated, and the findings of the [placementMonitor].
 func (r *Reconciler) Problems() (problems []health.Problem) {
 	if cause := r.filesErr.Load(); cause != nil {
 		problems = append(problems, health.ScheduleFilesRejected.New("", (*cause).Error()))
@@ -126,7 +128,7 @@ func (r *Reconciler) Problems() (problems []health.Problem) {
 			problems = append(problems, health.DeclarationPending.New("", (*cause).Error()))
 		}
 	}
-	return slices.Concat(problems, r.describeOutdated(), r.describeUndeclared(), r.recreatedProblems())
+	return slices.Concat(problems, r.describeOutdated(), r.describeUndeclared(), r.recreatedProblems(), r.placementProblems())
 }
 
 // declareCalendars creates the declared calendars that do not exist yet.

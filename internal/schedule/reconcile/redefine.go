@@ -88,9 +88,10 @@ func (r *Reconciler) keepIfUnchanged(cfg *Config, d *ScheduleDefinition, old *st
 	}
 
 	before, after := ownForms(cfg.previous), ownForms(sc)
-	if cfg.releases == nil || slices.EqualFunc(before, after, runspec.RunTemplate.SameCaller) {
+	samePlacement := slices.EqualFunc(before, after, r.samePlacement) // a mark may override what old has recorded
+	if cfg.releases == nil || samePlacement && slices.EqualFunc(before, after, runspec.RunTemplate.SameCaller) {
 		*sc = same
 		return false
 	}
-	return slices.EqualFunc(before, after, r.samePlacement)
+	return samePlacement
 }

@@ -93,7 +93,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedtable", May: []string{"internal/threshold"}},
 		{Path: "internal/attention", May: []string{"internal/schedtable"}},
 		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
-		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
+		{Path: "internal/runspec", Pure: true, May: []string{"store", "internal/storebridge"}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/version"},

@@ -202,6 +202,23 @@ func (f *fixture) task() {
 	f.must(apitest.Root.Node(f.leader).Replica.Call(f.T.Context(), openSession(f.name)))
 }
 
+// varyingTask registers a task on whose tenant two processes have disagreed.
+func (f *fixture) varyingTask() {
+	replica := apitest.Root.Node(f.leader).Replica
+	register := func(process, tenant string) {
+		open := openSession(f.name)
+		spec := &store.Spec{Task: f.name, Queue: scheduler.DefaultQueue, Tenant: tenant}
+		open.Open.Node += process
+		open.Open.Defaults = &store.SetDefaults{Started: true, Tasks: []store.TaskDefaults{{Task: f.name, Spec: spec}}}
+		f.must(replica.Call(f.T.Context(), open))
+	}
+	register("1", "old")
+	register("2", "new")
+	confirm := &store.SettleVarying{Task: f.name, Confirmed: []string{"tenant"}}
+	f.must(replica.Call(f.T.Context(), store.Command{Kind: store.KindSettleVarying, Varying: confirm}))
+	register("1", "new")
+}
+
 func (f *fixture) site() {
 	open := openSession(f.name)
 	open.Open.Site = &store.SiteBinding{Cluster: f.name}

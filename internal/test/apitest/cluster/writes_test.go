@@ -236,6 +236,7 @@ func allWrites() map[string]write {
 		"POST schedules/{id}/revert":    {(*fx).scheduleCanary, ""},
 		"PUT tasks/{name}/canary":       {(*fx).task, `{"version": "v2", "share": 0.5}`},
 		"DELETE tasks/{name}/canary":    {(*fx).task, ""},
+		"POST tasks/{name}/follow":      {(*fx).varyingTask, "{}"},
 		"PATCH queues/{name}":           {(*fx).pendingRun, `{"limit": 1}`},
 		"DELETE queues/{name}":          {(*fx).pendingRun, ""},
 		"POST queues/{name}/pause":      {(*fx).pendingRun, ""},

@@ -1,6 +1,7 @@
 package schedules_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -31,7 +32,9 @@ type fleet struct {
 	stops   []func() // of live
 	inForce regionalBuild
 	varies  bool
+	edits   int
 	callers map[string]string // region by schedule ID
+	pinned  map[string]string // likewise, while no process has had the caller's since regions met
 }
 
 func (f *fleet) options(b regionalBuild) []scheduler.RunOption {
@@ -45,8 +48,19 @@ func (f *fleet) options(b regionalBuild) []scheduler.RunOption {
 func (f *fleet) start(gen int) {
 	b := regionalBuild{[]string{"eu", "eu", "us", "ap"}[f.rng.IntN(4)], gen}
 	f.t.Logf("start %v with code %d", b, f.code[gen])
+	varied := f.varies
 	f.varies = f.varies || slices.ContainsFunc(f.live, func(other regionalBuild) bool { return other.gen == gen && other != b })
 	f.seen, f.live = append(f.seen, b), append(f.live, b)
+	declaring := []regionalBuild{b}
+	if f.varies && !varied {
+		declaring = f.live
+		for id := range f.callers {
+			f.pinned[id] = f.inForce.region
+		}
+	}
+	maps.DeleteFunc(f.pinned, func(id, _ string) bool {
+		return slices.ContainsFunc(declaring, func(d regionalBuild) bool { return d.region == f.callers[id] && d.gen >= f.inForce.gen })
+	})
 	f.stops = append(f.stops, f.pools(withIdleTask("invoice", f.options(b)...), scheduler.WithApp("shop", uint64(gen+1))))
 }
 
@@ -93,7 +107,9 @@ func (f *fleet) set() {
 	}
 	if f.callers[id] != "" && f.rng.IntN(2) == 0 {
 		f.t.Logf("edit %s", id)
-		define(f.t, f.Scheduler, id, fmt.Sprintf(`{"input": %d}`, f.rng.IntN(100)))
+		f.edits++
+		define(f.t, f.Scheduler, id, fmt.Sprintf(`{"input": %d}`, f.edits))
+		f.callers[id] = cmp.Or(f.pinned[id], f.callers[id])
 		return
 	}
 
@@ -101,13 +117,14 @@ func (f *fleet) set() {
 	f.t.Logf("set %s from %v", id, b)
 	apitest.NoError(f.t, f.Schedule(f.t.Context(), id, atEight, scheduler.NewJob[any]("invoice", f.options(b)...).With(nil)))
 	f.callers[id] = b.region
+	delete(f.pinned, id)
 }
 
 func (f *fleet) check() {
 	for _, id := range slices.Sorted(maps.Keys(f.callers)) {
 		region := f.inForce.region
 		if f.varies {
-			region = f.callers[id]
+			region = cmp.Or(f.pinned[id], f.callers[id])
 		}
 		want := fmt.Sprintf("default %[1]s map[code:%[2]d] map[attempts:%[2]d requires:map[image:[%[2]d] region:[%[1]s]]]", region, f.code[f.inForce.gen])
 		if got := placementOf(sampleRun(f.t, f.Scheduler, id)); got != want {
@@ -123,7 +140,7 @@ func TestLongSchedule_RandomDeploysRollbacksAndRegions(t *testing.T) {
 	for seed := range thorough.Rounds(t, 4, 60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inDeployment(t, func(_ *testing.T, d *deployment) {
-				f := &fleet{deployment: d, rng: rand.New(rand.NewPCG(uint64(seed), 0)), callers: make(map[string]string)}
+				f := &fleet{deployment: d, rng: rand.New(rand.NewPCG(uint64(seed), 0)), callers: make(map[string]string), pinned: make(map[string]string)}
 				f.restartNode()
 				for range 20 {
 					f.step()
