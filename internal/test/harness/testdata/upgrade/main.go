@@ -100,12 +100,19 @@ func order(ctx context.Context, key string) (string, error) {
 	return task("worker.ship").Step(ctx, "ship", key).Wait(ctx)
 }
 
+// hold occupies a slot until its run is canceled.
+func hold(ctx context.Context, key string) (string, error) {
+	_, err := recordEffect("hold", key)
+	<-ctx.Done()
+	return "", errors.Join(err, ctx.Err())
+}
+
 func runWorker(ctx context.Context, cfg config) error {
 	conn := remote.Config{Name: cfg.ID, Dir: cfg.Dir}
 	for _, address := range cfg.GRPC {
 		conn.Addresses = append(conn.Addresses, address)
 	}
-	w, err := remote.NewWorker(conn, handlers("worker")...)
+	w, err := remote.NewWorker(conn, append(handlers("worker"), scheduler.WithHandler(task("hold"), hold))...)
 	if err != nil {
 		return err
 	}
@@ -123,7 +130,8 @@ func runNode(ctx context.Context, cfg config) error {
 	s, err := scheduler.New(append(handlers("node"),
 		scheduler.WithDataDir(cfg.Dir),
 		scheduler.WithCluster(member),
-		scheduler.WithTasks("worker.job", "worker.order", "worker.release", "worker.ship"),
+		scheduler.WithTasks("worker.job", "worker.order", "worker.release", "worker.ship", "hold"),
+		scheduler.WithQueue("narrow", scheduler.Queue{Limit: 4}),
 		scheduler.WithHandler(tick, func(ctx context.Context, _ string) (string, error) {
 			return recordEffect("tick", scheduler.Current(ctx).ID().String())
 		}),
@@ -144,6 +152,20 @@ func runNode(ctx context.Context, cfg config) error {
 
 	handle("/health", func(r *http.Request) (any, error) { return s.Health(r.Context()), nil })
 	handle("/pause", func(r *http.Request) (any, error) { return nil, s.PauseSchedule(r.Context(), r.FormValue("schedule")) })
+	handle("/hold", func(r *http.Request) (any, error) {
+		urgency := scheduler.At(time.Now().Add(-2 * time.Minute)) // like a backlog that has aged
+		if r.FormValue("urgent") == "true" {
+			urgency = scheduler.Priority(scheduler.High)
+		}
+		return s.Enqueue(r.Context(), task("hold").With(r.FormValue("key"), scheduler.InQueue("narrow"), urgency))
+	})
+	handle("/cancel", func(r *http.Request) (any, error) {
+		id, err := scheduler.ParseRunID(r.FormValue("run"))
+		if err != nil {
+			return nil, err
+		}
+		return nil, s.Cancel(r.Context(), id)
+	})
 	handle("/runs", func(r *http.Request) (any, error) {
 		return collect(s.Runs(scheduler.Linearizable(r.Context()), scheduler.RunFilter{}))
 	})
