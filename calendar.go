@@ -138,7 +138,8 @@ func NamedCalendar(name string) Calendar {
 }
 
 // WithCalendar creates a named calendar at startup, before schedules are declared.
-// It does not modify an existing one; use [Scheduler.SetCalendar].
+// It does not modify an existing one; use [Scheduler.SetCalendar]. The log and
+// [Scheduler.Lint] report a change of c that is ignored for that reason.
 func WithCalendar(name string, c Calendar) Option {
 	return declaration(func(o *schedulerConfig) {
 		c := Calendars(c)

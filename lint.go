@@ -73,6 +73,8 @@ func (f Finding) String() string {
 //   - under the rule "option", this node's options that replace a codec, hook, backup
 //     destination or key, a partial [Backoff] or [Retention] that lifts a limit, and a
 //     data directory on a network or shared file system
+//   - under the rule "ignored", as notes, changes of [Paused] and [WithCalendar] that have no
+//     effect because the schedule or calendar exists
 //   - under the rule "value", the values that changed when this node stored them; see
 //     [WithStrictValues]
 //
@@ -187,7 +189,7 @@ func lintPlan(ctx context.Context, s *Scheduler, p *reconcile.Plan, started bool
 		if findings, err = p.LintRuns(ctx); err != nil {
 			return nil, err
 		}
-		all = append(all, findings...)
+		all = slices.Concat(all, findings, p.LintCalendars())
 	}
 	forecast.Sort(all)
 	for _, f := range all {

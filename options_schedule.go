@@ -16,6 +16,9 @@ import (
 // logs that the stored schedule differs. A declared schedule that was deleted is
 // recreated. One that is no longer declared keeps running unless [WithPrune] is set.
 //
+// A changed declaration replaces runtime edits, and logs a warning if there were any. If only
+// options of the task have changed, the edits stay and the other options are updated.
+//
 // When a change is applied, runs that have never started, including catch-up runs,
 // receive the new input and options. Ticks that came due under the old trigger and
 // are waiting to start still run. They are dropped only if the trigger changes from

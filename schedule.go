@@ -48,6 +48,11 @@ type scheduleBuilder struct {
 //
 // Delays requested with [Snooze] or [RetryAfter] are not shortened.
 //
+// A run that takes the place of a tick gets the schedule's current timeouts, retries, queue,
+// priority, labels and resources, except those that an operator changed on the run. Unless it
+// has steps or a checkpoint, it also gets an input that a declaration has changed.
+// docs/reference/schedules.md lists the exceptions.
+//
 // A handler that ignores cancellation keeps its worker slot, and is logged as stuck.
 // One schedule could fill a worker this way. A worker therefore stops starting a
 // schedule's runs while too many of that schedule's handlers are stuck. The limit is
@@ -63,6 +68,7 @@ const (
 
 // OverlapQueue returns a policy that queues up to n runs (1 to 1,000) behind a schedule's
 // active run. While that queue is full, ticks are skipped and RunNow is rejected.
+// Under [CatchUpAll] without a Pace, new ticks run after the missed ones.
 func OverlapQueue(n int) OverlapPolicy {
 	return OverlapPolicy(store.OverlapQueue) | OverlapPolicy(min(max(n, 0), 1<<20))<<overlapBits
 }
@@ -119,7 +125,8 @@ func MaxRuns(n int) ScheduleOption {
 	return scheduleOption(func(d *scheduleBuilder) { d.def.Schedule.MaxRuns = uint64(n) })
 }
 
-// Paused creates the schedule paused. It has no effect on an existing schedule.
+// Paused creates the schedule paused. It has no effect on an existing schedule. The log
+// and [Scheduler.Lint] report a declaration that adds or removes it later.
 func Paused() ScheduleOption {
 	return scheduleOption(func(d *scheduleBuilder) { d.def.Schedule.Paused = true })
 }
@@ -274,7 +281,7 @@ func (c *schedulerConfig) finalizeSchedules(defs []*reconcile.ScheduleDefinition
 // trigger, but have no run yet, are recorded as missed. Manual runs and backfills that
 // are still queued use the new input and options. Other existing runs are unaffected, unless
 // they cannot execute: one that lacks a handler gets a new task, and one whose input cannot be
-// decoded gets a new input or task.
+// decoded gets a new input or task. A later tick may also update a run; see [OverlapPolicy].
 //
 // The schedule stores the options passed to the call or to this method, and takes the rest
 // from its task at each tick. It also keeps those of [NewTask] that differ from the task's

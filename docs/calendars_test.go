@@ -52,3 +52,27 @@ func Example_strictScheduleFiles() {
 	fmt.Println(s.Start(context.Background()))
 	// Output: <nil>
 }
+
+func Example_calendarInCode() {
+	ctx := context.Background()
+	cleanUp := func(context.Context) error { return nil }
+
+	holidays := scheduler.Days("2031-12-25", "2031-12-26")
+	s, err := scheduler.New(
+		scheduler.WithCalendar("holidays", holidays),
+		scheduler.WithCron("clean-up", "0 3 * * *", cleanUp, scheduler.Except(scheduler.NamedCalendar("holidays"))),
+	)
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Start(ctx); err != nil {
+		log.Fatal(err)
+	}
+	if err := s.SetCalendar(ctx, "holidays", holidays); err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown(ctx)
+
+	fmt.Println(s.Calendars(ctx))
+	// Output: [holidays] <nil>
+}

@@ -55,7 +55,6 @@ func TestLongCustomers_AreBilledByWorker(t *testing.T) {
 			clock.Step(max(e.at.Sub(clock.Now()), 0))
 			awaitBills(t, s, e.at)
 			apitest.NoError(t, e.do())
-			awaitBills(t, s, e.at) // the next tick would overtake the bills that a resume collects
 		}
 		apitest.WantEqual(t, "bills", stopWorker(), y.want)
 	})

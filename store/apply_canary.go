@@ -56,7 +56,7 @@ func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) R
 	c.Version, c.Spec, c.Input, c.Meta = old.Last+1, n.Spec, n.Input, n.Meta
 	c.Ended, c.Failures, c.Retried = 0, 0, 0
 	if active := old.Canary; active != nil && active.sameConfig(&c) {
-		h.redeclare(old, n)
+		h.redeclare(old, n, p)
 		return Result{N: active.Version}
 	}
 	if res := h.checkQuota(old, n); res.Code != OK { // the tenant may differ
@@ -66,6 +66,7 @@ func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) R
 
 	next := *old
 	next.setDeclaration(n.App, n.Gen, n.Declared)
+	next.Declaration = p.declarationAfter(old, c.Version)
 	next.Last, next.Canary, next.ChangedAt = c.Version, &c, h.meta.Wall
 	c.Author, c.Note, c.At = p.Author, p.Note, h.meta.Wall
 	h.saveVersion(&ScheduleVersion{

@@ -148,7 +148,7 @@ func (h *scheduleCommandHandler) eraseVersions(e *ErasedVersions) {
 	if slices.Contains(e.Versions, sc.Version) || saved.Canary != nil && slices.Contains(e.Versions, saved.Canary.Version) {
 		n := *sc
 		n.Pruned, n.DeletedBy, n.PausedBy, n.Succeeded = nil, nil, nil, nil
-		n.Declared = 0 // a pruned ID stays free for clients
+		n.Declared, n.Declaration = 0, nil // a pruned ID stays free for clients
 		h.schedules.set(&n)
 	}
 }

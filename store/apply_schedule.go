@@ -57,12 +57,16 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 	case old.App == n.App && n.Gen < old.Gen: // ignore older generations
 		return Result{N: old.Version}
 	case p.Again(old) || SameDefinition(old, n):
-		h.redeclare(old, n)
+		h.redeclare(old, n, p)
 		return Result{N: old.Version}
 	case p.Canary != nil:
 		return h.startCanary(old, n, p)
 	case p.Keep && !KeepsTick(old, n):
-		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
+		res := Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
+		if format.DeclarationsBeforeCatchUp.Open(h) {
+			res.N = 1 // the leader may have set Keep, so the caller should try again
+		}
+		return res
 	}
 
 	converts := old != nil && old.Version == p.Converts
@@ -95,7 +99,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 		}
 	}
 
-	n.ChangedAt = h.meta.Wall
+	n.ChangedAt, n.Declaration = h.meta.Wall, p.declarationAfter(cmp.Or(old, n), n.Version)
 	h.saveVersion(&ScheduleVersion{
 		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(), Follows: follows,
 	})
@@ -166,7 +170,7 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 		// pruning or is a rollback, which names the application. Those must not be pruned.
 		unowned := format.ReturningSchedules.Open(h) && (old.Pruned != nil || n.App != "")
 		if n.Declared == 0 && !unowned {
-			n.Declared = old.Declared
+			n.Declared, n.Declaration = old.Declared, old.Declaration
 		}
 
 		h.switchTrigger(n, old)
@@ -225,8 +229,9 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64, plan *Pe
 	n.setDeclaration(app, gen, sum)
 	n.Version, n.Last, n.Canary = old.Last+1, old.Last+1, nil
 	if sum != 0 {
-		h.refreshUnstarted(n)
+		h.refreshUnstarted(old, n)
 	}
+	h.applyPace(n)
 	h.correctStrandedRuns(old, n)
 
 	// An unchanged trigger keeps its armed tick, subject to MaxRuns.
@@ -291,58 +296,6 @@ func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 		sc.MaxCount == 0 && (sc.MaxAge == 0 || now-old.Next <= sc.MaxAge) && len(overdue) == 1 && overdue[0] == Span{old.Next, now}
 }
 
-// refreshUnstarted copies the schedule's new input and options to its unstarted
-// runs. This matters after an outage: catch-up runs are created before the
-// restarted program updates its schedules, and would otherwise keep outdated input.
-func (h *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
-	for _, id := range n.Live {
-		r := h.runs.LiveRun(id)
-		if r == nil || r.hasStarted() {
-			continue
-		}
-
-		next := r.mutableCopy()
-		next.Input, next.More.Version = n.Input, n.Version
-		h.adoptOptions(&next, r, n)
-
-		// Changing Due by 1 ns invalidates the leader's timer but keeps the queue
-		// position. If the requirements changed, delay the run enough to reject an
-		// in-flight lease, which was based on the old ones.
-		next.Due++
-		if !sameRequirements(next.Spec, r.Spec) {
-			next.Due = max(next.Due, h.after(maxLeaseLead)+1)
-		}
-		h.runs.publish(r, &next, EventRescheduled)
-	}
-}
-
-// adoptOptions gives next, a mutable copy of the pending run r, the options of schedule n.
-func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
-	next.Spec, next.More.Meta = h.schedules.defaults.forRun(n.Spec, n.Meta)
-	h.keepTickZone(next, n, r.Spec.Zone)
-	next.Key = next.Spec.Key
-	next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
-	next.adoptDeadlines(r)
-	h.keepPausedQueue(next, r)
-}
-
-// adoptDeadlines sets the deadlines of r, a mutable copy of the pending run old with a new spec.
-func (r *Run) adoptDeadlines(old *Run) {
-	r.setDeadline(old.Due)
-
-	from := old.Due
-	if old.More != nil && old.More.ExpireAt != 0 { // keep counting from the tick
-		from = old.More.ExpireAt - old.Spec.ExpireAfter
-	} else if old.hasStarted() {
-		return
-	}
-	r.More.setStartDeadline(r.Spec, from)
-}
-
-func sameRequirements(a, b *Spec) bool {
-	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
-}
-
 // switchTrigger prepares the tick history of schedule n for a new trigger that takes
 // effect now. old is the schedule before the change. Wall-clock triggers and interval
 // triggers use different clocks, so each kind has its own history. If the kind changes,
@@ -375,13 +328,18 @@ func (h *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 // application restarts. It stores which application and release made the declaration.
 // The schedule may be testing a new definition on some of its ticks; see [Canary]. If
 // the application goes back to declaring the previous definition, that test is reverted.
-func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule) {
+func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule, p *PutSchedule) {
 	n := *sc
 	n.setDeclaration(declared.App, declared.Gen, declared.Declared)
 	if n.Declared != sc.Declared && n.Canary != nil && SameDefinition(sc, declared) {
 		h.resolveCanary(&n, false, Reverted+": what is in force was declared")
 	}
-	if n.App == sc.App && n.Gen == sc.Gen && n.Declared == sc.Declared {
+	if n.Declared != sc.Declared && SameDefinition(sc, declared) && format.ScheduleCorrections.Open(h) {
+		h.refreshUnstarted(sc, &n) // an edit had anticipated the declaration
+	}
+
+	n.Declaration = p.declarationAfter(sc, sc.Last)
+	if n.App == sc.App && n.Gen == sc.Gen && n.Declared == sc.Declared && n.Declaration == sc.Declaration {
 		return
 	}
 	h.schedules.publish(&n)
@@ -395,6 +353,7 @@ func (h *scheduleCommandHandler) pauseAs(p *PauseSchedule, by PauseOrigin) Resul
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: p.ID}
 	}
+	old = h.acknowledgePause(old)
 	if old.Paused == p.Paused {
 		h.takeOverPause(old, p, by)
 		return Result{}
@@ -521,6 +480,7 @@ func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	n := *old
 	if at := slices.Index(old.Live, r.ID); at >= 0 {
 		n.Live = slices.Concat(old.Live[:at], old.Live[at+1:]) // nil if it is empty
+		n.HasOlderRun = n.HasOlderRun && at > 0
 		if len(n.Live) == 0 {
 			n.Skips = 0
 		}

@@ -20,7 +20,7 @@ func (h *scheduleCommandHandler) expireTombstone(old *Schedule) {
 
 	n := *old
 	n.Pruned, n.DeletedBy, n.PausedBy, n.Succeeded = nil, nil, nil, nil
-	n.Declared, n.Done, n.KeepUntil = 0, 0, end
+	n.Declared, n.Declaration, n.Done, n.KeepUntil = 0, nil, 0, end
 	h.schedules.set(&n)
 }
 

@@ -102,9 +102,9 @@ func (h *scheduleCommandHandler) fromTombstone(tombstone *Schedule, p *PutSchedu
 
 	switch {
 	case p.Declared == 0: // a rollback, after which no source owns it
-		sc.Declared = 0
+		sc.Declared, sc.Declaration = 0, nil
 	case h.validate(&sc).Code != OK: // its calendar is gone, so p must replace a manual edit
-		sc.Declared = 0
+		sc.Declared, sc.Declaration = 0, nil
 	case saved.Canary != nil:
 		sc.Canary = new(*saved.Canary)
 		sc.Canary.Spec = h.specs.internSpec(sc.Canary.Spec)

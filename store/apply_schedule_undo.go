@@ -52,8 +52,10 @@ func (sc *Schedule) keepPauseCurrent(old *Schedule) {
 
 // takeOverPause handles a pause by ID of a schedule that a bulk operation has paused, as when
 // a customer opts out during an incident. Undoing the operation then leaves it paused.
+// It likewise takes over the pause with which a declaration created the schedule.
 func (h *scheduleCommandHandler) takeOverPause(sc *Schedule, p *PauseSchedule, by PauseOrigin) {
-	if sc.operation().IsZero() || !by.Operation.IsZero() {
+	declared := sc.Paused && sc.PausedBy == nil && sc.Declaration != nil
+	if sc.operation().IsZero() && !declared || !by.Operation.IsZero() {
 		return
 	}
 	n := *sc

@@ -99,6 +99,9 @@ func (s *scheduledRunCreator) startQueued(c *StartCommand) Result {
 		} else {
 			s.startTick(&n, &c.Wait, c.Ticks[i])
 		}
+		if c.Wait.Kind == WaitMissed {
+			n.freeQueuePlace()
+		}
 		started++
 	}
 
@@ -268,7 +271,7 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule, operation RunID,
 
 	tombstone := n // tick events refer to n and need its spec
 	tombstone.Spec, tombstone.Input, tombstone.Meta, tombstone.Canary, tombstone.Succeeded = nil, nil, nil, nil, nil
-	tombstone.Waiting, tombstone.Earlier = nil, nil
+	tombstone.Waiting, tombstone.Earlier, tombstone.HasOlderRun = nil, nil, false
 	tombstone.Next, tombstone.Deleted = 0, max(s.meta.Elapsed, 1)
 	if d.App != "" && format.ReturningSchedules.Open(s) {
 		tombstone.Succeeded = n.Succeeded
@@ -331,7 +334,8 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, req RunNow) *Run {
 
 	r.Spec, r.More.Meta = s.schedules.defaults.forRun(r.Spec, r.More.Meta)
 	r.Key = r.Spec.Key
-	if r.Spec.Timeout == 0 {
+	r.More.Tracked = format.ScheduleCorrections.Open(s)
+	if r.Spec.Timeout == 0 || r.More.Tracked {
 		r.More.Limit = max(req.Limit, 0)
 	}
 

@@ -59,7 +59,7 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 		s.fire(&n, t)
 	}
 
-	n.Next = t.Next
+	n.Next, n.HasOlderRun = t.Next, len(old.Live) > 0 && s.scheduleHandler.olderRun(&n) != nil
 	switch {
 	case n.reachedMaxRuns():
 		s.scheduleHandler.stopAtMaxRuns(&n)
@@ -92,6 +92,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	switch {
 	case status != "" && n.Overlap != OverlapQueue:
 		n.Skips = 0
+		s.scheduleHandler.refreshMerged(n, blocker)
 		tick.Outcome, tick.Run, tick.Reason = TickMerged, blocker, status
 		s.tickRecorder.record(n, tick)
 		return
@@ -101,6 +102,9 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 		}
 		tick.Outcome, tick.Run, tick.Reason = TickSkipped, blocker, n.skipReason()
 		s.tickRecorder.record(n, tick)
+		return
+	case s.followsCatchUp(n, t):
+		s.queueBehindCatchUp(n, t)
 		return
 	case decision == decisionQueue:
 		s.tickRecorder.reserve(n, t.Nominal, t.Nominal)

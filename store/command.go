@@ -463,6 +463,10 @@ type PutSchedule struct {
 	// the tasks whose options that version has copied. Replacing it is no edit: it uses none of
 	// the tenant's calls, and does not prevent the undo of a pause. Level 7.
 	Converts uint64 `msg:"cv,omitempty" json:",omitempty"`
+
+	// Declaration may accompany Declared. Schedule differs from it by the edits that
+	// the caller has preserved. Level 9.
+	Declaration *Declaration `msg:"de,omitempty" json:",omitempty"`
 }
 
 // StepChanges lists the steps of a schedule whose task or input an edit changes. The state

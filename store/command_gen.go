@@ -6273,8 +6273,8 @@ func (z *PutCalendar) Msgsize() (s int) {
 func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Next == 0 {
 		zb0001Len--
@@ -6327,6 +6327,10 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Converts == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000
+	}
+	if z.Declaration == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -6437,6 +6441,19 @@ func (z *PutSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "cv"
 			o = append(o, 0xa2, 0x63, 0x76)
 			o = msgp.AppendUint64(o, z.Converts)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "de"
+			o = append(o, 0xa2, 0x64, 0x65)
+			if z.Declaration == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Declaration.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Declaration")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -6619,6 +6636,23 @@ func (z *PutSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Converts")
 				return
 			}
+		case "de":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Declaration = nil
+			} else {
+				if z.Declaration == nil {
+					z.Declaration = new(Declaration)
+				}
+				bts, err = z.Declaration.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Declaration")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -6654,7 +6688,12 @@ func (z *PutSchedule) Msgsize() (s int) {
 	} else {
 		s += z.Period.Msgsize()
 	}
-	s += 3 + msgp.Uint64Size
+	s += 3 + msgp.Uint64Size + 3
+	if z.Declaration == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Declaration.Msgsize()
+	}
 	return
 }
 

@@ -158,6 +158,7 @@ var features = append([]versionGatedFeature{
 	{"limiting a schedule to one tick per period", format.OncePerPeriod.Level(), func(c *Command) bool {
 		return c.Schedule != nil && (c.Schedule.Schedule.Trigger.OncePer != 0 || c.Schedule.Period != nil)
 	}},
+	{"recording the declaration of a schedule", format.DeclarationRecords.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.Declaration != nil }},
 	{"restoring a renamed schedule", format.ReturningSchedules.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.SkipGap }},
 	{"adding slots to a running process", format.SessionSlots.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Slots != 0

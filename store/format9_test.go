@@ -27,6 +27,13 @@ func format9Records() map[string]record {
 	records["marked-caller"] = &store.CallerOptions{Mark: 2}
 	records["ended-marks"] = &store.Command{Kind: store.KindSettleVarying, Varying: &store.SettleVarying{Task: "t", Ended: []string{"tenant"}}}
 
+	declaration := &store.Declaration{Own: 1, Fields: []uint64{2, 3}, Input: 4, InputSince: 5, Paused: true, PauseIgnored: true}
+	records["declared-schedule"] = &store.Schedule{
+		ID: "report", Declaration: declaration, HasOlderRun: true, Waiting: []store.Wait{{Kind: store.WaitMissed, From: 1, To: 2, Queued: 1}},
+	}
+	records["declared-put"] = &store.PutSchedule{Declared: 1, Declaration: declaration}
+	records["tracked-run"] = &store.RunMore{Tracked: true}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level9, store.Level9
 

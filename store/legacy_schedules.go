@@ -25,7 +25,7 @@ func (h legacyCommandHandler) putSchedule(p *PutSchedule) Result {
 	case old.App == n.App && n.Gen < old.Gen:
 		return Result{N: old.Version}
 	case p.Again(old) || SameDefinition(old, n):
-		h.scheduleHandler.redeclare(old, n)
+		h.scheduleHandler.redeclare(old, n, p)
 		return Result{N: old.Version}
 	case p.Canary != nil:
 		return h.scheduleHandler.startCanary(old, n, p)

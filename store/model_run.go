@@ -141,6 +141,10 @@ type RunMore struct {
 	Tick    *RunTick `msg:"tk,omitempty" json:",omitempty"`
 	OncePer bool     `msg:"op,omitempty" json:",omitempty"`
 
+	// Tracked is set in a scheduled run from level 9. Its Limit is then valid even if it has
+	// a timeout, and Overridden covers every change by an operator.
+	Tracked bool `msg:"tr,omitempty" json:",omitempty"`
+
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span; see also [TraceSeparator]

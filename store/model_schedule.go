@@ -238,6 +238,30 @@ type Schedule struct {
 	// KeepUntil is set in a tombstone that has outlived retention, and remains only so that its
 	// period gets no second tick. It is the end of that period, in ns wall. Level 8.
 	KeepUntil int64 `msg:"ku,omitempty" json:",omitempty"`
+
+	// Declaration describes the definition whose hash is Declared. It may be nil. Level 9.
+	Declaration *Declaration `msg:"de,omitempty" json:",omitempty"`
+
+	// HasOlderRun is set if the last tick was blocked by, or merged into, a run that
+	// differs from the definition and is still live. Level 9.
+	HasOlderRun bool `msg:"or,omitempty" json:",omitempty"`
+}
+
+// A Declaration describes what code or a file last declared for a schedule, so that later
+// edits can be told from it. It is immutable.
+type Declaration struct {
+	Own    uint64   `msg:"o"`           // hash of all but the options that come from tasks
+	Fields []uint64 `msg:"f,omitempty"` // a hash of each field, opaque to this package
+	Input  uint64   `msg:"i"`           // xxHash64 of the input
+
+	// InputSince is the version as of which a declaration last changed the input, or 0.
+	// [State.Apply] sets it.
+	InputSince uint64 `msg:"s,omitempty"`
+
+	// PauseIgnored is set from a change of Paused that had no effect until the next
+	// [PauseSchedule] command.
+	Paused       bool `msg:"p,omitempty"`
+	PauseIgnored bool `msg:"g,omitempty"`
 }
 
 // A ScheduleDeletion records who deleted a schedule, and when.
@@ -394,6 +418,10 @@ type Wait struct {
 
 	// Since selects the ticks' trigger in Schedule.Earlier; 0 means the current one.
 	Since uint64 `msg:"s,omitempty"`
+
+	// Queued is how many of these catch-up ticks count against Schedule.QueueMax, because
+	// they became due during the catch-up. Level 9.
+	Queued uint32 `msg:"q,omitempty" json:",omitempty"`
 }
 
 // An EarlierTrigger is a trigger that a schedule used before it was edited. It is kept
@@ -452,7 +480,9 @@ func (sc *Schedule) queuedStarts() (n int) {
 		case WaitManual, WaitQueued:
 			n++
 		case WaitRetried:
-		case WaitMissed, WaitBackfill:
+		case WaitMissed:
+			n += int(sc.Waiting[i].Queued)
+		case WaitBackfill:
 			return n
 		}
 	}

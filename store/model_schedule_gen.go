@@ -782,6 +782,152 @@ func (z *Decided) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *Declaration) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
+	_ = zb0001Mask
+	if z.Fields == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.InputSince == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Paused == false {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.PauseIgnored == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o = msgp.AppendUint64(o, z.Own)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Fields)))
+			for za0001 := range z.Fields {
+				o = msgp.AppendUint64(o, z.Fields[za0001])
+			}
+		}
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o = msgp.AppendUint64(o, z.Input)
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendUint64(o, z.InputSince)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendBool(o, z.Paused)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendBool(o, z.PauseIgnored)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Declaration) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "o":
+			z.Own, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Own")
+				return
+			}
+		case "f":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fields")
+				return
+			}
+			if cap(z.Fields) >= int(zb0002) {
+				z.Fields = (z.Fields)[:zb0002]
+			} else {
+				z.Fields = make([]uint64, zb0002)
+			}
+			for za0001 := range z.Fields {
+				z.Fields[za0001], bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Fields", za0001)
+					return
+				}
+			}
+		case "i":
+			z.Input, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Input")
+				return
+			}
+		case "s":
+			z.InputSince, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "InputSince")
+				return
+			}
+		case "p":
+			z.Paused, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Paused")
+				return
+			}
+		case "g":
+			z.PauseIgnored, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "PauseIgnored")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Declaration) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize + (len(z.Fields) * (msgp.Uint64Size)) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *EarlierTrigger) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2
@@ -1825,8 +1971,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(46)
-	var zb0001Mask uint64 /* 46 bits */
+	zb0001Len := uint32(48)
+	var zb0001Mask uint64 /* 48 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -1983,6 +2129,14 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.KeepUntil == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
+	}
+	if z.Declaration == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000000000
+	}
+	if z.HasOlderRun == false {
+		zb0001Len--
+		zb0001Mask |= 0x800000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2378,6 +2532,24 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "ku"
 			o = append(o, 0xa2, 0x6b, 0x75)
 			o = msgp.AppendInt64(o, z.KeepUntil)
+		}
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+			// string "de"
+			o = append(o, 0xa2, 0x64, 0x65)
+			if z.Declaration == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Declaration.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Declaration")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+			// string "or"
+			o = append(o, 0xa2, 0x6f, 0x72)
+			o = msgp.AppendBool(o, z.HasOlderRun)
 		}
 	}
 	return
@@ -3015,6 +3187,29 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeepUntil")
 				return
 			}
+		case "de":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Declaration = nil
+			} else {
+				if z.Declaration == nil {
+					z.Declaration = new(Declaration)
+				}
+				bts, err = z.Declaration.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Declaration")
+					return
+				}
+			}
+		case "or":
+			z.HasOlderRun, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "HasOlderRun")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3101,7 +3296,13 @@ func (z *Schedule) Msgsize() (s int) {
 	} else {
 		s += z.Period.Msgsize()
 	}
-	s += 3 + msgp.Int64Size
+	s += 3 + msgp.Int64Size + 3
+	if z.Declaration == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Declaration.Msgsize()
+	}
+	s += 3 + msgp.BoolSize
 	return
 }
 
@@ -5180,8 +5381,8 @@ func (z TriggerKind) Msgsize() (s int) {
 func (z *Wait) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Kind == 0 {
 		zb0001Len--
@@ -5210,6 +5411,10 @@ func (z *Wait) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Since == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Queued == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -5254,6 +5459,11 @@ func (z *Wait) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o = msgp.AppendUint64(o, z.Since)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendUint32(o, z.Queued)
 		}
 	}
 	return
@@ -5323,6 +5533,12 @@ func (z *Wait) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Since")
 				return
 			}
+		case "q":
+			z.Queued, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Queued")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5337,7 +5553,7 @@ func (z *Wait) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Wait) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size
+	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size
 	return
 }
 

@@ -23,6 +23,7 @@ type scheduleTable struct {
 
 	deleted     schedtable.Bits
 	active      schedtable.Bits // see [State.ActiveSchedules]
+	olderRuns   schedtable.Bits // see [Schedule].HasOlderRun
 	index       scheduleIndex
 	byOperation operationIndex
 	byKeepUntil keepUntilIndex
@@ -73,6 +74,7 @@ func (t *scheduleTable) set(sc *Schedule) {
 	t.byKeepUntil.set(ref, &old, false)
 	t.byKeepUntil.set(ref, &scheduleEntry{sc: sc, flags: t.slots.Flags(ref)}, true)
 	t.indexDependencies(sc)
+	t.olderRuns.Set(ref, sc.HasOlderRun)
 
 	if !now.exists {
 		t.attention.Deleted(ref, was.Task)

@@ -182,6 +182,7 @@ func (l *scheduleLoader) addDecoded(ref schedtable.Ref, rec *schedtable.Record, 
 	}
 	l.update(ref, rec.Created, &rec.Slot, flags)
 	l.indexDependencies(sc)
+	l.olderRuns.Set(ref, sc.HasOlderRun)
 	if sc.Deleted == 0 && sc.mayHaveLapsed() {
 		l.attention.MayHaveLapsed(ref)
 	}

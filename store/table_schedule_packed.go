@@ -153,7 +153,7 @@ func (sc *Schedule) packable() bool {
 	if sc.Deleted != 0 {
 		return !sc.prunedDependent() // each successful run reads those
 	}
-	return len(sc.Live) <= 1 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&
+	return len(sc.Live) <= 1 && len(sc.Waiting) == 0 && sc.Canary == nil && !sc.HasOlderRun && sc.Trigger.Kind != TriggerCustom &&
 		!slices.ContainsFunc(sc.Trigger.Except, func(x Exclusion) bool { return len(x.ICS) > 0 })
 }
 

@@ -52,13 +52,14 @@ var adviceScenarios = map[string]func(*operator){
 // adviceTestedElsewhere has the file and name of a test that follows the advice in Go,
 // for the alerts that need the fixtures of another package.
 var adviceTestedElsewhere = map[string][2]string{
-	message.OffsiteHeld:       {"internal/backup/objstore/recovery_test.go", "TestUploader_HoldsHistoryDiscardedByRestore"},
-	message.OffsiteShared:     {"internal/backup/objstore/location_test.go", "TestLongLocation_SharingEndsWithDeletedHistory"},
-	message.TaskCrashHold:     {"internal/dispatch/crash_test.go", "TestCrash_ResumingTheQueueReleasesItsTask"},
-	message.TaskAwaitsVoter:   {"internal/test/apitest/cluster/crash_diagnostics_test.go", "TestLongHealth_GuiltyTaskAwaitsVoter"},
-	message.ScheduleRecreated: {"internal/test/apitest/schedules/older_generation_test.go", "TestLongWithPrune_ReportsScheduleThatOlderGenerationRecreates"},
-	message.RestoredRunsHeld:  {"worker/remote/site_restore_test.go", "TestLongHubRestore_HoldsRunsThatAnotherSiteMayHave"},
-	message.LateStep:          {"worker/remote/kept_results_test.go", "TestLongKeptResult_OfStep"},
+	message.OffsiteHeld:         {"internal/backup/objstore/recovery_test.go", "TestUploader_HoldsHistoryDiscardedByRestore"},
+	message.OffsiteShared:       {"internal/backup/objstore/location_test.go", "TestLongLocation_SharingEndsWithDeletedHistory"},
+	message.TaskCrashHold:       {"internal/dispatch/crash_test.go", "TestCrash_ResumingTheQueueReleasesItsTask"},
+	message.TaskAwaitsVoter:     {"internal/test/apitest/cluster/crash_diagnostics_test.go", "TestLongHealth_GuiltyTaskAwaitsVoter"},
+	message.ScheduleRecreated:   {"internal/test/apitest/schedules/older_generation_test.go", "TestLongWithPrune_ReportsScheduleThatOlderGenerationRecreates"},
+	message.ScheduleHasOlderRun: {"internal/test/apitest/schedules/merged_run_test.go", "TestOlderRun_IsNamedUntilRemedied"},
+	message.RestoredRunsHeld:    {"worker/remote/site_restore_test.go", "TestLongHubRestore_HoldsRunsThatAnotherSiteMayHave"},
+	message.LateStep:            {"worker/remote/kept_results_test.go", "TestLongKeptResult_OfStep"},
 }
 
 // healthMessages returns the messages that health problems consist of, by name.

@@ -3,6 +3,7 @@ package cli_test
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -86,7 +87,7 @@ func (sh *shell) wantStatus(route, body string, status int, ifMatch ...string) *
 
 func (sh *shell) declare(limits ...store.Queue) {
 	sh.Helper()
-	apitest.NoError(sh.T, apitest.Root.Node(sh.sched).Replica.DeclareQueues(sh.ctx, limits, "test", 1))
+	apitest.NoError(sh.T, apitest.Root.Node(sh.sched).Replica.DeclareQueues(sh.ctx, limits, "test", 1, slog.New(slog.DiscardHandler)))
 }
 
 func (sh *shell) declareInFile(section, name string, f limitField) {

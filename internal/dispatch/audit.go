@@ -294,7 +294,7 @@ func (a *timerQueue) auditAgainst(rebuilt *timerQueue, st *store.State) error {
 // trigger has not been evaluated. A failed evaluation is reported when it occurs.
 func (a *timerQueue) awaitsTrigger(sc *store.Schedule) bool {
 	return a.triggers.isCustom(sc) || a.triggers.rules[sc.Number].err != nil || len(sc.Waiting) > 0 && sc.Waiting[0].Since != 0 ||
-		slices.ContainsFunc(a.held, func(h deferredTick) bool { return h.schedule == sc.ID })
+		a.startup.parked[sc.Number] || slices.ContainsFunc(a.held, func(h deferredTick) bool { return h.schedule == sc.ID })
 }
 
 // audit checks that dispatch can reach every queued run, unless a closed gate holds it.

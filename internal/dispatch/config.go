@@ -72,6 +72,10 @@ type Config struct {
 	// Mint, if set, returns the original run ID of a tick that is being replayed.
 	Mint func(schedule string, nominal int64) store.RunID
 
+	// HoldsForDeclarations, if set, reports whether the missed ticks of declared schedules wait
+	// for [Dispatcher.Declared]. It is called under locks.
+	HoldsForDeclarations func(*store.State) bool
+
 	// Voters, if set, returns the cluster's voters. It is called without locks, and only
 	// while runs that may crash their process are waiting.
 	Voters func() []Voter

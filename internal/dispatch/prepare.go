@@ -94,6 +94,7 @@ func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	case c.Schedule != nil:
 		d.timers.triggers.stamp(e, c.Schedule)
 		d.planPeriods(e, c.Schedule)
+		d.timers.catchUpBefore(e, c.Schedule)
 	case c.RunNow != nil:
 		c.RunNow.Limit = fallbackTimeout // another call in the entry may create the schedule
 		if sc := e.st.Schedule(c.RunNow.Schedule); sc != nil {

@@ -112,13 +112,8 @@ const (
 // limit returns the default attempt timeout (ns) for a run of schedule sc, or 0 for
 // none. The timeout keeps a hung handler from blocking the schedule forever. It is
 // normally the time until the third tick from now. tick is the run's scheduled time,
-// or 0 for a manual run.
+// or 0 for a manual run. A run with its own timeout needs it too, in case that is removed.
 func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64) int64 {
-	// A schedule with its own timeout needs no default. A manual run may still need it,
-	// because an earlier command in the same log entry could remove that timeout.
-	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
-		return 0
-	}
 	if t.isCustom(sc) || sc.Trigger.Kind == store.TriggerAfterAll {
 		return fallbackTimeout
 	}

@@ -82,13 +82,24 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 		return
 	}
 
+	if a.awaitsDeclarations(e, sc) {
+		a.startup.park(number, e.elapsed)
+		return
+	}
+
 	clock := sc.Trigger.TickClock()
-	if due > e.on(clock) && sc.Contended() {
+	if due > e.on(clock) && mayQueue(sc) {
 		// The previous run may still finish in time, so do not decide early.
 		a.held = append(a.held, deferredTick{clock, due, sc.ID})
 		return
 	}
 	a.decideTick(e, sc)
+}
+
+// mayQueue reports whether the next tick of sc may have to yield to a run or to earlier ticks.
+func mayQueue(sc *store.Schedule) bool {
+	catchesUp := len(sc.Waiting) > 0 && sc.Waiting[0].Kind == store.WaitMissed && sc.Pace == 0
+	return sc.Contended() || catchesUp && sc.Overlap == store.OverlapQueue
 }
 
 func (a *timerQueue) decideHeld(e *logEntryBuilder) {
@@ -164,7 +175,8 @@ func blameTrigger(t *store.TickCommand) {
 func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) {
 	complete := *sc
 	complete.Spec = e.st.RunOptions(sc.Spec, e.elapsed)
-	t, next := decision(rule, &complete, e.on(sc.Trigger.TickClock()), a.burst.delay(e.elapsed), a.triggers.excluded(e.st, sc))
+	queued := max(a.burst.delay(e.elapsed), a.startup.delay(sc, e.elapsed))
+	t, next := decision(rule, &complete, e.on(sc.Trigger.TickClock()), queued, a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, complete.Spec, t)
 		return
@@ -195,7 +207,7 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, spec *store
 		a.triggers.forget(sc.Number)
 	}
 
-	if t.Nominal != 0 && !sc.Contended() {
+	if t.Nominal != 0 && !mayQueue(sc) {
 		e.fresh = append(e.fresh, uncommittedRun{t.Run, spec, spec.KeyID(spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, tickLine})
 	}
 }

@@ -38,6 +38,7 @@ type timerQueue struct {
 	toRecompute []uint64                        // schedule numbers whose next tick must be recomputed
 	minted      uint64                          // run IDs created for ticks
 	burst       tickBurst
+	startup     declarationHold
 	triggers    triggerCache
 	queries     pendingTriggerEvaluations
 
@@ -82,7 +83,7 @@ const (
 
 func (a *timerQueue) reset() {
 	*a = timerQueue{
-		cfg: a.cfg, ready: a.ready, burst: a.burst,
+		cfg: a.cfg, ready: a.ready, burst: a.burst, startup: a.startup,
 		expiries:  make(map[store.RunID]engine.Handle),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
@@ -120,6 +121,9 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	}
 	for _, h := range a.held {
 		sleep = min(sleep, h.due-now.on(h.clock))
+	}
+	if len(a.startup.parked) > 0 {
+		sleep = min(sleep, a.startup.until-now.elapsed)
 	}
 	if a.hold != nil {
 		sleep = min(sleep, a.hold.until-now.elapsed)
@@ -230,6 +234,7 @@ type queuedTickStartTimer struct {
 // decide handles the timers that are due. It moves due runs to the ready queue, and adds
 // commands to e that fire ticks, start runs from schedule backlogs and expire runs.
 func (a *timerQueue) decide(e *logEntryBuilder) {
+	a.releaseMissed(e)
 	a.burst.pace(e, a.cfg.Flush)
 	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt {
 		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy

@@ -424,6 +424,22 @@ const DeletionEndsUndo Gate = 8
 // Before, undoing the first one restored the schedule.
 const NestedDeletions Gate = 8
 
+// DeclarationsBeforeCatchUp lets a starting leader hold missed ticks until its declarations are
+// stored. Before, the previous release's catch-up policy decided them.
+const DeclarationsBeforeCatchUp Gate = 9
+
+// DeclarationRecords stores a description of a schedule's last declaration. Before, only its hash
+// was known, so a change of the task's options replaced all edits of the schedule.
+const DeclarationRecords Gate = 9
+
+// ScheduleCorrections passes a schedule's changes on to the run into which a tick merges, and to
+// a catch-up in progress. Before, a failing run with old options could absorb all later ticks.
+const ScheduleCorrections Gate = 9
+
+// OrderedCatchUp queues a tick behind an unpaced catch-up under OverlapQueue. Before, it ran
+// ahead of the remaining missed ticks.
+const OrderedCatchUp Gate = 9
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7

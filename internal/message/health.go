@@ -150,6 +150,7 @@ const (
 	MoreCanaries           = "additional failed canaries: %d"
 	MoreBlockedSchedules   = "additional schedules whose trigger is not responding: %d"
 	MoreBlockedTicks       = "additional schedules blocked by MaxWaiting: %d"
+	MoreOlderRuns          = "additional schedules that are blocked by an older run: %d"
 	MoreSkippingSchedules  = "additional schedules that are skipping ticks: %d"
 	MoreFailingSchedules   = "additional failing schedules: %d"
 	MoreStarvedSchedules   = "additional schedules that cannot start a run: %d"

@@ -83,3 +83,11 @@ const (
 	LintOverlapCancels   = "%s, but ticks are only %v apart: a new tick will cancel the previous run if it is still running"
 	LintHotMinute        = "%d schedules start in the same minute at %s (busy minutes in the next 7 days, including this one: %d): spread them out with Jitter, or with H (a hashed value) in the cron minute field"
 )
+
+// Changes of a schedule or calendar that have not taken effect.
+const (
+	ScheduleHasOlderRun = "schedule %q is blocked by run %v, which still has an earlier task, input or options: cancel the run, or correct its options with escapement runs change"
+	LintPauseIgnored    = "the schedule is declared as paused but is active, because that applies only to a new schedule: pause it with escapement schedules pause"
+	LintResumeIgnored   = "the schedule is no longer declared as paused, but stays paused: resume it with escapement schedules resume"
+	LintCalendarIgnored = "the change of calendar %q is ignored, because WithCalendar does not modify an existing calendar: call SetCalendar after Start"
+)

@@ -72,7 +72,7 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 	}
 
 	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describeStarvedQueues(), d.describePausedWorkflows(), health.Summarize(tripped, health.MoreBreakers), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
-		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), d.describeSkips(), health.Summarize(noUpstream, health.MoreMissingUpstream),
+		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), d.describeSkips(), d.describeOlderRuns(), health.Summarize(noUpstream, health.MoreMissingUpstream),
 		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
 }
 

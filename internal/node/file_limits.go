@@ -58,7 +58,7 @@ func (l *fileLimits) declare(ctx context.Context, set *HandlerSet) error {
 	if err := l.record(ctx, set); err != nil && !errors.Is(err, store.ErrConflict) {
 		return err
 	}
-	return l.replica.DeclareQueues(ctx, set.limits(), fileLimitsOwner, l.generation)
+	return l.replica.DeclareQueues(ctx, set.limits(), fileLimitsOwner, l.generation, l.log)
 }
 
 func (l *fileLimits) record(ctx context.Context, set *HandlerSet) error {

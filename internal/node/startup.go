@@ -33,6 +33,7 @@ func (n *Node) startupSteps() []lifecycleStep {
 		{message.OpeningSession, n.openSession},
 		{message.StartingWorkers, n.startLoops},
 		{message.Declaring, n.declare},
+		{message.Declaring, n.catchUp},
 	}
 }
 
@@ -82,7 +83,8 @@ func (n *Node) openLog(ctx context.Context) error {
 		Retention:   n.cfg.Retention,
 		LostAfter:   workerLossTimeout,
 
-		NoOvertaking: n.cfg.NoOvertaking,
+		NoOvertaking:         n.cfg.NoOvertaking,
+		HoldsForDeclarations: n.holdsForDeclarations,
 	}
 	if timeskip.Of(n.cfg.Clock) != nil {
 		cfg.Steady, cfg.Alarm = true, silentAlarm{}
@@ -278,10 +280,26 @@ func (n *Node) declareOnce(ctx context.Context) error {
 		}
 	}
 	queues := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
-	if err := n.Replica.DeclareQueues(ctx, queues, n.cfg.App, n.cfg.Generation); err != nil || n.cfg.Declare == nil {
+	if err := n.Replica.DeclareQueues(ctx, queues, n.cfg.App, n.cfg.Generation, n.log); err != nil || n.cfg.Declare == nil {
 		return err
 	}
 	return n.cfg.Declare(ctx)
+}
+
+// holdsForDeclarations serves [dispatch.Config].HoldsForDeclarations. An upgraded single node
+// reaches its format level with its first write, which would already decide the missed ticks.
+func (n *Node) holdsForDeclarations(st *store.State) bool {
+	gate := format.DeclarationsBeforeCatchUp
+	return gate.Open(st) || n.cfg.Cluster == nil && cmp.Or(n.cfg.MaxLevel, store.FormatLevel) >= gate.Level()
+}
+
+// catchUp releases the missed ticks that waited for the declarations. It commits an empty
+// command, so that they are decided before the calls that follow Start.
+func (n *Node) catchUp(ctx context.Context) error {
+	if n.dispatch.Declared() {
+		_, _ = n.Replica.Raft().Call(ctx, store.Command{Kind: store.KindExpire, Expire: new(store.Expire)}) // any later entry decides them too
+	}
+	return nil
 }
 
 func (n *Node) attachWorker() {

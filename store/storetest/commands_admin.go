@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -88,6 +90,9 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 
 	if g.oneIn(3) {
 		p.Declared = uint64(1 + g.rng.IntN(3))
+	}
+	if p.Declared != 0 && format.DeclarationRecords.Open(s) {
+		p.Declaration = &store.Declaration{Own: p.Declared, Input: xxhash.Sum64(p.Schedule.Input), PauseIgnored: s.Meta().Index%2 == 0}
 	}
 	p.Keep = g.oneIn(10)
 	p.SkipGap = format.ReturningSchedules.Open(s) && s.Meta().Index%2 == 0

@@ -56,20 +56,32 @@ func (r *Replica) QueueNames() iter.Seq[string] {
 
 // DeclareQueues stores the queues and tenants that a release of an application declares.
 // It sorts them so that tenants that inherit another's settings (the Like field) are last.
-func (r *Replica) DeclareQueues(ctx context.Context, all []store.Queue, app string, generation uint64) error {
+// It logs those whose edits it replaces.
+func (r *Replica) DeclareQueues(ctx context.Context, all []store.Queue, app string, generation uint64, log *slog.Logger) error {
 	slices.SortFunc(all, func(a, b store.Queue) int {
 		return cmp.Or(cmp.Compare(min(len(a.Like), 1), min(len(b.Like), 1)), cmp.Compare(a.Name, b.Name))
 	})
 	for _, q := range all {
 		q.App, q.Gen = app, generation
-		err := r.PutQueue(ctx, q, store.QueueDeclare)
-		if tenant, ok := q.OfTenant(); err != nil && ok {
-			return fmt.Errorf("tenant %q: %w", tenant, err)
-		} else if err != nil {
-			return fmt.Errorf("queue %q: %w", q.Name, err)
+		kind, name := DescribeQueue(&q)
+		replaces := replacesEdit(&r.Queue(q.Name).Queue, &q)
+		if err := r.PutQueue(ctx, q, store.QueueDeclare); err != nil {
+			return fmt.Errorf("%s %q: %w", kind, name, err)
+		}
+		if replaces {
+			log.Warn("changed declaration replaced settings that were edited at run time; to keep an edit, copy it from the audit log into the declaration", keyKind, kind, keyName, name)
 		}
 	}
 	return nil
+}
+
+// replacesEdit reports whether a declaration overwrites stored settings that no declaration made.
+func replacesEdit(stored, declared *store.Queue) bool {
+	current, next := stored.SettingsHash(), declared.SettingsHash()
+	unset := store.NewQueue(stored.Name)
+	edited := current != cmp.Or(stored.Declared, unset.SettingsHash())
+	ignored := next == stored.Declared || stored.App == declared.App && declared.Gen < stored.Gen
+	return edited && !ignored && next != current
 }
 
 // UpdateQueue replaces the settings of a queue or tenant with the result of change by

@@ -33,7 +33,7 @@ func (r *Reconciler) putDeclared(ctx context.Context, d *ScheduleDefinition) err
 		stored := r.stored(d.Schedule.ID)
 		legacy := d.storedAsLegacy(stored)
 		if legacy == nil {
-			return r.Put(ctx, d)
+			return r.putKeepingEdits(ctx, d)
 		}
 
 		// A new version would end a canary. An older node would take the new hash for a

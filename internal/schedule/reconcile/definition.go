@@ -29,6 +29,9 @@ type ScheduleDefinition struct {
 	steps        *WorkflowDefinition // set if this definition specifies steps
 	entrySum     uint64              // of its entry in an authoritative file; see [Config.entryDigest]
 
+	options       runspec.OptionValues // as written in its file
+	declaresPause bool                 // Schedule.Paused as declared, which a returning schedule may override
+
 	guard       *store.ScheduleGuard // set by a [Manager]
 	namesTenant bool                 // the caller that set it at run time chose its tenant
 	converts    uint64               // for [store.PutSchedule].Converts, which a client must not set
@@ -165,6 +168,9 @@ type Config struct {
 	legacyMerge bool                                  // see [runspec.OptionValues.LegacyDefaults]
 	ofWorker    bool                                  // a remote worker sent the declarations
 	unprunable  map[string]bool                       // by schedule ID; see NewHubRequest
+
+	// workerDefaults returns a task's options as that worker defines them. It is nil unless ofWorker is set.
+	workerDefaults func(task string) runspec.RunTemplate
 }
 
 // TaskDefaults holds a task's default run options and its input validator.

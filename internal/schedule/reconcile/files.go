@@ -158,6 +158,7 @@ func (c *Config) buildEntry(e *schedfile.Schedule, ics icsFileImportFunc) (*Sche
 	entry.Positions = maps.Clone(e.Positions)
 	d, err := c.buildDefinition(&schedulePatch{Schedule: &entry, ics: ics})
 	if err == nil {
+		d.options = e.Options
 		d.rebuild = func() (*ScheduleDefinition, error) { return c.buildEntry(e, ics) }
 		d.legacy = func() (*ScheduleDefinition, error) { return c.withLegacyMerge().buildEntry(e, ics) }
 	}

@@ -11,7 +11,7 @@ import (
 const maxReplans = 32
 
 // propose applies put. It sends it again if a concurrent tick or edit outdates the leader's
-// plan for the schedule's periods.
+// plan for the schedule's periods, or if the leader first had to decide missed ticks.
 func (r *Reconciler) propose(ctx context.Context, put *store.PutSchedule, guard *store.ScheduleGuard) error {
 	for replans := 0; ; replans++ {
 		res, err := r.node.Replica.Propose(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: new(*put), Guard: guard})

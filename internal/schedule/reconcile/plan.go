@@ -33,6 +33,9 @@ type Plan struct {
 	files     *DeclaredSchedules // nil without files or sources
 	redefined map[string]bool    // by ID: the declaration differs from the stored one
 	work      *workLinter
+
+	calendars     map[string][]store.Exclusion // as declared
+	ignoredPauses map[string]bool              // by ID of a proposed declaration; see [pauseIgnored]
 }
 
 // Plan computes the schedules that would exist if proposed were applied, without
@@ -56,6 +59,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 	p, elapsed := &Plan{Wall: now, changes: make(map[string]*forecast.Schedule)}, now
 	p.files, p.redefined = files, make(map[string]bool)
+	p.calendars, p.ignoredPauses = proposed.Calendars, make(map[string]bool)
 	if started {
 		p.stored = r
 		p.Wall, elapsed = r.node.Replica.Now()
@@ -71,6 +75,9 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 
 	for _, next := range r.checkDefinitions(ctx, proposed, defs, started) {
+		if next.def.Only == 0 { // otherwise it is an edit
+			p.ignoredPauses[next.sc.ID] = !proposed.Authoritative && pauseIgnored(next.old, next.sc.Paused)
+		}
 		if !p.accept(&next) {
 			continue
 		}
@@ -84,7 +91,9 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
 	describe := r.inputLinter(ctx, proposed, started)
 	p.work, p.History.Exists = newWorkLinter(p.stored, proposed, true), p.exists
-	p.History.Inputs = func(sc *forecast.Schedule) []forecast.LintFinding { return p.lintCalls(sc, describe) }
+	p.History.Inputs = func(sc *forecast.Schedule) []forecast.LintFinding {
+		return append(p.lintCalls(sc, describe), p.lintPause(sc)...)
+	}
 	if undeclared := r.undeclared.Load(); undeclared != nil {
 		p.History.Undeclared = slices.DeleteFunc(slices.Clone(*undeclared), func(id string) bool {
 			sc := r.stored(id)
@@ -158,6 +167,8 @@ type proposedSchedule struct {
 	old  *store.Schedule // the stored schedule, if any
 	errs []error         // validation errors, excluding those of the trigger
 
+	sum uint64 // of the declaration
+
 	replaces    *store.Schedule // old or its tombstone, if that affects the first tick
 	oldCalendar func(name string) *store.Calendar
 }
@@ -165,7 +176,7 @@ type proposedSchedule struct {
 // unchanged reports whether the schedule's definition in code or a file is the same
 // as when it was last stored. Manual edits since then are ignored.
 func (u *proposedSchedule) unchanged() bool {
-	return u.old != nil && u.old.Declared == declarationSum(u.old, &u.sc, u.def.Canary)
+	return u.old != nil && u.old.Declared == u.sum
 }
 
 func (u *proposedSchedule) position() string {
@@ -212,14 +223,13 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 		} else {
 			defs[i] = complete
 		}
+		r.prepare(c, &list[i], defs[i], started)
 	}
 
 	q := r.node.Triggers.Query(ctx)
 	read := func(st *store.State, list []proposedSchedule, defs []*ScheduleDefinition) {
 		for i, d := range defs {
 			p := &list[i]
-			p.def, p.old = d, st.Schedule(d.Schedule.ID)
-			p.sc = d.scheduleToStore(p.old)
 			p.env = r.node.Triggers.Env(st.Calendar, &p.sc, q)
 			if old := findWithDeleted(st, p.sc.ID); old.NeedsPeriodPlan(&p.sc.Trigger) {
 				p.replaces, p.oldCalendar = old, r.node.Triggers.Env(st.Calendar, old, nil).Calendar
@@ -252,6 +262,27 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 		r.node.Replica.View(func(st *store.State) { read(st, list[from:to], defs[from:to]) })
 	}
 	return list
+}
+
+// prepare sets p to what storing d, which c declares, would make of its schedule.
+func (r *Reconciler) prepare(c *Config, p *proposedSchedule, d *ScheduleDefinition, started bool) {
+	if started {
+		p.old = r.stored(d.Schedule.ID)
+	}
+	p.def, p.sc = d, d.scheduleToStore(p.old)
+	if p.old == nil {
+		return
+	}
+	p.sum = declarationSum(p.old, &p.sc, d.Canary)
+	if d.Only != 0 { // an edit
+		return
+	}
+
+	declared := *d
+	declared.Schedule, declared.Declared = p.sc, p.sum
+	if merge, err := r.mergeEdits(c, p.old, &declared); err == nil { // storing d reports the error
+		p.sc = merge.schedule
+	}
 }
 
 // maxRecentRuns limits the history that the linter scans.

@@ -23,7 +23,7 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	return err
 }
 
-// put implements [Reconciler.Put], and also returns the [Reconciler.tickWarnings] that it logs.
+// put implements [Reconciler.Put], and also returns the warnings about ticks and runs that it logs.
 func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning, error) {
 	d, err := r.cfg.forAdHoc().Complete(d)
 	if err != nil {
@@ -44,7 +44,10 @@ func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning,
 	put.Schedule = d.scheduleToStore(stored)
 	put.Steps, put.Converts = r.stepChanges(stored, &put), d.converts
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
-		return nil, r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout))
+		if err := r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout)); err != nil {
+			return nil, err
+		}
+		return r.warnOfOlderRun(ctx, stored), nil
 	}
 
 	var env trigger.CompileDependencies
@@ -88,7 +91,7 @@ func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning,
 	if put.Declared == 0 && (old == nil || old.Trigger.Expr != put.Schedule.Trigger.Expr) { // declarations are linted
 		r.logWarnings(put.Schedule.ID, r.checkCron(&put.Schedule).warnings)
 	}
-	return warnings, nil
+	return append(warnings, r.warnOfOlderRun(ctx, old)...), nil
 }
 
 // checkSyntaxSupported returns an error if some nodes could not parse t, whose rule is given.

@@ -131,30 +131,6 @@ func (r *Reconciler) Problems() (problems []health.Problem) {
 	return slices.Concat(problems, r.describeOutdated(), r.describeUndeclared(), r.recreatedProblems(), r.placementProblems())
 }
 
-// declareCalendars creates the declared calendars that do not exist yet.
-func (r *Reconciler) declareCalendars(ctx context.Context) error {
-	if len(r.cfg.Calendars) == 0 {
-		return nil
-	}
-	if err := r.node.Replica.AwaitAllWrites(ctx); err != nil { // the local state may be stale
-		return err
-	}
-
-	for name, except := range r.cfg.Calendars {
-		var exists bool
-		r.node.Replica.View(func(st *store.State) { exists = st.Calendar(name) != nil })
-		if exists {
-			continue
-		}
-
-		put := &store.PutCalendar{Calendar: store.Calendar{Name: name, Except: except}}
-		if err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
-			return fmt.Errorf("calendar %q: %w", name, err)
-		}
-	}
-	return nil
-}
-
 // isRetryable reports whether a rejected definition may succeed unchanged: its
 // custom trigger is unavailable, its tenant or the cluster is at capacity, a newer
 // release has dropped or renamed it, or it waits for its task.
@@ -217,11 +193,11 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	attempt.Schedule, attempt.ICSFiles = d.scheduleToStore(stored), nil
 	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
 	recorded := r.recordedPause(d.Schedule.ID)
-	attempt.Schedule.Paused = r.startsPaused(&d.Schedule)
+	attempt.Schedule.Paused, attempt.declaresPause = r.startsPaused(&d.Schedule), d.Schedule.Paused
 	err = r.putDeclared(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		attempt.Canary = nil
-		err = r.Put(ctx, &attempt)
+		err = r.putKeepingEdits(ctx, &attempt)
 	}
 	if err != nil {
 		return err
@@ -246,9 +222,7 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 		r.log.Warn("schedule was edited after it was declared; keeping the edit instead of the declared definition",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
-	if current != nil && d.Schedule.Paused && !current.Paused {
-		r.log.Warn("schedule is declared as paused but is active; pause it in the console or with escapement schedules pause (in Go, PauseSchedule)", keyScheduleID, d.Schedule.ID)
-	}
+	r.warnOfIgnoredPause(stored, &d.Schedule)
 	return nil
 }
 

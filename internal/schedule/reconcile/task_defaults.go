@@ -198,7 +198,7 @@ func (r *Reconciler) refresh(ctx context.Context, s *followedSchedule) {
 	put := *d
 	put.Schedule, put.ICSFiles = d.scheduleToStore(stored), nil
 	put.Schedule.App, put.Schedule.Gen, put.Author = s.def.Schedule.App, s.def.Schedule.Gen, s.def.Author
-	put.Declared = declarationSum(stored, &put.Schedule, d.Canary)
+	put.Declared, put.declaresPause = declarationSum(stored, &put.Schedule, d.Canary), d.Schedule.Paused
 	if stored != nil && stored.Declared == s.sum && put.Declared != s.sum {
 		put.Only = stored.Version
 		switch err := r.putDeclared(ctx, &put); {

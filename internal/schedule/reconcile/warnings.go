@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -27,6 +29,7 @@ const (
 	warnTickDropped   = "tick_dropped"
 	warnTenantKept    = "tenant_kept"
 	warnTenantIgnored = "tenant_ignored"
+	warnOlderRun      = "older_run"
 	warnTaskVaries    = "task_varies"
 )
 
@@ -39,8 +42,37 @@ func (r *Reconciler) WatchEdit(id string) (warnings func() []Warning) {
 		if sc == nil {
 			return nil
 		}
-		return slices.Concat(r.placementWarnings(old, sc), r.tickWarnings(old, sc, nil), r.checkCron(sc).warnings)
+		return slices.Concat(r.placementWarnings(old, sc), r.tickWarnings(old, sc, nil), r.checkCron(sc).warnings, r.olderRunWarnings(id))
 	}
+}
+
+// olderRunWarnings names the run that blocks the edited schedule id, unless the next tick corrects it.
+func (r *Reconciler) olderRunWarnings(id string) (warnings []Warning) {
+	wall, elapsed := r.node.Replica.Now()
+	r.node.Replica.View(func(st *store.State) {
+		sc := st.Schedule(id)
+		if sc == nil {
+			return
+		}
+		if run, lasting := node.StuckOlderRun(st, sc, wall, elapsed); lasting {
+			warnings = []Warning{{warnOlderRun, fmt.Sprintf(message.ScheduleHasOlderRun, id, run.ID)}}
+		}
+	})
+	return warnings
+}
+
+// warnOfOlderRun logs and returns the [Reconciler.olderRunWarnings] for an edit of old, which may
+// be nil, that this node has just made.
+func (r *Reconciler) warnOfOlderRun(ctx context.Context, old *store.Schedule) []Warning {
+	if old == nil || len(old.Live) == 0 {
+		return nil
+	}
+	if err := r.node.Replica.AwaitOwnWrites(ctx); err != nil {
+		return nil // the edit has succeeded, and Health names the run too
+	}
+	warnings := r.olderRunWarnings(old.ID)
+	r.logWarnings(old.ID, warnings)
+	return warnings
 }
 
 // PreviewTicks returns the warnings about ticks that replacing old with sc would cause now,

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -88,6 +89,14 @@ func (r *Reconciler) NewWorkerRequest(ctx context.Context, ses *store.Session, w
 	cfg := &Config{
 		App: ses.App, Generation: ses.Gen, Prune: w.Prune, Zone: w.Zone, MaxPayload: r.cfg.MaxPayload, Queues: w.Queues,
 		HasTask: func(string) bool { return false }, ofWorker: true,
+	}
+	cfg.workerDefaults = func(task string) runspec.RunTemplate {
+		for _, v := range r.taskVersions(task).All { // during a deploy, another one may be in force
+			if slices.Contains(ses.Defaults, v.ID) {
+				return runspec.TemplateOf(&v.Defaults)
+			}
+		}
+		return cfg.taskDefaults(task).template()
 	}
 	for _, f := range w.Files {
 		cfg.Sources = append(cfg.Sources, ScheduleFileSource{Name: cmp.Or(f.Name, "schedules"), Read: func(context.Context) ([]byte, error) { return f.Data, nil }})
@@ -197,7 +206,7 @@ func (q *WorkerRequest) Apply(ctx context.Context) (pending string, err error) {
 	}
 
 	ctx = cluster.By(ctx, &store.Author{Name: r.cfg.Author()})
-	if err := r.node.Replica.DeclareQueues(ctx, slices.Collect(maps.Values(r.cfg.Queues)), r.cfg.App, r.cfg.Generation); err != nil {
+	if err := r.node.Replica.DeclareQueues(ctx, slices.Collect(maps.Values(r.cfg.Queues)), r.cfg.App, r.cfg.Generation, r.log); err != nil {
 		return "", err
 	}
 	if err := q.applyPauseEdits(ctx); err != nil {

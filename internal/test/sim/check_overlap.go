@@ -120,6 +120,7 @@ func (o *scheduleModel) set(a *AppliedEntry, sc *store.Schedule, b *Violations) 
 		if w.Kind == store.WaitManual || w.Kind == store.WaitQueued {
 			queued++
 		}
+		queued += int(w.Queued)
 	}
 	if queued > o.queued && (o.policy != store.OverlapQueue || queued > o.queueMax) {
 		b.add("entry %d: schedule %q: %d starts queued, limit %d", a.Index, sc.ID, queued, o.queueMax)

@@ -141,11 +141,13 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 			"different owner and declared in code": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
 				"schedules.yaml:3:10: code: fault: refused: this schedule definition would be rejected", "schedules.yaml:3:10: code: fault: refused: this schedule definition would be rejected",
 			}, stored...)},
-			"unknown task":                      {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: this schedule definition would be rejected"}, stored...)},
-			"prune":                             {"prune: true\ngeneration: 5\nschedules: []", stored},
-			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", stored},
-			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, stored...)},
-			"new paused schedule":               {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", stored},
+			"unknown task": {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: this schedule definition would be rejected"}, stored...)},
+			"prune":        {"prune: true\ngeneration: 5\nschedules: []", stored},
+			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", []string{
+				stored[0], "schedules.yaml:2:10: hot1: note: ignored: the schedule is declared as paused but is active, because that applies only to a new schedule", stored[1],
+			}},
+			"unknown calendar":    {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, stored...)},
+			"new paused schedule": {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", stored},
 		} {
 			writeFile(t, path, c.file)
 			apitest.WantLines(t, what, findings(t, s, dir, scheduler.WithScheduleFile(path)), c.want...)

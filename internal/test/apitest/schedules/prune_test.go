@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // scheduleIDs returns the IDs of all schedules.
@@ -74,10 +75,16 @@ func TestWithPrune(t *testing.T) {
 }
 
 func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
+	t.Run("before it has a run", func(t *testing.T) { pruneAfterOutage(t, store.Level9) })
+	t.Run("with an unstarted run", func(t *testing.T) { pruneAfterOutage(t, store.Level8) })
+}
+
+func pruneAfterOutage(t *testing.T, level uint16) {
 	synctest.Test(t, func(t *testing.T) {
 		var missed apitest.LineRecorder
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithApp("app", 1), scheduler.WithPrune(),
+			apitest.WithMaxLevel(level),
 			scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
 				missed.Add("%s of %v: %s", schedule, tick.Nominal.Sub(apitest.Epoch), tick.Reason)
 			}),
@@ -92,6 +99,10 @@ func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
 		tick, err := s.ExplainTick(t.Context(), "payroll", apitest.Epoch.Add(24*time.Hour))
 		if err != nil || tick.Outcome != scheduler.TickMissed {
 			t.Fatalf("got %+v, %v, want a missed tick", tick, err)
+		}
+		if level >= store.Level9 { // the tick waited for the declarations
+			apitest.WantEqual(t, "run", tick.Run, scheduler.RunID{})
+			return
 		}
 		run, err := s.Get(t.Context(), tick.Run)
 		if want := "canceled: the schedule was deleted before it began"; err != nil || run.State != scheduler.Canceled || run.Error != want {

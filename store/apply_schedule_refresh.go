@@ -1,0 +1,145 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
+
+// A run takes changes of its schedule on two occasions: from a declaration if it has not started,
+// and from a tick that merges into it. Both leave the options that an operator has changed.
+
+// refreshUnstarted copies the schedule's new input and options to its unstarted
+// runs, which may have been created just before a restarted program declared it.
+// old is the schedule before that declaration.
+func (h *scheduleCommandHandler) refreshUnstarted(old, n *Schedule) {
+	corrects := format.ScheduleCorrections.Open(h)
+	for _, id := range n.Live {
+		r := h.runs.LiveRun(id)
+		if r == nil || r.hasStarted() || corrects && r.More.Version >= n.Version {
+			continue
+		}
+
+		next := r.mutableCopy()
+		if corrects && !r.More.Tracked && r.More.Version == old.Version && !old.Spec.follows() {
+			next.More.Overridden |= r.Spec.differingOptions(old.Spec) & rescheduledOptions
+		}
+		next.Input, next.More.Version = n.Input, n.Version
+		h.adoptOptions(&next, r, n)
+
+		// Changing Due by 1 ns invalidates the leader's timer but keeps the queue
+		// position. If the requirements changed, delay the run enough to reject an
+		// in-flight lease, which was based on the old ones.
+		next.Due++
+		if !sameRequirements(next.Spec, r.Spec) {
+			next.Due = max(next.Due, h.after(maxLeaseLead)+1)
+		}
+		h.runs.publish(r, &next, EventRescheduled)
+	}
+}
+
+// adoptOptions gives next, a mutable copy of the pending run r, the options of schedule n.
+func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
+	next.Spec, next.More.Meta = h.schedules.defaults.forRun(n.Spec, n.Meta)
+	if next.More.Overridden != 0 {
+		spec := next.Spec.withOptions(r.Spec, next.More.Overridden)
+		next.Spec = h.specs.internSpec(spec)
+	}
+	h.keepTickZone(next, n, r.Spec.Zone)
+	next.Key = next.Spec.Key
+	next.More.Limit = h.defaultTimeout(r)
+	next.adoptDeadlines(r)
+	h.keepPausedQueue(next, r)
+}
+
+// adoptDeadlines sets the deadlines of r, a mutable copy of the pending run old with a new spec.
+func (r *Run) adoptDeadlines(old *Run) {
+	r.setDeadline(old.Due)
+
+	from := old.Due
+	if old.More != nil && old.More.ExpireAt != 0 { // keep counting from the tick
+		from = old.More.ExpireAt - old.Spec.ExpireAfter
+	} else if old.hasStarted() {
+		return
+	}
+	r.More.setStartDeadline(r.Spec, from)
+}
+
+func sameRequirements(a, b *Spec) bool {
+	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
+}
+
+// defaultTimeout returns the [RunMore].Limit that the scheduled run r needs if it loses its timeout.
+func (h *scheduleCommandHandler) defaultTimeout(r *Run) int64 {
+	switch {
+	case !format.ScheduleCorrections.Open(h):
+		return cmp.Or(r.More.Limit, r.Spec.Timeout)
+	case r.More.Tracked || r.Spec.Timeout == 0:
+		return r.More.Limit
+	}
+	return max(r.Spec.Timeout, int64(24*time.Hour)) // as for a trigger whose ticks are unknown
+}
+
+// rescheduledOptions are those that a [Reschedule] command can change.
+const rescheduledOptions = ownQueue | ownPriority
+
+// refreshMerged updates the run id, into which a tick of schedule n has merged.
+func (h *scheduleCommandHandler) refreshMerged(n *Schedule, id RunID) {
+	if !format.ScheduleCorrections.Open(h) {
+		return
+	}
+	r := h.runs.LiveRun(id)
+	if next := h.afterMerge(n, r); next != r {
+		h.finalizer.publishOptions(r, next)
+	}
+}
+
+// afterMerge returns the run r as it is once a tick of sc has merged into it, which is r itself if
+// nothing changes. It does not modify the state.
+func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
+	diff := h.compareRun(sc, r)
+	if r.State != Scheduled || diff.otherJob {
+		return r
+	}
+	if !r.More.Tracked { // an operator may have moved it
+		diff.options &^= rescheduledOptions
+	}
+
+	// Steps and a checkpoint are progress on the old input. The key, the metadata and the place
+	// of execution may each belong to one input.
+	keepsInput := r.hasSteps() || len(r.checkpoint()) > 0 || r.Key != diff.spec.Key || !slices.Equal(r.More.Meta, sc.Meta)
+	takesInput := diff.input && !keepsInput && sc.inputDeclaredAfter(r.More.Version)
+	if diff.input && !takesInput {
+		diff.options &^= ownQueue | ownRequires
+	}
+
+	// One refused option must not hold back the others.
+	next := r
+	for _, group := range [...]uint64{ownQueue, deadlineOptions, ^(ownQueue | deadlineOptions)} {
+		if diff.options&group == 0 {
+			continue
+		}
+		if changed, refusal := h.finalizer.withOptions(next, diff.spec, diff.options&group); refusal == "" {
+			next = changed
+		}
+	}
+
+	if next == r && !takesInput {
+		return r
+	}
+
+	next = new(next.mutableCopy())
+	next.More.Limit = h.defaultTimeout(r)
+	if takesInput {
+		next.Input, next.More.Unread = sc.Input, 0
+	}
+	if takesInput || !diff.input {
+		next.More.Version = max(r.More.Version, sc.Version) // a canary's is higher
+	}
+	return next
+}
+
+// deadlineOptions are the total timeout and the expiry.
+const deadlineOptions uint64 = 1<<5 | 1<<6
