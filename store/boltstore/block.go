@@ -289,6 +289,8 @@ func cutUvarint(b []byte) (uint64, []byte, error) {
 type runReader struct {
 	specs store.Specs
 	block []*store.Spec // specs of the last block, by index
+
+	lastNames *store.Spec // see names
 }
 
 // read decodes a run without aliasing p. Errors: [ErrCorrupt].

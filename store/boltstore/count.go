@@ -68,9 +68,8 @@ func (c *runCounter) excludes(id []byte) bool {
 
 // add counts r in c.tally from its summary (r.brief), without decoding it. If the
 // summary is not enough, add counts nothing and returns false, and the caller must
-// decode the run.
-func (c *runCounter) add(r *encodedRun) bool {
-	spec := r.decodedSpec
+// decode the run. spec is the result of [runReader.names].
+func (c *runCounter) add(r *encodedRun, spec *store.Spec) bool {
 	// The summary has neither the number of failed attempts nor their cause.
 	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false
@@ -82,7 +81,9 @@ func (c *runCounter) add(r *encodedRun) bool {
 		counted = c.tally.Of(c.by.Of(store.Group{
 			Time: key.time, Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: key.state,
 		}))
-		c.groups.put(key, counted)
+		if spec == r.decodedSpec {
+			c.groups.put(key, counted)
+		}
 	}
 
 	duration := int64(0)

@@ -306,7 +306,7 @@ func (s *runScanner) step(p *blockCursor) {
 
 	packed := &p.runs[n]
 	p.runs = p.runs[:n]
-	if s.counter != nil && (s.counter.excludes(packed.id) || s.counter.add(packed)) {
+	if s.counter != nil && (s.counter.excludes(packed.id) || s.counter.add(packed, s.reader.names(packed))) {
 		return
 	}
 
@@ -348,7 +348,7 @@ func (s *runScanner) readBlock(p *blockCursor, key, row []byte) {
 		runs = runs[:0]
 	}
 
-	s.reader.decodeSpecs(runs)
+	s.reader.decodeSharedSpecs(runs)
 	p.runs = runs[:0]
 	for i := range runs {
 		if s.mayMatch(&runs[i]) {
@@ -366,11 +366,12 @@ func (s *runScanner) mayMatch(r *encodedRun) bool {
 	if !s.filter.mayHaveKeys(r.body) {
 		return false
 	}
-	if r.decodedSpec == nil {
-		return true // decoding reports the corrupt spec
-	}
-	if s.spec != r.decodedSpec {
-		s.spec, s.specMatches = r.decodedSpec, s.q.OfSpec(r.decodedSpec)
+	if r.decodedSpec == nil || s.spec != r.decodedSpec {
+		names := s.reader.names(r)
+		if names == nil {
+			return true // decoding reports the corrupt spec
+		}
+		s.spec, s.specMatches = r.decodedSpec, s.q.OfSpec(names)
 	}
 	return s.specMatches && (s.q.Cause == 0 || r.brief.Failed) &&
 		(s.q.Took == 0 || r.brief.State.Final() && r.brief.When >= s.q.Took)

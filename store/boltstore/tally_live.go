@@ -113,7 +113,7 @@ func (s *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts,
 		if block, err = decodeBlock(block[:0], runsBucket, k, row); err != nil {
 			return nil, err
 		}
-		s.reader.decodeSpecs(block)
+		s.reader.decodeSharedSpecs(block)
 		for i := range block {
 			if r := &block[i]; bytes.Compare(r.id, begin[:]) >= 0 && bytes.Compare(r.id, end[:]) < 0 {
 				if err := t.add(s, r, specs); err != nil {
@@ -121,18 +121,31 @@ func (s *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts,
 				}
 			}
 		}
+		if left := t.dropLargeGroupings(); left == 0 {
+			break
+		}
 	}
 
-	for i, groups := range t.groups {
-		if len(groups) > maxGroups {
-			t.groups[i] = nil
-		}
+	for _, groups := range t.groups {
 		for _, n := range groups {
 			slices.Sort(n.dueTimes)
 		}
 	}
 	s.tallies.putLive(hour, t)
 	return t, nil
+}
+
+// dropLargeGroupings abandons the groupings that have too many groups to cache, and returns
+// how many others are left.
+func (c *unfinishedRunCounts) dropLargeGroupings() (left int) {
+	for i, groups := range c.groups {
+		if len(groups) > maxGroups {
+			c.groups[i] = nil
+		} else if groups != nil {
+			left++
+		}
+	}
+	return left
 }
 
 // An unfinishedRunCounterCache remembers which counters a run incremented, so that
@@ -144,12 +157,20 @@ type unfinishedRunCounterCache struct {
 }
 
 func (c *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs specCache[*store.Spec, *unfinishedRunCounterCache]) error {
-	if r.decodedSpec == nil || r.brief.Failed || r.brief.EverFailed {
+	names := w.reader.names(r)
+	if names == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := w.reader.read(runsBucket, r)
 		if err != nil {
 			return err
 		}
 		for _, n := range c.countersFor(r, run.Spec, run.Cause(), run.FailedAttempts()) {
+			c.addTo(n, r)
+		}
+		return nil
+	}
+
+	if r.decodedSpec == nil || c.groups[0] == nil { // few runs share their options, so specs would not help
+		for _, n := range c.countersFor(r, names, 0, 0) {
 			c.addTo(n, r)
 		}
 		return nil
@@ -171,9 +192,12 @@ func (c *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs specCache[
 }
 
 // countersFor returns the counter that run r belongs to in each way of grouping runs
-// listed in [baseGroupings]. It creates missing counters.
+// listed in [baseGroupings]. It creates missing counters. That of a dropped grouping is nil.
 func (c *unfinishedRunCounts) countersFor(r *encodedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*unfinishedRunCounter) {
 	for i, by := range baseGroupings {
+		if c.groups[i] == nil {
+			continue
+		}
 		g := unfinishedRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
 		})}
@@ -186,6 +210,9 @@ func (c *unfinishedRunCounts) countersFor(r *encodedRun, spec *store.Spec, cause
 }
 
 func (c *unfinishedRunCounts) addTo(n *unfinishedRunCounter, r *encodedRun) {
+	if n == nil {
+		return
+	}
 	now := c.elapsed
 	if r.brief.Clock == store.Wall {
 		now = c.wall
