@@ -299,7 +299,8 @@ func TestLongLargestRequest_ValidItems(t *testing.T) {
 	sendMessage(t, "Workers/Report", "ended session", &pb.ReportRequest{Session: 1 << 40, Reports: reports})
 
 	names := strings.Split(repeated("#", filling/6), ",")
-	sendMessage(t, "Workers/Open", "tasks", &pb.OpenRequest{Tasks: names})
+	sendMessage(t, "Workers/Open", "too many tasks", &pb.OpenRequest{Tasks: names})
+	sendMessage(t, "Workers/Open", "tasks", &pb.OpenRequest{Tasks: names[:100_000]})
 	sendMessage(t, "Workers/Open", "queues", &pb.OpenRequest{Queues: names[:100_000]}) // each is stored, which takes about 2 KB
 
 	for name, text := range map[string]string{"files": "{}", "invalid files": `{"schedules":[` + repeated("1", 50_000) + "]}"} {

@@ -151,6 +151,10 @@ func (s declarationsServer) Declare(ctx context.Context, q *pb.DeclareRequest) (
 }
 
 func (s declarationsServer) declare(ctx context.Context, ses *store.Session, q *pb.DeclareRequest) (*pb.DeclareResponse, error) {
+	queues := slices.Sorted(maps.Keys(q.Queues))
+	if err := s.checkNameCounts(ctx, nil, queues); err != nil {
+		return nil, err
+	}
 	declared, err := readDeclarations(q)
 	if err != nil {
 		return nil, err
@@ -160,7 +164,7 @@ func (s declarationsServer) declare(ctx context.Context, ses *store.Session, q *
 		return nil, err
 	}
 
-	d := Declaration{Worker: ses.Node, App: ses.App, Queues: slices.Sorted(maps.Keys(q.Queues)), Prune: req.Prunes()}
+	d := Declaration{Worker: ses.Node, App: ses.App, Queues: queues, Prune: req.Prunes()}
 	d.Schedules, d.Tasks = req.Schedules()
 	if err := s.admit(ctx, d.Worker, d.Tasks...); err != nil {
 		return nil, err

@@ -107,7 +107,7 @@ func (s sitesServer) OpenSite(ctx context.Context, q *pb.OpenSiteRequest) (*pb.O
 	if q.Worker == nil || runspec.CheckName("cluster ID", q.Cluster) != nil {
 		return nil, statusOf(fmt.Errorf("a site must send its name and cluster ID: %w", scheduler.ErrInvalid))
 	}
-	open, err := s.readOpen(q.Worker)
+	open, err := s.readOpen(ctx, q.Worker)
 	if err != nil {
 		return nil, statusOf(err)
 	}

@@ -84,6 +84,7 @@ func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRe
 	if err == nil && update != nil {
 		ses.Tasks = update.Tasks
 		err = s.admitAs(ctx, Access{Method: "Open", Worker: ses.Node, Tasks: ses.Tasks})
+		err = cmp.Or(err, s.checkNameCounts(ctx, update.Tasks, update.Uses))
 	}
 	if err != nil {
 		return nil, statusOf(err)

@@ -34,7 +34,7 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	if err := w.admit(ctx, q.Name, q.Tasks...); err != nil {
 		return nil, statusOf(err)
 	}
-	open, err := w.readOpen(q)
+	open, err := w.readOpen(ctx, q)
 	if err != nil {
 		return nil, statusOf(err)
 	}
@@ -55,7 +55,7 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 }
 
 // readOpen validates a worker's description of itself.
-func (s *service) readOpen(q *pb.OpenRequest) (store.OpenSession, error) {
+func (s *service) readOpen(ctx context.Context, q *pb.OpenRequest) (store.OpenSession, error) {
 	err := errors.Join(runspec.CheckName("worker name", q.Name), checkPatience(time.Duration(q.Patience)))
 	for _, task := range q.Tasks {
 		err = cmp.Or(err, runspec.CheckUnreservedName("task name", task))
@@ -73,6 +73,9 @@ func (s *service) readOpen(q *pb.OpenRequest) (store.OpenSession, error) {
 		err = errors.Join(err, fmt.Errorf("worker process identifier must be a nonzero random number: %w", scheduler.ErrInvalid))
 	}
 	if err != nil {
+		return store.OpenSession{}, err
+	}
+	if err := s.checkNameCounts(ctx, q.Tasks, q.Queues); err != nil {
 		return store.OpenSession{}, err
 	}
 	defaults, err := s.readDefaults(q.Defaults, q.DefaultRecords, q.Tasks)
