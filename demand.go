@@ -85,13 +85,14 @@ func (s *Scheduler) DemandAhead(ctx context.Context, lead time.Duration) (list [
 			return nil, err
 		}
 	}
-	ready, err := componentsOf(s).node.Peers.Backlog(ctx)
+	ready, err := componentsOf(s).node.Peers.Demand(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if ready == nil {
 		return nil, ErrNoLeader
 	}
+	list = slices.Grow(list, len(ready))
 	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
 		r, soon := ready[q.Name], ahead[q.Name]
 		if q.Name != store.Locks && (q.Leased+r.Runs+soon.Runs > 0 || q.Known) { // a lock takes no slot

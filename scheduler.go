@@ -390,6 +390,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 
 	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(componentsOf(s).node.Replica.Now()) },
 	Run:   (*Scheduler).view,
+	Stats: func(s *Scheduler, queues, tenants []string) any { return statsOf(s, queues, tenants) },
 	Error: func(err error, format string, args ...any) error {
 		annotate(&err, format, args...)
 		return err

@@ -418,6 +418,7 @@ type TenantStats struct {
 }
 
 func tenantStats(s *Scheduler, names []string) (list []TenantStats) {
+	list = slices.Grow(list, len(names))
 	for _, name := range names {
 		var t store.QueueStats
 		var limits store.Queue
@@ -463,19 +464,29 @@ func (s *Scheduler) StatsFor(ctx context.Context, tenants ...string) (Stats, err
 	if err := s.awaitReadable(ctx); err != nil {
 		return Stats{}, opError(err, "stats")
 	}
+	return statsOf(s, slices.Sorted(componentsOf(s).node.Replica.QueueNames()), tenants), nil
+}
 
-	var stats Stats
+func statsOf(s *Scheduler, queues, tenants []string) Stats {
+	stats := Stats{Queues: queueStats(s, queues), Tenants: tenantStats(s, tenants)}
 	componentsOf(s).node.Replica.View(func(st *store.State) {
 		stats.Live, stats.Unflushed = st.Live(), st.Unflushed()
 		stats.History = st.HistoryRows(store.RunSegment)
 		stats.Schedules = st.NumSchedules()
 	})
+	return stats
+}
 
-	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
+// queueStats omits the queues that do not exist.
+func queueStats(s *Scheduler, names []string) (list []QueueStats) {
+	list = slices.Grow(list, len(names))
+	var q store.QueueStats
+	for _, name := range names {
+		componentsOf(s).node.Replica.View(func(st *store.State) { q = st.Queue(name) })
 		if !replica.QueueExists(&q) {
 			continue
 		}
-		stats.Queues = append(stats.Queues, QueueStats{
+		list = append(list, QueueStats{
 			Name: q.Name, Limit: int(q.Limit), Paused: q.Paused, Waiting: q.Waiting, Leased: q.Leased,
 			KeyLimit: int(q.KeyLimit), Rate: publicRate(q.Rate), KeyRate: publicRate(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
 			Breaker: publicBreaker(q.Breaker), Closed: q.Shut.Pause > 0, Routing: Routing(q.Routing),
@@ -483,11 +494,7 @@ func (s *Scheduler) StatsFor(ctx context.Context, tenants ...string) (Stats, err
 			KeyBreaker: publicBreaker(q.KeyBreaker), TrippedKeys: q.TrippedKeys,
 		})
 	}
-	slices.SortFunc(stats.Queues, func(a, b QueueStats) int { return cmp.Compare(a.Name, b.Name) })
-
-	stats.Tenants = tenantStats(s, tenants)
-
-	return stats, nil
+	return list
 }
 
 var groupByFields = map[string]store.Field{

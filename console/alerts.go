@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/failing"
@@ -28,7 +29,8 @@ type alertRuleInput struct {
 	schedules     []Schedule                     // those that may need attention, with their recent ticks
 	groups        map[string]scheduleGroup       // by task, if schedules has only a sample
 	next          []NextTick
-	queues        []Queue
+	queues        []Queue // those in backlog, and those with a tripped breaker
+	backlog       dispatch.Backlog
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
 	proposals     []unreviewedAIProposal
@@ -43,7 +45,7 @@ type alertRuleInput struct {
 }
 
 // workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
-var workloadRules = []func(*alertRuleInput) []Need{unknownOutcomeAlerts, causeAlerts, lostRunAlerts, tickAlerts, jobAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts, siteAlerts}
+var workloadRules = []func(*alertRuleInput) []Need{unknownOutcomeAlerts, causeAlerts, lostRunAlerts, tickAlerts, jobAlerts, workerAlerts, queueAlerts, omittedQueueAlerts, signalAlerts, proposalAlerts, siteAlerts}
 
 // alertLevels is ordered by decreasing severity. "person" marks alerts that await
 // a human decision.
@@ -71,7 +73,8 @@ func allAlerts(in *alertRuleInput) []Need {
 
 func withoutRedundant(alerts []Need) []Need {
 	return slices.DeleteFunc(slices.Clone(alerts), func(n Need) bool {
-		return slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&n) })
+		coverable := n.Values.Task != "" || n.Values.Schedule != ""
+		return coverable && slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&n) })
 	})
 }
 

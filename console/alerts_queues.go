@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/dispatch"
 )
 
 // backlogAlertAge is the time that a run may be ready before its queue raises an alert.
@@ -17,7 +18,10 @@ const backlogAlertAge = time.Minute
 
 // A backlogBlocker is the gate that causes a queue's backlog, with the tenant and key of the
 // oldest run that it blocks. Each is empty if it is unknown or outside the caller's scope.
-type backlogBlocker struct{ gate, tenant, key string }
+type backlogBlocker struct {
+	gate, tenant, key string
+	holder            string // see [dispatch.GateBacklog]
+}
 
 // subject returns the tenant or key to which b's gate applies, if any.
 func (b backlogBlocker) subject() string {
@@ -34,7 +38,33 @@ func (in *alertRuleInput) isBacklogged(q *Queue) bool {
 	return q.Oldest != nil && in.now.Sub(q.Oldest.Due) >= backlogAlertAge
 }
 
-// loadBlockers sets in.blockers. It reads one run for each queue that raises an alert.
+// loadQueues loads the queues that may raise an alert, and the runs that lack a worker.
+func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) error {
+	reader, err := h.queues.newReader(q)
+	if err != nil {
+		return err
+	}
+	in.backlog = reader.waiting.backlog
+	for _, r := range reader.waiting.unschedulable {
+		in.unschedulable = append(in.unschedulable, q.runSummary(*r))
+	}
+
+	var tripped []listingRank
+	for queue := range queuesInScope(q, h.sched) {
+		if queue.Shut.Pause > 0 || queue.TrippedKeys > 0 {
+			tripped = insertRank(tripped, listingRank{name: queue.Name, waiting: reader.counts[queue.Name].waiting()}, maxListedQueues)
+		}
+	}
+	names := slices.Collect(maps.Keys(in.backlog.Queues))
+	for _, queue := range tripped {
+		names = append(names, queue.name)
+	}
+	slices.Sort(names)
+	in.queues, err = reader.collect(slices.Compact(names))
+	return err
+}
+
+// loadBlockers sets in.blockers. It reads at most one run for each queue that raises an alert.
 func (h *overviewHTTPHandler) loadBlockers(q *apiRequest, in *alertRuleInput) error {
 	in.blockers = make(map[string]backlogBlocker)
 	for i := range in.queues {
@@ -42,7 +72,7 @@ func (h *overviewHTTPHandler) loadBlockers(q *apiRequest, in *alertRuleInput) er
 		if !in.isBacklogged(queue) {
 			continue
 		}
-		b, err := h.findBlocker(q, queue)
+		b, err := h.findBlocker(q, queue, in.backlog.Queues[queue.Name].Gates)
 		if err := q.allowPartial(err); err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 			return err
 		}
@@ -51,29 +81,29 @@ func (h *overviewHTTPHandler) loadBlockers(q *apiRequest, in *alertRuleInput) er
 	return nil
 }
 
-func (h *overviewHTTPHandler) findBlocker(q *apiRequest, queue *Queue) (backlogBlocker, error) {
-	if len(q.scope.Tenants) > 0 { // the queue's gates may block only other tenants
-		e, err := h.sched.Explain(q.ctx(), queue.Oldest.ID)
-		for _, g := range e.Gates {
-			if !g.Open {
-				return backlogBlocker{g.Name, e.Run.Tenant, e.Run.Key}, err
-			}
+func (h *overviewHTTPHandler) findBlocker(q *apiRequest, queue *Queue, gates []dispatch.GateBacklog) (backlogBlocker, error) {
+	blocksOldest := func(g dispatch.GateBacklog) bool { return scheduler.RunID(g.First.ID) == queue.Oldest.ID }
+	i := slices.IndexFunc(gates, blocksOldest)
+	if len(q.scope.Tenants) == 0 { // otherwise the row has no gates
+		main := mainGate(queue)
+		i = slices.IndexFunc(gates, func(g dispatch.GateBacklog) bool { return g.Gate == main && !g.First.ID.IsZero() })
+	}
+	if i < 0 {
+		return backlogBlocker{}, nil
+	}
+
+	b := backlogBlocker{gate: gates[i].Gate, tenant: queue.Oldest.Tenant, key: queue.Oldest.Key}
+	if q.scope.unrestricted() {
+		b.holder = maskText(gates[i].Holder)
+	}
+	if !blocksOldest(gates[i]) {
+		r, err := h.sched.Get(q.ctx(), scheduler.RunID(gates[i].First.ID))
+		if err != nil || !q.scope.contains(r.Tenant, r.Queue) {
+			return backlogBlocker{}, err
 		}
-		return backlogBlocker{}, err
+		b.tenant, b.key = r.Tenant, r.Key
 	}
-
-	waiting, err := h.queues.oldestReady.get(q, shortTTL, h.queues.loadOldestReady)
-	gate := mainGate(queue)
-	first, known := waiting.stats[queue.Name].FirstByGate[gate]
-	if err != nil || !known {
-		return backlogBlocker{}, err
-	}
-
-	r, err := h.sched.Get(q.ctx(), scheduler.RunID(first.ID))
-	if err != nil || !q.scope.contains(r.Tenant, r.Queue) {
-		return backlogBlocker{}, err
-	}
-	return backlogBlocker{gate, r.Tenant, r.Key}, nil
+	return b, nil
 }
 
 func queueAlerts(in *alertRuleInput) (alerts []Need) {
@@ -88,13 +118,37 @@ func queueAlerts(in *alertRuleInput) (alerts []Need) {
 
 		b := in.blockers[q.Name]
 		b.gate = cmp.Or(b.gate, mainGate(&q))
-		alerts = append(alerts, Need{
+		n := Need{
 			Kind: "queue", Level: "warn", Since: q.Oldest.Due, Title: "Backlog in " + q.Name,
 			Text:   fmt.Sprintf("%s Waiting runs: %d.", describeGate(&q, b), q.Waiting),
 			Values: NeedAbout{Queue: q.Name, Run: q.Oldest.ID, Count: q.Waiting, Limit: q.Limit, Wait: q.Longest, Gate: b.gate, Subject: b.subject()},
-		})
+		}
+		if b.holder != "" {
+			n.Text += " " + strings.ToUpper(b.holder[:1]) + b.holder[1:] + "."
+			n.Message = &NeedMessage{Text: b.holder}
+		}
+		alerts = append(alerts, n)
 	}
 	return alerts
+}
+
+// omittedQueueAlerts raises one alert for the queues beyond maxListedQueues.
+func omittedQueueAlerts(in *alertRuleInput) []Need {
+	n, wait := in.backlog.Omitted, in.backlog.OmittedWait.Round(time.Second)
+	if in.backlog.OmittedWait < backlogAlertAge {
+		return nil
+	}
+	return []Need{{
+		Kind: "more_queues", Level: "warn", Since: in.now.Add(-wait), Title: "Backlog in more queues",
+		Text:   fmt.Sprintf("Other queues with waiting runs: %d. The longest wait is %v.", n, wait),
+		Values: NeedAbout{Count: n, Wait: wait.String()},
+	}}
+}
+
+// mayOmitBacklog reports whether a queue could lack its alert only because others have waited longer.
+func (in *alertRuleInput) mayOmitBacklog(sched *scheduler.Scheduler, queue string) bool {
+	_, listed := in.backlog.Queues[queue]
+	return !listed && in.backlog.OmittedWait >= backlogAlertAge && internals.Node(sched).Replica.Queue(queue).Waiting > 0
 }
 
 // mainGate returns the gate that blocks most of q's due runs, or "" if the user may not see it.

@@ -47,7 +47,8 @@ type Node struct {
 
 type clusterQuery struct {
 	tenantsOption
-	OmitSites *bool `query:"omit_sites"` // leave out the workers that are sites, which may be very many
+	OmitQueues *bool `query:"omit_queues"` // leave out the queues, which may be very many
+	OmitSites  *bool `query:"omit_sites"`  // leave out the workers that are sites, which may be very many
 }
 
 type nodePathParams struct {

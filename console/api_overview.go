@@ -13,7 +13,7 @@ type Overview struct {
 	Next    []NextTick     `json:"next"`            // upcoming ticks across all schedules
 	Longest []Run          `json:"longest"`         // longest-running runs
 	Nodes   []Node         `json:"nodes,omitempty"` // omitted for users with a restricted scope
-	Queues  []Queue        `json:"queues"`          // queues with a backlog, longest wait first
+	Queues  []Queue        `json:"queues"`          // queues with a backlog, longest wait first; at most 1000
 	States  map[string]int `json:"states"`          // runs enqueued in the last hour, by state
 
 	Counting bool `json:"counting,omitempty"` // the response is partial because history is still loading; retry shortly
@@ -22,7 +22,7 @@ type Overview struct {
 // A Need is an alert that requires an operator's attention. Title and Text are in
 // English; clients can localize it from Kind and Values.
 type Need struct {
-	Kind   string    `json:"kind"`           // health, cause, ticks, queue, no_worker, person, proposal, unknown_outcome
+	Kind   string    `json:"kind"`           // health, cause, ticks, queue, more_queues, no_worker, person, proposal, unknown_outcome
 	Level  string    `json:"level"`          // failed, warn, blocked, person
 	Since  time.Time `json:"since,omitzero"` // for cause, the first failure of the outage, up to a week back
 	Title  string    `json:"title"`
@@ -30,7 +30,7 @@ type Need struct {
 	Proof  string    `json:"proof,omitempty"` // the underlying error message
 	Values NeedAbout `json:"values"`
 
-	Message *NeedMessage `json:"message,omitempty"` // for health alerts; not sent to webhooks
+	Message *NeedMessage `json:"message,omitempty"` // for health alerts, and for what holds the slots that a queue waits for; not sent to webhooks
 }
 
 // A NeedMessage is the structure of an alert's Text, from which the console builds a
@@ -51,7 +51,7 @@ type NeedAbout struct {
 	Cause    string          `json:"cause,omitempty"`   // value for the cause filter
 	Signal   string          `json:"signal,omitempty"`  // name of the awaited signal
 	Outcome  string          `json:"outcome,omitempty"` // outcome of the latest affected tick; for cause, crashed if the runs were lost with their worker
-	Count    int             `json:"count,omitempty"`   // number of affected runs, ticks or proposals
+	Count    int             `json:"count,omitempty"`   // number of affected runs, ticks, queues or proposals
 	Failed   int             `json:"failed,omitempty"`  // runs that failed permanently in the last 15 minutes
 	Retrying int             `json:"retrying,omitempty"`
 	Limit    int             `json:"limit,omitempty"` // the queue's concurrency limit

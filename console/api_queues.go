@@ -140,6 +140,14 @@ type tenantsOption struct {
 	OmitTenants *bool `query:"omit_tenants"` // leave out the tenants, which may be very many
 }
 
+type queuesQuery struct {
+	tenantsOption
+	Prefix  string `query:"prefix"`  // start of the queue's name
+	Busiest *bool  `query:"busiest"` // order the queues by running and then waiting runs, rather than by name
+	After   string `query:"after"`   // name of the last queue of the previous page; not with busiest
+	Limit   int    `query:"limit"`   // queues per page, at most 1000; default all
+}
+
 type tenantsQuery struct {
 	Prefix  string `query:"prefix"`  // start of the name
 	Busiest *bool  `query:"busiest"` // order by running and then waiting runs, rather than by name

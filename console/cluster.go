@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -47,12 +48,16 @@ func (h *clusterHTTPHandler) get(q *apiRequest, in clusterQuery) (out Cluster, e
 	if out.Health.OK { // a hung disk must not block this page
 		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Storage.Disk()
 	}
-	if isTrue(in.OmitTenants) {
-		out.Stats, err = h.sched.StatsFor(q.ctx())
-	} else {
-		out.Stats, err = h.sched.Stats(q.ctx())
+
+	if err := awaitReadable(q.ctx(), h.sched); err != nil {
+		return out, err
 	}
-	return out, err
+	var queues []string
+	if !isTrue(in.OmitQueues) {
+		queues = slices.Sorted(internals.Node(h.sched).Replica.QueueNames())
+	}
+	out.Stats = statsOf(h.sched, queues, in.tenantNames(q, h.sched))
+	return out, nil
 }
 
 func (h *clusterHTTPHandler) status(q *apiRequest, _ noContent) (out Status, err error) {

@@ -71,7 +71,7 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 }
 
 func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
-	if s.queues, s.unschedulable, err = h.queues.backlog(q); err != nil {
+	if err := h.loadQueues(q, s); err != nil {
 		return err
 	}
 
@@ -132,7 +132,7 @@ type stepAwaitingSignal struct {
 func backloggedQueues(queues []Queue) []Queue {
 	backlogged := slices.DeleteFunc(slices.Clone(queues), func(q Queue) bool { return q.Oldest == nil })
 	slices.SortFunc(backlogged, func(a, b Queue) int { return a.Oldest.Due.Compare(b.Oldest.Due) })
-	return backlogged
+	return backlogged[:min(len(backlogged), maxListedQueues)]
 }
 
 func (h *overviewHTTPHandler) longestRunning(q *apiRequest) ([]Run, error) {

@@ -19,8 +19,7 @@ const manySchedules = 2000
 
 // hasManySchedules is false if s is not readable, which the caller's next read reports.
 func hasManySchedules(ctx context.Context, s *scheduler.Scheduler) bool {
-	stats, _ := s.StatsFor(ctx)
-	return stats.Schedules > manySchedules
+	return awaitReadable(ctx, s) == nil && statsOf(s, nil, nil).Schedules > manySchedules
 }
 
 // A sharedScan caches a result that is computed from every schedule, for a minute or for
@@ -179,7 +178,7 @@ func (h *tickHTTPHandler) countTicks(ctx context.Context, scope Scope, in foreca
 
 // listFirstTicks adds to out the schedules in scope that tick first in the period.
 func (h *tickHTTPHandler) listFirstTicks(ctx context.Context, scope Scope, in forecastQuery, out *Forecast) error {
-	if _, err := h.sched.StatsFor(ctx); err != nil { // waits until the state is readable
+	if err := awaitReadable(ctx, h.sched); err != nil {
 		return err
 	}
 	plan, err := internals.Reconciler(h.sched).Plan(ctx, new(reconcile.Config), true, 0)

@@ -13,12 +13,11 @@ type statsCache struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
 
-	counts           cacheMap[string, []Count] // by filter
-	completedMinutes cachedValue[runCountsByMinute]
-	currentMinutes   cachedValue[[]Count]
-	startDelays      cachedValue[[]time.Duration]
-	baselineMetrics  cachedValue[*UsualFigures]
-	baselineFailures cachedValue[map[string]int] // by cause
+	counts                   cacheMap[string, []Count] // by filter
+	hourByState, hourByQueue lastHourCache
+	startDelays              cachedValue[[]time.Duration]
+	baselineMetrics          cachedValue[*UsualFigures]
+	baselineFailures         cachedValue[map[string]int] // by cause
 }
 
 // count returns grouped run counts, cached by filter where possible.
@@ -29,14 +28,30 @@ func (sc *statsCache) count(q *apiRequest, filter *runsFilter, f runMatcher, by 
 	return cachedIfUnrestricted(q, sc.counts.entry(fmt.Sprint(filter.hash(), f.withDurations, by)), 0, func(ctx context.Context) ([]Count, error) { return countRuns(ctx, sc.sched, f, by...) })
 }
 
-// lastHour counts the last hour's runs by minute, state and queue. Counting
-// requires a scan, so the result is cached in two parts. Completed minutes are
-// recounted once a minute, and newer runs after shortTTL.
+// lastHour counts the last hour's runs by minute and state.
 func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
+	return sc.countLastHour(q, &sc.hourByState, f, "state")
+}
+
+// finishedInLastHour counts the last hour's finished runs in scope by minute and queue.
+func (sc *statsCache) finishedInLastHour(q *apiRequest) ([]Count, error) {
+	f := q.scopeMatcher()
+	f.States = []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Canceled, scheduler.Expired, scheduler.Skipped}
+	return sc.countLastHour(q, &sc.hourByQueue, f, "queue")
+}
+
+// A lastHourCache has two parts, since counting requires a scan. Completed minutes are
+// recounted once a minute, and newer runs after shortTTL.
+type lastHourCache struct {
+	completedMinutes cachedValue[runCountsByMinute]
+	currentMinutes   cachedValue[[]Count]
+}
+
+func (sc *statsCache) countLastHour(q *apiRequest, cache *lastHourCache, f runMatcher, by string) ([]Count, error) {
 	count := func(ctx context.Context, from, to time.Time) ([]Count, error) {
 		part := f
 		part.From, part.To = from, to
-		return countRuns(ctx, sc.sched, part, "minute", "state", "queue")
+		return countRuns(ctx, sc.sched, part, "minute", by)
 	}
 	minute := sc.now().UTC().Truncate(time.Minute)
 	windowStart := minute.Add(-59 * time.Minute)
@@ -44,14 +59,14 @@ func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 		return count(q.ctx(), windowStart, time.Time{})
 	}
 
-	completed, err := sc.completedMinutes.get(q, time.Minute, func(ctx context.Context) (runCountsByMinute, error) {
+	completed, err := cache.completedMinutes.get(q, time.Minute, func(ctx context.Context) (runCountsByMinute, error) {
 		counts, err := count(ctx, windowStart, minute)
 		return runCountsByMinute{counts, minute}, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	current, err := sc.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, completed.until, time.Time{}) })
+	current, err := cache.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, completed.until, time.Time{}) })
 	overlaps := func(c Count) bool { return c.Time.Before(completed.until) } // the two parts may have been cached at different times
 	return slices.Concat(completed.counts, slices.DeleteFunc(slices.Clone(current), overlaps)), err
 }

@@ -12,21 +12,33 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func (in *tenantsQuery) validate() error {
-	if isTrue(in.Busiest) && in.After != "" {
+func (in *tenantsQuery) validate() error { return checkCursorOrder(in.After, in.Busiest) }
+
+func checkCursorOrder(after string, busiest *bool) error {
+	if isTrue(busiest) && after != "" {
 		return invalid(`parameter "after" cannot be combined with "busiest", whose order keeps changing`)
 	}
 	return nil
 }
 
-// A tenantRank is a tenant's position in a listing. The counts are 0 in a listing by name.
-type tenantRank struct {
+// A listingRank is a tenant's or queue's position in a listing. The counts are 0 in a listing by name.
+type listingRank struct {
 	leased, waiting int
 	name            string
 }
 
-func (a tenantRank) compare(b tenantRank) int {
+func (a listingRank) compare(b listingRank) int {
 	return cmp.Or(cmp.Compare(b.leased, a.leased), cmp.Compare(b.waiting, a.waiting), cmp.Compare(a.name, b.name))
+}
+
+// insertRank adds rank to a sorted list, and keeps the first limit items.
+func insertRank(first []listingRank, rank listingRank, limit int) []listingRank {
+	if len(first) == limit && rank.compare(first[limit-1]) > 0 {
+		return first
+	}
+	at, _ := slices.BinarySearchFunc(first, rank, listingRank.compare)
+	first = slices.Insert(first, at, rank)
+	return first[:min(len(first), limit)]
 }
 
 // list visits the counters of each tenant in scope, but builds only the rows that it returns.
@@ -38,7 +50,7 @@ func (h *tenantHTTPHandler) list(q *apiRequest, in tenantsQuery) (tenantPage, er
 
 	limit := clampOrDefault(in.Limit, 100, 1000)
 	page := tenantPage{Tenants: []scheduler.TenantStats{}}
-	var first []tenantRank // sorted, and at most one more than limit
+	var first []listingRank // sorted, and at most one more than limit
 	for name, t := range tenantsInScope(q, h.sched) {
 		listed := replica.TenantExists(&t) || t.Paused || t.Left > 0
 		if !listed || name == "" || !strings.HasPrefix(name, in.Prefix) {
@@ -46,16 +58,13 @@ func (h *tenantHTTPHandler) list(q *apiRequest, in tenantsQuery) (tenantPage, er
 		}
 		page.Total++
 
-		rank := tenantRank{name: name}
+		rank := listingRank{name: name}
 		if isTrue(in.Busiest) {
 			rank.leased, rank.waiting = t.Leased, t.Waiting
 		}
-		if name <= in.After || len(first) > limit && rank.compare(first[limit]) > 0 {
-			continue
+		if name > in.After {
+			first = insertRank(first, rank, limit+1)
 		}
-		at, _ := slices.BinarySearchFunc(first, rank, tenantRank.compare)
-		first = slices.Insert(first, at, rank)
-		first = first[:min(len(first), limit+1)]
 	}
 	if len(first) > limit && !isTrue(in.Busiest) {
 		page.Next = first[limit-1].name
@@ -65,9 +74,22 @@ func (h *tenantHTTPHandler) list(q *apiRequest, in tenantsQuery) (tenantPage, er
 	for _, rank := range first[:min(len(first), limit)] {
 		names = append(names, rank.name)
 	}
-	stats, err := h.sched.StatsFor(q.ctx(), names...)
-	page.Tenants = append(page.Tenants, stats.Tenants...)
-	return page, err
+	page.Tenants = append(page.Tenants, statsOf(h.sched, nil, names).Tenants...)
+	return page, nil
+}
+
+// tenantNames returns the existing tenants in scope by name, unless they are to be omitted.
+func (o tenantsOption) tenantNames(q *apiRequest, sched *scheduler.Scheduler) (names []string) {
+	if isTrue(o.OmitTenants) {
+		return nil
+	}
+	for name, t := range tenantsInScope(q, sched) {
+		if replica.TenantExists(&t) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // tenantsInScope yields the tenants that the user may see by name, in no order. Some may

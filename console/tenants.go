@@ -25,14 +25,13 @@ func (p *tenantPathParams) target(_ *apiHandlers, q *apiRequest) (Target, error)
 }
 
 func (h *tenantHTTPHandler) get(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
-	stats, err := h.sched.StatsFor(q.ctx(), in.Name)
-	if err != nil {
+	if err := awaitReadable(q.ctx(), h.sched); err != nil {
 		return scheduler.TenantStats{}, err
 	}
 	if !replica.TenantExists(internals.Node(h.sched).Replica.Queue(store.TenantQueue(in.Name))) {
 		return scheduler.TenantStats{}, scheduler.ErrNotFound
 	}
-	return stats.Tenants[0], nil
+	return statsOf(h.sched, nil, []string{in.Name}).Tenants[0], nil
 }
 
 func (h *tenantHTTPHandler) settings(q *apiRequest, in tenantPathParams) (tenantLimits, error) {

@@ -140,7 +140,7 @@ func TestLongTrouble_HungTaskAndStarvedScheduleAreNamed(t *testing.T) {
 
 		apitest.WantLines(t, "problems", problemsOf(t, s), "schedule_starved invoices")
 		wantContains(t, "Health", fmt.Sprint(s.Health(t.Context()).Reasons), `task "block" has held 4 of the 4 slots`)
-		const blocker = `task "block" is using 4 of the 4 slots`
+		const blocker = `task "block" of queue "default" is using 4 of the 4 slots`
 		wantContains(t, "the messages", fmt.Sprint(hook.Take()), "invoices cannot start", blocker)
 
 		time.Sleep(16 * time.Minute) // the task has never succeeded, so it may only be slow

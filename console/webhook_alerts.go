@@ -152,6 +152,9 @@ func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (a
 		if a.Kind == "ticks" && (in.ticksIncomplete || grouped) {
 			return true // its schedule may not have been read
 		}
+		if a.Kind == "queue" && in.mayOmitBacklog(e.sched, a.Values.Queue) {
+			return true
+		}
 		if reportsJobs && a.reportsFailedJob() && in.now.Sub(a.Since) < jobQuietPeriod {
 			return true // a retry has succeeded, but the next run may need one too
 		}

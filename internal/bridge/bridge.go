@@ -142,6 +142,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Query func(Scheduler, *Filter) *store.Query
 	Run   func(Scheduler, *store.Run) Run
 
+	// Stats returns a scheduler.Stats that lists only the given tenants, and those of the
+	// given queues that exist. The caller waits until the state is readable.
+	Stats func(s Scheduler, queues, tenants []string) any
+
 	// Workers returns a []scheduler.Worker, with the status of those that are sites.
 	Workers func(context.Context, Scheduler, []node.WorkerInfo) (any, error)
 

@@ -19,7 +19,8 @@ func (a *app) tenantsCommand() *cobra.Command {
 	columns := []string{"name", "paused", "like", "weight", "limit", "leased", "waiting"}
 	return parentCommand("tenants", "List, configure, pause and erase tenants",
 		a.buildCommand(apiCommand{
-			use: "list", route: "GET queues", short: "List the tenants that are configured or have unfinished runs", hidden: []string{"omit_tenants"},
+			use: "list", route: "GET queues", short: "List the tenants that are configured or have unfinished runs",
+			hidden:   []string{"omit_tenants", "prefix", "busiest", "after", "limit"},
 			renderer: table("tenants", columns...),
 		}),
 		a.buildCommand(apiCommand{use: "show TENANT", route: "GET tenants/{name}"}),

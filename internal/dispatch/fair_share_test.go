@@ -313,7 +313,7 @@ func TestExplain_NamesTenantUsingAllSlots(t *testing.T) {
 		want string
 	}{
 		{waits, `worker: tenant "flood" is using all 2 slots for task "work"; limit its concurrency to leave capacity for other tenants`},
-		{own, `worker: all 2 slots for task "work" are in use; raise the workers' concurrency`},
+		{own, `worker: task "work" of queue "default" is using 2 of the 2 slots for task "work"; raise the workers' concurrency to finish sooner`},
 	} {
 		if got := w.why(c.of); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
@@ -322,14 +322,14 @@ func TestExplain_NamesTenantUsingAllSlots(t *testing.T) {
 
 	w.end(flood[0], store.OutcomeSucceeded)
 	w.wantGranted(waits)
-	if got, want := w.why(own), `worker: all 2 slots for task "work" are in use; raise the workers' concurrency`; got != want {
+	if got, want := w.why(own), `worker: task "work" of queue "default" is using 2 of the 2 slots for task "work"; raise the workers' concurrency to finish sooner`; got != want {
 		t.Errorf("while two tenants have them: got %q, want %q", got, want)
 	}
 
 	w = newFixture(t, 0)
 	w.reopen(2, 2)
 	w.wantGranted(w.enqueue(spec(), 0), w.enqueue(spec(), 0))
-	if got, want := w.why(w.enqueue(spec(of("quiet")), 0)), `worker: all 2 slots for task "work" are in use; raise the workers' concurrency`; got != want {
+	if got, want := w.why(w.enqueue(spec(of("quiet")), 0)), `worker: task "work" of queue "default" is using 2 of the 2 slots for task "work"; raise the workers' concurrency to finish sooner`; got != want {
 		t.Errorf("while runs without a tenant have them: got %q, want %q", got, want)
 	}
 }

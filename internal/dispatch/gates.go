@@ -2,8 +2,6 @@ package dispatch
 
 import (
 	"fmt"
-	"math"
-	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/message"
@@ -39,7 +37,7 @@ type runStartCandidate struct {
 	loadLimit int          // see [workerGroup.loadLimit]
 	worker    *workerState // chosen by the last gate
 
-	leases map[store.RunID]leaseState // set only by Explain
+	tracker *leaseTracker // set only for explanations
 }
 
 // A prefetchPolicy limits how early a run may be sent to a worker.
@@ -353,60 +351,6 @@ func (l *runStartCandidate) describeRate(r store.Rate, opens int64) string {
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
-// busy explains why no worker accepts the run.
-func (l *runStartCandidate) busy() string {
-	if l.needsResources() {
-		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.requires.uses), l.at.task)
-	}
-
-	slots := 0
-	for _, w := range l.group.workers {
-		if w.draining() {
-			continue
-		}
-		if w.held < w.effectiveSlots && l.isolated(w) {
-			return l.isolationReason()
-		}
-		if l.group.spreads {
-			slots += w.effectiveSlots
-			continue
-		}
-		if slots += w.slots; l.class == store.Critical {
-			slots += w.reserved
-		}
-	}
-	holder, share := l.dominantTask()
-	switch sole := l.soleTenant(); {
-	case slots == 0: // all are draining or starting
-		return fmt.Sprintf(message.NoWorkerAccepting, l.at.task)
-	case holder != "" && sole == nil:
-		return fmt.Sprintf(message.TaskUsesSlots, holder, int(math.Ceil(share*float64(slots))), slots, l.at.task)
-	case sole != nil && slots == 1:
-		return fmt.Sprintf(message.TenantUsesOnlySlot, sole.name(), l.at.task)
-	case sole != nil:
-		return fmt.Sprintf(message.TenantUsesAllSlots, sole.name(), slots, l.at.task)
-	case slots == 1:
-		return fmt.Sprintf(message.OnlySlotBusy, l.at.task)
-	}
-	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
-}
-
-// soleTenant returns the tenant that holds every busy slot on the workers that could
-// execute this run. It returns nil if there is none, or if that tenant is unnamed or
-// is the run's own.
-func (l *runStartCandidate) soleTenant() (t *tenantState) {
-	for _, has := range l.leases {
-		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {
-			continue // occupies none of those slots
-		}
-		if has.tenant == l.tenant || has.tenant.name() == "" || t != nil && t != has.tenant {
-			return nil
-		}
-		t = has.tenant
-	}
-	return t
-}
-
 // blocked returns the first start check that the run fails, or nil if it can start.
 func (l *runStartCandidate) blocked() *runStartCondition {
 	for i := range gates {
@@ -435,6 +379,9 @@ func (g *runStartCondition) evaluate(l *runStartCandidate) RunStartCheckResult {
 		return RunStartCheckResult{Name: g.name, Open: true}
 	}
 	closed := RunStartCheckResult{Name: g.name, Reason: g.reason(l)}
+	if competitor := l.describeCompetitor(g.name); competitor != "" {
+		closed.Reason += "; " + competitor
+	}
 	if g.opens != nil {
 		closed.Until = g.opens(l) - l.elapsed + l.on(l.clock)
 	}
@@ -455,7 +402,7 @@ func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) 
 	}
 	l := d.ready.inputOf(r, now)
 	l.doubt, l.awaitsSync = d.timers.inDoubt(r), d.timers.hold.covers(r)
-	l.leases, l.claim = d.tracker.leases, d.tracker.claims.active(r.ID)
+	l.tracker, l.claim = &d.tracker, d.tracker.claims.active(r.ID)
 	for i := range gates {
 		if g := &gates[i]; (g.listed == nil || g.listed(l.queue)) && (!g.rare || g.blocks(&l)) {
 			all = append(all, g.evaluate(&l))

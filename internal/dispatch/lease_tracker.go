@@ -45,7 +45,8 @@ type leaseTracker struct {
 
 	heartbeats map[uint64]*heartbeatHistory // by session
 
-	took map[string]time.Duration // moving average of attempt duration, by task
+	took     map[string]time.Duration // moving average of attempt duration, by task
+	timeouts timeoutStreaks
 
 	attemptStats map[uint64]map[string]AttemptStats // by session and task; nil without a router
 
@@ -72,6 +73,7 @@ func (r *leaseTracker) beginTerm(st *store.State, elapsed int64) {
 	clear(r.heartbeats)
 	clear(r.silent)
 	clear(r.revoked)
+	clear(r.timeouts)
 }
 
 // reset clears what is derived from the state. Workers and their timeouts remain.
@@ -427,6 +429,7 @@ func (r *leaseTracker) permitChanged(e *store.Event) {
 // ended stops tracking a finished attempt's lease. It also cancels the handler if that
 // may still be running, as after a timeout.
 func (r *leaseTracker) ended(e *store.Event) {
+	r.timeouts.record(e, r.limits.elapsed)
 	if l, ok := r.leases[e.Run.ID]; ok && l.fence == e.Fence {
 		r.release(e.Run.ID, l)
 	}

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -67,17 +68,25 @@ func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.
 // awaitingSlot returns the tasks with due runs that w could start if it had a free slot.
 func (b *readyQueue) awaitingSlot(st *store.State, w *workerState, now clockReading) map[string]bool {
 	tasks := make(map[string]bool)
-	for at, p := range b.partitions.all() {
-		if tasks[at.task] || at.task == store.Locks || !slices.Contains(p.group.workers, w) {
-			continue
-		}
-		for h := range p.heaps() {
-			if e := h.head(); now.on(e.clock)-e.due >= minSlotWait && h.isCurrent(e, st.LiveRun(e.id)) && b.heldBy(h, now) == "worker" {
-				tasks[at.task] = true
-			}
+	for p := range b.selected(BacklogQuery{}) {
+		if !tasks[p.at.task] && slices.Contains(p.group.workers, w) && b.lacksOnlySlot(st, p, now) {
+			tasks[p.at.task] = true
 		}
 	}
 	return tasks
+}
+
+// lacksOnlySlot reports whether a run of p has been due for minSlotWait, and could start in a free slot.
+func (b *readyQueue) lacksOnlySlot(st *store.State, p *pendingRunPartition, now clockReading) bool {
+	if p.at.task == store.Locks {
+		return false
+	}
+	for h := range p.heaps() {
+		if e := h.head(); now.on(e.clock)-e.due >= minSlotWait && h.isCurrent(e, st.LiveRun(e.id)) && b.heldBy(h, now) == "worker" {
+			return true
+		}
+	}
+	return false
 }
 
 // holdsSlot reports whether the lease is committed and takes a slot of its worker.
@@ -85,25 +94,22 @@ func (l *leaseState) holdsSlot() bool {
 	return l.fence != 0 && l.place != store.PlaceYielded && l.queue.Name != store.Locks
 }
 
-// dominantTask returns the task that holds more than half of the leases of the workers
-// that could execute this run, and the fraction that it holds. It returns "" if there
-// is none, or if it is the run's own.
-func (l *runStartCandidate) dominantTask() (task string, share float64) {
-	eligible := make(map[uint64]bool)
-	for _, w := range l.group.workers {
-		eligible[w.session] = !w.draining()
-	}
-	counts, total := make(map[string]int), 0
-	for _, has := range l.leases {
-		if has.holdsSlot() && eligible[has.session] {
-			counts[has.spec.Task]++
-			total++
+// A slotHolder is the work to which occupied slots are attributed.
+type slotHolder struct{ queue, task string }
+
+// holder must be called only for a committed lease.
+func (l *leaseState) holder() slotHolder { return slotHolder{l.spec.Queue, l.spec.Task} }
+
+type slotCounts map[slotHolder]int
+
+// largest returns the holder of the most slots, the first by name among equals, and the
+// slots of all holders.
+func (c slotCounts) largest() (most slotHolder, total int) {
+	for h, n := range c {
+		total += n
+		if cmp.Or(cmp.Compare(c[most], n), cmp.Compare(h.queue, most.queue), cmp.Compare(h.task, most.task)) < 0 {
+			most = h
 		}
 	}
-	for task, n := range counts {
-		if 2*n > total && task != l.at.task {
-			return task, float64(n) / float64(total)
-		}
-	}
-	return "", 0
+	return most, total
 }

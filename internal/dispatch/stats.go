@@ -3,59 +3,15 @@ package dispatch
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
+	"math"
 	"slices"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// UnschedulableRuns counts a task's runs that no live worker can execute.
-type UnschedulableRuns struct {
-	Task string
-	Why  health.Text // the unmet requirement
-	Runs int
-}
-
-// Unschedulable counts the due runs that no live worker can execute or that can never fit
-// their quota, in no order. It scans every partition of the ready queue if some runs lack
-// a worker or use resources, and is empty on a follower.
-func (d *Dispatcher) Unschedulable() []UnschedulableRuns {
-	d.mu.Lock()
-	defer d.unlockQuery()
-	mayBlock := func(g *workerGroup) bool {
-		mayUseResources := len(g.sizeClass) > 0 || g.coordinates
-		return g.partitions > 0 && (len(g.workers) == 0 || mayUseResources)
-	}
-	if !slices.ContainsFunc(d.index.groups, mayBlock) {
-		return nil
-	}
-
-	groups := make(map[[2]string]UnschedulableRuns)
-	for key, l := range d.ready.partitions.all() {
-		use, limit, oversized := l.tenant.Oversized(key.uses())
-		if len(l.group.workers) > 0 && !oversized {
-			continue
-		}
-		gate, why := (&runStartCandidate{at: key, group: l.group}).lacking()
-		if oversized {
-			why = health.Detail(message.RunExceedsQuota, use.N, use.Name, key.tenant, limit)
-		} else if gate == "handler" {
-			why = health.Plain(message.TaskNoHandler)
-		}
-		id := [2]string{key.task, why.English}
-		runs := groups[id].Runs
-		for w := range l.heaps() {
-			runs += len(w.entries)
-		}
-		groups[id] = UnschedulableRuns{key.task, why, runs}
-	}
-	return slices.Collect(maps.Values(groups))
-}
-
-// ReadyRunStats summarizes a queue's due runs.
+// ReadyRunStats summarizes a queue's due runs. Only [Dispatcher.Ready] sets First, Gates,
+// FirstByGate and Unschedulable.
 type ReadyRunStats struct {
 	Runs   int           `json:"runs"`           // includes canceled runs not yet popped
 	Held   int           `json:"held,omitempty"` // blocked by a limit or pause, so more workers would not help
@@ -73,23 +29,8 @@ type ReadyRunStats struct {
 	// Leaders before 0.9.0 omit it.
 	FirstByGate map[string]BlockedRun `json:"first_by_gate,omitempty"`
 
-	// Unschedulable lists the first run of each partition without an eligible worker.
+	// Unschedulable lists runs without an eligible worker, including the oldest of each task.
 	Unschedulable []store.RunID `json:"unmanned,omitempty"`
-}
-
-// A BlockedRun is a due run that cannot start.
-type BlockedRun struct {
-	ID   store.RunID   `json:"id"`
-	Wait time.Duration `json:"wait"`
-}
-
-// addBlocked counts n runs that a gate blocks, of which first is the oldest.
-func (s *ReadyRunStats) addBlocked(gate string, n int, first BlockedRun) {
-	s.Gates[gate] += n
-	old, listed := s.FirstByGate[gate]
-	if !listed || cmp.Or(cmp.Compare(old.Wait, first.Wait), first.ID.Compare(old.ID)) < 0 {
-		s.FirstByGate[gate] = first
-	}
 }
 
 // UnmarshalJSON also accepts the zero ID in First, which leaders before 0.8.0 send.
@@ -108,9 +49,9 @@ func (s *ReadyRunStats) UnmarshalJSON(data []byte) error {
 	return s.First.UnmarshalText([]byte(form.First))
 }
 
-// Ready summarizes the due runs by queue, or returns nil on a follower. It scans
+// Demand summarizes the due runs by queue, or returns nil on a follower. It scans
 // every partition of the ready queue, and every lease.
-func (d *Dispatcher) Ready() map[string]ReadyRunStats {
+func (d *Dispatcher) Demand() map[string]ReadyRunStats {
 	now := d.cfg.now()
 	d.mu.Lock()
 	defer d.unlockQuery()
@@ -118,8 +59,8 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 		return nil
 	}
 
-	ready := make(map[string]ReadyRunStats)
-	open := make(map[*limitState]*spareCapacity)
+	ready := make(map[string]ReadyRunStats, d.ready.maxWaitingQueues())
+	open := spareCapacities{make(map[*limitState]*spareCapacity), make(map[[2]*limitState]int)}
 	overQuota := d.fair.runsOverQuota(now.elapsed)
 	for _, l := range d.ready.partitions.all() {
 		l.addDemand(now.elapsed, d.limits.slots, open)
@@ -131,19 +72,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	}
 	for key, l := range d.ready.partitions.all() {
 		r := ready[key.queue]
-		if r.Gates == nil {
-			r.Gates, r.FirstByGate = make(map[string]int), make(map[string]BlockedRun)
-		}
-		var first *queuedRun
-		n := 0
-		for w := range l.heaps() {
-			h := w.entries
-			n += len(h)
-			r.addBlocked(d.ready.heldBy(w, now), len(h), BlockedRun{h[0].id, time.Duration(now.on(h[0].clock) - h[0].due)})
-			if first == nil || h[0].before(first) {
-				first = &h[0]
-			}
-		}
+		n, first := l.waiting(now)
 
 		eligible, follow := 0, 0.0
 		if key.requires == nil || !slices.ContainsFunc(key.requires.labels, func(p store.Pair) bool { return sites[p] }) {
@@ -152,22 +81,13 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 		r.Runs += n
 		r.Held += n - eligible
 		r.Work += time.Duration(follow * float64(max(d.tracker.took[key.task], ages[key.task])))
-
-		if waits := time.Duration(now.on(first.clock) - first.due); r.First.IsZero() || waits > r.Oldest {
-			r.First, r.Oldest = first.id, waits
-		}
-		if len(l.group.workers) == 0 {
-			r.Unschedulable = append(r.Unschedulable, first.id)
-		}
+		r.Oldest = max(r.Oldest, first.Wait)
 		ready[key.queue] = r
 	}
 
 	for name, q := range d.limits.queues {
 		if r := ready[name]; q.behind > 0 {
-			if r.Gates == nil {
-				r.Gates = make(map[string]int)
-			}
-			r.Runs, r.Held, r.Gates["order"] = r.Runs+q.behind, r.Held+q.behind, q.behind
+			r.Runs, r.Held = r.Runs+q.behind, r.Held+q.behind
 			ready[name] = r
 		}
 	}
@@ -223,11 +143,17 @@ const demandAhead = int64(time.Minute)
 
 // spareCapacity is the unused concurrency and rate budget of a queue or tenant.
 type spareCapacity struct {
-	permits int                 // free permits, capped at starts
-	starts  int                 // rate limit units within demandAhead
-	demand  int                 // units that pending runs need
-	active  int                 // runs that MaxActive still admits
-	taken   map[*queueState]int // permits assigned, by queue; see startable
+	permits int // free permits, capped at starts
+	starts  int // rate limit units within demandAhead
+	demand  int // units that pending runs need
+	active  int // runs that MaxActive still admits
+	taken   int // a queue's assigned permits; see startable
+}
+
+// spareCapacities holds the spare capacity of each queue and tenant with due runs.
+type spareCapacities struct {
+	of    map[*limitState]*spareCapacity
+	taken map[[2]*limitState]int // a limited tenant's assigned permits, by queue and tenant
 }
 
 func (q *limitState) headroom(elapsed int64, slots uint64) *spareCapacity {
@@ -240,7 +166,7 @@ func (q *limitState) headroom(elapsed int64, slots uint64) *spareCapacity {
 		limit = min(limit, 1)
 	}
 	places := freePermits(q.Limit, q.executing(slots))
-	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queueState]int)}
+	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive)}
 }
 
 // fraction returns how much of the pending work a queue's or tenant's rate limit allows.
@@ -295,20 +221,20 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 // addDemand adds the rate limit tokens that the partition's runs need to the entries
 // for their queue and tenant in open, creating the entries if necessary. elapsed is the
 // current monotonic time (ns), and slots is the total number of worker slots.
-func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*limitState]*spareCapacity) {
+func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open spareCapacities) {
 	none := false
 	for _, q := range l.queues() {
-		if open[q] == nil {
-			open[q] = q.headroom(elapsed, slots)
+		if open.of[q] == nil {
+			open.of[q] = q.headroom(elapsed, slots)
 		}
-		none = none || open[q].permits == 0
+		none = none || open.of[q].permits == 0
 	}
 	if none { // the queue or tenant cannot start any more runs
 		return
 	}
 	n := l.demand(elapsed)
-	open[&l.queue.limitState].demand += n * l.cost(l.queue.Rate)
-	open[&l.tenant.limitState].demand += n
+	open.of[&l.queue.limitState].demand += n * l.cost(l.queue.Rate)
+	open.of[&l.tenant.limitState].demand += n
 }
 
 // runsOverQuota returns how much of each partition's demand exceeds its tenant's resource
@@ -340,8 +266,8 @@ func (f *fairShareScheduler) runsOverQuota(elapsed int64) map[*pendingRunPartiti
 // at counts immediate starts, and follow counts starts within demandAhead ns. open
 // holds the spare capacity of each queue and tenant. The caller must first fill it by
 // calling addDemand on every partition. overQuota of the runs do not fit a resource quota.
-func (l *pendingRunPartition) startable(elapsed int64, open map[*limitState]*spareCapacity, overQuota int) (at int, follow float64) {
-	own, tenant := open[&l.queue.limitState], open[&l.tenant.limitState]
+func (l *pendingRunPartition) startable(elapsed int64, open spareCapacities, overQuota int) (at int, follow float64) {
+	own, tenant := open.of[&l.queue.limitState], open.of[&l.tenant.limitState]
 	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0
 	}
@@ -358,8 +284,11 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*limitState]*spa
 	// A queue's totals must not depend on the order in which partitions are visited. So
 	// each queue may count all of its tenant's free permits, and partitions share rate
 	// limit tokens in proportion to their demand.
-	at = min(n, withinQuota, max(permits-own.taken[l.queue], 0), tenant.permits-tenant.taken[l.queue])
-	own.taken[l.queue] += at
-	tenant.taken[l.queue] += at
+	at = min(n, withinQuota, max(permits-own.taken, 0))
+	if tenant.permits < math.MaxInt {
+		at = min(at, tenant.permits-open.taken[l.queues()])
+		open.taken[l.queues()] += at
+	}
+	own.taken += at
 	return at, float64(n) * min(own.fraction(), tenant.fraction())
 }

@@ -282,47 +282,55 @@ func (w *workerState) count(l *leaseState, n int) {
 	}
 }
 
-// lacking explains why no worker can execute the run. It returns the unmet
-// requirement ("handler", "labels" or "resources") and a message for the user. Both
-// are empty if some worker is eligible.
-func (l *runStartCandidate) lacking() (gate string, what health.Text) {
-	if len(l.group.workers) > 0 {
-		return "", what
-	}
-	if l.lacksSiteLabel() {
-		return "labels", health.Plain(message.RunLacksSiteLabel)
-	}
-
-	n, able, labeled := l.at.requires, 0, []*workerState(nil)
-	if n != nil {
-		for _, w := range n.index.workers {
-			if !w.tasks[l.at.task] {
-				continue
-			}
-			if able++; n.index.sites.labeled(w.capabilities, n.labels) {
-				labeled = append(labeled, w)
-			}
-		}
-	}
-
+// lackedGate returns the gate at which a run without an eligible worker waits: "handler",
+// "labels" or "resources". It returns "" if the run has such a worker.
+func (l *runStartCandidate) lackedGate() string {
+	n := l.at.requires
 	switch {
-	case able == 0:
-		return "handler", health.Detail(message.NoHandler, l.at.task)
-	case l.at.queue == store.Locks:
-		return "labels", health.Plain(message.LockRequesterLost)
-	case len(labeled) == 0:
-		return "labels", n.unmatchedReason(l.at.task)
+	case len(l.group.workers) > 0:
+		return ""
+	case l.lacksSiteLabel():
+		return "labels"
+	case n == nil || !slices.ContainsFunc(n.index.workers, func(w *workerState) bool { return w.tasks[l.at.task] }):
+		return "handler"
+	case l.at.queue == store.Locks || !slices.ContainsFunc(n.index.workers, l.hasTaskAndLabels):
+		return "labels"
 	}
+	return "resources"
+}
+
+// hasTaskAndLabels must be called only for a run with requirements.
+func (l *runStartCandidate) hasTaskAndLabels(w *workerState) bool {
+	n := l.at.requires
+	return w.tasks[l.at.task] && n.index.sites.labeled(w.capabilities, n.labels)
+}
+
+// lacking describes the unmet requirement of a run without an eligible worker.
+func (l *runStartCandidate) lacking() health.Text {
+	n := l.at.requires
+	switch gate := l.lackedGate(); {
+	case gate == "handler":
+		return health.Detail(message.NoHandler, l.at.task)
+	case l.lacksSiteLabel():
+		return health.Plain(message.RunLacksSiteLabel)
+	case l.at.queue == store.Locks:
+		return health.Plain(message.LockRequesterLost)
+	case gate == "labels":
+		return n.unmatchedReason(l.at.task)
+	}
+
 	for _, u := range n.uses {
 		limit := 0
-		for _, w := range labeled {
-			limit = max(limit, w.capabilities.Has(u.Name))
+		for _, w := range n.index.workers {
+			if l.hasTaskAndLabels(w) {
+				limit = max(limit, w.capabilities.Has(u.Name))
+			}
 		}
 		if limit < int(u.N) {
-			return "resources", health.Detail(message.ResourceTooLarge, u.N, u.Name, limit)
+			return health.Detail(message.ResourceTooLarge, u.N, u.Name, limit)
 		}
 	}
-	return "resources", health.Detail(message.NoMatchingWorker, useText(n.uses))
+	return health.Detail(message.NoMatchingWorker, useText(n.uses))
 }
 
 // lacksSiteLabel reports whether the run requires no site, although only sites handle its
@@ -366,14 +374,12 @@ func lacks(gate string) func(*runStartCandidate) bool {
 		if len(l.group.workers) > 0 { // nearly always
 			return false
 		}
-		by, _ := l.lacking()
-		return by == gate
+		return l.lackedGate() == gate
 	}
 }
 
 func lackingReason(l *runStartCandidate) string {
-	_, what := l.lacking()
-	return what.English
+	return l.lacking().English
 }
 
 // needsResources reports whether the run would find a free worker if it did not

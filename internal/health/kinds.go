@@ -159,6 +159,7 @@ var (
 	WorkerFailing            = define("worker_failing", Warning, Peer, message.WorkerFailing)
 	HandlerStuck             = define("handler_stuck", Warning, Task, message.HandlerStuck)
 	QueueStalled             = define("queue_stalled", Warning, Queue, message.QueueStalled)
+	ManyQueues               = define("many_queues", Warning, Cluster, message.ManyQueues)
 	BreakerProbing           = define("breaker_tripped", Warning, Queue, message.BreakerProbing)
 	BreakerTripped           = define("breaker_tripped/redacted", Warning, Queue, message.RedactedBreaker)
 	KeyBreakersTripped       = define("key_breakers_tripped", Warning, Queue, message.KeyBreakersTripped)
@@ -172,6 +173,7 @@ var (
 	ScheduleStarved   = define("schedule_starved", Warning, Schedule, message.ScheduleStarved)
 	TaskFailing       = define("task_failing", Warning, Task, message.TaskFailing)
 	SlotsHeld         = define("slots_held", Warning, Task, message.SlotsHeld)
+	SlotsTimingOut    = define("slots_held/timeouts", Warning, Task, message.SlotsTimingOut)
 	WorkflowOversized = define("workflow_oversized", Warning, Task, message.WorkflowOversized)
 )
 
@@ -296,6 +298,7 @@ var detailIDs = map[string]string{
 	message.TaskNoHandler:          "detail/task_no_handler",
 	message.NoHandler:              "detail/no_handler",
 	message.NoMatchingWorker:       "detail/no_matching_worker",
+	message.OtherRequirements:      "detail/other_requirements",
 	message.ResourceTooLarge:       "detail/resource_too_large",
 	message.RunExceedsQuota:        "detail/run_exceeds_quota",
 	message.LockRequesterLost:      "detail/lock_requester_lost",

@@ -82,6 +82,8 @@ const (
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"
 	TaskUnschedulable       = "task %[2]q cannot run (%[1]d pending): %[3]s"
 	SchedulesStranded       = "schedules of task %q keep a value of %s that no process declares (%d, such as %q). Unless their workers are only stopped, make them follow the task: escapement schedules follow %q (preview it with --dry-run)"
+	OtherRequirements       = "other runs of the task have other unmet requirements"
+	ManyQueues              = "there are at least %d queues, and each costs memory and slows down monitoring; to separate customers, use keys or tenants within a few queues"
 	TaskNoHandler           = "no live worker has a handler for this task"
 	QueueStalled            = "queue %q is stalled: it has had free capacity for %v but has not started due run %v"
 	DispatcherRebuilt       = "the dispatcher was rebuilt after an internal error (rebuilds: %d, last %v ago): %s"
@@ -133,6 +135,7 @@ const (
 	ScheduleStarved   = "schedule %q has been unable to start run %v for over ten minutes: %s"
 	TaskFailing       = "task %q keeps failing (retrying runs: %d, such as %v): %s"
 	SlotsHeld         = "task %q has held %d of the %d slots of worker %q for over ten minutes (oldest run: %v); give it a timeout or a queue with a limit"
+	SlotsTimingOut    = "task %q of queue %q holds %d of %d slots with attempts that keep timing out, while queue %q waits for a slot; give its queue a lower limit, or raise the workers' concurrency"
 	WorkflowOversized = "workflow %q keeps adding steps: run %v has %d, and the limit is %d; end its loop, or use ContinueAsNew or child workflows"
 
 	ScheduleKeepsFailing = "its schedule is reported as failing"

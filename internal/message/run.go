@@ -35,9 +35,25 @@ const (
 	NoWorkerAccepting  = "no worker for task %q is accepting runs"
 	OnlySlotBusy       = "the only slot for task %q is in use; raise the workers' concurrency"
 	AllSlotsBusy       = "all %d slots for task %q are in use; raise the workers' concurrency"
-	TaskUsesSlots      = "task %q is using %d of the %d slots for task %q; give it a timeout or a queue with a limit, or raise the workers' concurrency"
+	TaskUsesSlots      = "task %q of queue %q is using %d of the %d slots for task %q"
+	TaskUsesLimit      = "task %q of queue %q is using %d of that limit"
 	TenantUsesOnlySlot = "tenant %q is using the only worker slot for task %q; raise the workers' concurrency to run more at once"
 	TenantUsesAllSlots = "tenant %q is using all %d slots for task %q; limit its concurrency to leave capacity for other tenants"
+)
+
+// Reasons why a run does not overtake the work that holds the slots, and remedies.
+const (
+	OvertakingOff         = "overtaking is turned off"
+	RunNeverOvertakes     = "a run that uses resources or is suspected of a crash does not overtake"
+	TenantKeepsOrder      = "nothing overtakes under a tenant's rate limit"
+	TooFewSlotsToOvertake = "nothing overtakes on fewer than four slots"
+	QueueKeepsOrder       = "the queue's settings keep its runs in order"
+	QuarterFull           = "the quarter on which runs may overtake is in use"
+	LineKeepsOrder        = "runs of one queue and priority start in order, so give urgent work a higher priority or another queue"
+	BehindLowerPriority   = "older runs of a lower priority get most or all starts, unless you give them a long StartWithin"
+	DeferBulkWork         = "give the bulk work a long StartWithin, or its own queue with a limit"
+	LimitHolder           = "give it a timeout or a queue with a limit, or raise the workers' concurrency"
+	RaiseConcurrency      = "raise the workers' concurrency to finish sooner"
 )
 
 // Reasons why a run waits while the cause of repeated crashes is sought.

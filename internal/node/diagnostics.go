@@ -11,7 +11,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/message"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
@@ -32,7 +31,6 @@ type dispatchInspector interface {
 	BlockedTicks() []dispatch.QuotaBlockedSchedule
 	FailingWorkers() []dispatch.FailingWorker
 	QuarantinedTasks(*store.State) []dispatch.QuarantinedTask
-	Ready() map[string]dispatch.ReadyRunStats
 	Repairs() dispatch.RepairStatus
 	Silence(session uint64) time.Duration
 	SilentWorkers(*store.State) map[uint64]dispatch.SilentWorker
@@ -40,12 +38,13 @@ type dispatchInspector interface {
 	StalledSchedules() []dispatch.StalledSchedule
 	TasksAwaitingVoter() []string
 	Unschedulable() []dispatch.UnschedulableRuns
+	Waits(dispatch.BacklogQuery) map[string]dispatch.QueueWait
 }
 
 // describeStalls describes the schedules, queues and runs that cannot make progress. Some
 // are visible only on the leader.
 func (d *diagnosticsCollector) describeStalls() []health.Problem {
-	var blocked, noUpstream, incompatible, undecodable, tripped []health.Problem
+	var blocked, noUpstream, incompatible, undecodable []health.Problem
 	for _, u := range d.dispatch.StalledSchedules() {
 		blocked = append(blocked, health.ScheduleBlocked.New(u.Schedule, u.Schedule, describeStall(u)))
 	}
@@ -61,17 +60,8 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 		p.Run = u.Run.String()
 		undecodable = append(undecodable, p)
 	}
-	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
-		if q.TrippedKeys > 0 {
-			tripped = append(tripped, health.KeyBreakersTripped.New(q.Name, q.Name, q.TrippedKeys).With(message.BreakerRemedy))
-		}
-		if q.Shut.Pause > 0 {
-			tripped = append(tripped, health.BreakerProbing.New(q.Name,
-				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)).With(message.BreakerRemedy))
-		}
-	}
 
-	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describeStarvedQueues(), d.describePausedWorkflows(), health.Summarize(tripped, health.MoreBreakers), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
+	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describePausedWorkflows(), d.describeQueues(), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
 		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), d.describeSkips(), d.describeOlderRuns(), health.Summarize(noUpstream, health.MoreMissingUpstream),
 		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
 }

@@ -2,27 +2,55 @@ package node
 
 import (
 	"iter"
+	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// describeStarvedQueues describes the queues in which MaxActive defeats KeyBreaker. A run
-// stays active while it waits to retry, so suspended keys can use up the permits that
-// healthy keys need.
-func (d *diagnosticsCollector) describeStarvedQueues() (problems []health.Problem) {
+// manyQueues is the number of queues that suggests one per customer.
+const manyQueues = 10_000
+
+// describeQueues describes the problems of queues in the replicated state. It visits each once.
+func (d *diagnosticsCollector) describeQueues() []health.Problem {
+	var starved, tripped, many []health.Problem
+	queues := 0
 	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
-		if q.TrippedKeys == 0 || q.MaxActive == 0 || q.Active < int(q.MaxActive) {
-			continue
+		if replica.QueueExists(&q) {
+			queues++
 		}
-		held := 0
-		for key := range cluster.Walk(d.replica.Raft(), func(st *store.State) iter.Seq[store.KeyID] { return st.TrippedKeys(q.Name) }) {
-			d.replica.View(func(st *store.State) { held += st.KeyActive(key) })
+		if q.TrippedKeys > 0 {
+			tripped = append(tripped, health.KeyBreakersTripped.New(q.Name, q.Name, q.TrippedKeys).With(message.BreakerRemedy))
+			starved = append(starved, d.describeStarvedQueue(q)...)
 		}
-		if 2*held > q.Active {
-			problems = append(problems, health.SuspendedKeysHoldPermits.New(q.Name, q.Name, held, q.Active))
+		if q.Shut.Pause > 0 {
+			tripped = append(tripped, health.BreakerProbing.New(q.Name,
+				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)).With(message.BreakerRemedy))
 		}
 	}
-	return health.Summarize(problems, health.MoreStarvedQueues)
+	if queues >= manyQueues { // the text omits the exact count, on which the nodes could disagree
+		many = append(many, health.ManyQueues.New("", manyQueues))
+	}
+	return slices.Concat(health.Summarize(starved, health.MoreStarvedQueues), health.Summarize(tripped, health.MoreBreakers), many)
+}
+
+// describeStarvedQueue reports a queue in which MaxActive defeats KeyBreaker. A run
+// stays active while it waits to retry, so suspended keys can use up the permits that
+// healthy keys need.
+func (d *diagnosticsCollector) describeStarvedQueue(q store.QueueStats) []health.Problem {
+	if q.MaxActive == 0 || q.Active < int(q.MaxActive) {
+		return nil
+	}
+	held := 0
+	for key := range cluster.Walk(d.replica.Raft(), func(st *store.State) iter.Seq[store.KeyID] { return st.TrippedKeys(q.Name) }) {
+		d.replica.View(func(st *store.State) { held += st.KeyActive(key) })
+	}
+	if 2*held <= q.Active {
+		return nil
+	}
+	return []health.Problem{health.SuspendedKeysHoldPermits.New(q.Name, q.Name, held, q.Active)}
 }

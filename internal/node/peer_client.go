@@ -97,14 +97,29 @@ func (p *PeerClient) startConditions(ctx context.Context, r *store.Run) (all []d
 	return a.Gates, a.Ahead, nil
 }
 
-// Backlog returns the runs waiting for a worker, by queue. It returns nil if there is no
+// Demand returns the runs waiting for a worker, by queue. It returns nil if there is no
 // leader. Errors: those of requestLeader.
-func (p *PeerClient) Backlog(ctx context.Context) (map[string]dispatch.ReadyRunStats, error) {
+func (p *PeerClient) Demand(ctx context.Context) (map[string]dispatch.ReadyRunStats, error) {
 	if p.replica.Raft().Leading() {
-		return p.dispatch.Ready(), nil
+		return p.dispatch.Demand(), nil
 	}
-	res, _, err := p.requestLeader(ctx, peerRequest{Ready: true})
+	res, _, err := p.requestLeader(ctx, peerRequest{Ready: true, Demand: true})
 	return res.Ready, err
+}
+
+// Backlog describes why due runs wait. The result is empty if there is no leader. A leader
+// before 0.10.0 ignores q.Tenants. Errors: those of requestLeader.
+func (p *PeerClient) Backlog(ctx context.Context, q dispatch.BacklogQuery) (_ dispatch.Backlog, err error) {
+	var res peerResponse
+	if p.replica.Raft().Leading() {
+		res.Backlog = p.dispatch.Backlog(q)
+	} else {
+		res, _, err = p.requestLeader(ctx, peerRequest{Ready: true, Backlog: &q})
+	}
+	if res.Backlog == nil {
+		res.Backlog = dispatch.BacklogOf(res.Ready, q)
+	}
+	return *res.Backlog, err
 }
 
 // A WorkerInfo describes a node's worker pool or a remote worker.

@@ -53,6 +53,10 @@ type peerRequest struct {
 	SiteTicket    *forward.Ticket  `json:"site_ticket,omitempty"`    // any node
 	SiteMessage   *forward.Message `json:"site_message,omitempty"`   // any node; a repetition is rejected
 	SiteAlerts    bool             `json:"site_alerts,omitempty"`
+
+	// Each of these replaces Ready, which is also set for leaders before 0.10.0.
+	Backlog *dispatch.BacklogQuery `json:"backlog,omitempty"`
+	Demand  bool                   `json:"demand,omitempty"`
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -98,6 +102,8 @@ type peerResponse struct {
 	SiteReply     forward.Reply     `json:"site_reply,omitzero"`
 
 	LossProblems []health.Problem `json:"loss_problems,omitempty"` // with Trouble
+
+	Backlog *dispatch.Backlog `json:"backlog,omitempty"`
 }
 
 type peerServer struct {
@@ -143,7 +149,12 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	if req.Running != nil {
 		res.Running = p.worker.progress(req.Running.Run)
 	}
-	if req.Ready {
+	switch {
+	case req.Backlog != nil:
+		res.Backlog = p.dispatch.Backlog(*req.Backlog)
+	case req.Demand:
+		res.Ready = p.dispatch.Demand()
+	case req.Ready:
 		res.Ready = p.dispatch.Ready()
 	}
 	if req.Upcoming > 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/attention"
+	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -90,13 +91,13 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 	if !d.replica.Raft().Leading() {
 		return nil
 	}
-	ready := d.dispatch.Ready()
+	ready := d.dispatch.Waits(dispatch.BacklogQuery{})
 	upcoming := d.upcoming.forGauges()
-	var gauges []telemetry.QueueGauge
+	gauges := make([]telemetry.QueueGauge, 0, len(ready))
 	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
 		r, soon := ready[q.Name], upcoming[q.Name]
 		gauges = append(gauges, telemetry.QueueGauge{
-			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.Oldest,
+			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.First.Wait,
 			UpcomingRuns: soon.Runs, UpcomingPeak: soon.Peak, UpcomingWork: soon.Total,
 		})
 	}

@@ -32,6 +32,7 @@ type troubleDetector struct {
 
 	lastFailures map[scheduleFailure]health.Problem // cached, since they are read from history; zero for none
 	durations    attemptDurations
+	starved      map[string]starvedQueue // by the task whose timeouts starve it
 }
 
 // A scheduleFailure identifies a schedule's latest failed run.

@@ -28,6 +28,7 @@ const (
 // checkSlots reports the task that holds the most slots of each worker on which no
 // attempt has finished for [failing.MaxWait]. Long attempts are acceptable if they are
 // usual for their task, or if they have a time limit and delay no other task.
+// It includes the problems of [troubleDetector.checkTimeouts].
 func (d *troubleDetector) checkSlots(ctx context.Context) []health.Problem {
 	var workers []dispatch.OccupiedWorker
 	d.replica.View(func(st *store.State) { workers = d.dispatch.OccupiedWorkers(st, failing.MaxWait) })
@@ -35,8 +36,12 @@ func (d *troubleDetector) checkSlots(ctx context.Context) []health.Problem {
 		return cmp.Or(cmp.Compare(b.For, a.For), cmp.Compare(a.Name, b.Name))
 	})
 
-	var overdue, undecided []health.Problem
+	var undecided []health.Problem
+	overdue := d.checkTimeouts()
 	judged := make(map[string]bool)
+	for _, p := range overdue {
+		judged[p.Subject] = true
+	}
 	for _, w := range workers {
 		run, held := largestHolder(w.Runs)
 		task := run.Spec.Task
@@ -58,6 +63,40 @@ func (d *troubleDetector) checkSlots(ctx context.Context) []health.Problem {
 		}
 	}
 	return append(health.Summarize(overdue, health.MoreSlotHolders), undecided...)
+}
+
+// A starvedQueue was last observed waiting for a slot at the given time.
+type starvedQueue struct {
+	name string
+	at   time.Duration // on the leader's elapsed clock
+}
+
+// starvationMemory keeps a problem from flickering, since each wave of timeouts lets some
+// waiting runs start.
+const starvationMemory = 2 * time.Minute
+
+// checkTimeouts reports the tasks that fill workers with attempts that keep timing out,
+// while another queue waits. Such attempts may be waiting for that very queue.
+func (d *troubleDetector) checkTimeouts() (problems []health.Problem) {
+	var tasks []dispatch.TimingOutTask
+	d.replica.View(func(st *store.State) { tasks = d.dispatch.TimingOutTasks(st) })
+	slices.SortFunc(tasks, func(a, b dispatch.TimingOutTask) int { return cmp.Compare(a.Queue, b.Queue) })
+
+	_, elapsed := d.replica.LeaderNow()
+	now, before := time.Duration(elapsed), d.starved
+	d.starved = make(map[string]starvedQueue)
+	for _, t := range tasks {
+		queue := before[t.Task]
+		if t.Waiting != "" {
+			queue = starvedQueue{t.Waiting, now}
+		}
+		if _, reported := d.starved[t.Task]; reported || queue.name == "" || now-queue.at > starvationMemory {
+			continue
+		}
+		d.starved[t.Task] = queue
+		problems = append(problems, aboutRun(t.Run, health.SlotsTimingOut.New(t.Task, t.Task, t.Queue, t.Held, t.Slots, queue.name)))
+	}
+	return problems
 }
 
 // horizon returns the period after the last log entry in which a new problem can appear.

@@ -11,6 +11,7 @@ import { openBulk } from './pages/bulk';
 import { short } from './parts';
 import { places } from './places';
 import { toggleTheme } from './prefs';
+import { isPartial, queuesPath } from './queuelist';
 import { go, namesQuery, seenAt, to } from './router';
 import { can, has } from './session';
 import { atWall, date, local, minuteOf, now, zone } from './time';
@@ -33,6 +34,14 @@ function useSchedules(text: string): Schedule[] {
   return [...(first?.schedules ?? []), ...(found?.schedules ?? [])];
 }
 
+// The busiest queues, and if there are more, those that start with the last word of text.
+function useQueues(text: string): Queue[] {
+  const first = useData<{ queues: Queue[] }>(queuesPath(), '').value?.queues ?? [];
+  const word = useSettled(text.trim().split(/\s+/).at(-1) ?? '');
+  const found = useData<{ queues: Queue[] }>(isPartial(first) && word ? queuesPath(word) : null, '').value?.queues ?? [];
+  return [...new Map([...first, ...found].map(q => [q.name, q])).values()];
+}
+
 function Palette({ close }: { close: () => void }) {
   const query = useSignal('');
   const at = useSignal(0);
@@ -40,7 +49,7 @@ function Palette({ close }: { close: () => void }) {
   const keyed = useRunsByKey(query.value.trim());
   const list = useRef<HTMLUListElement>(null);
   const schedules = useSchedules(query.value);
-  const queues = useData<{ queues: Queue[] }>('queues?omit_tenants=true', '').value?.queues ?? [];
+  const queues = useQueues(query.value);
   const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
 
   const q = query.value.trim().toLowerCase();

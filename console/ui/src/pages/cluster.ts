@@ -7,7 +7,7 @@ import { useData } from '../live';
 import { mark } from '../marks';
 import { button, facts, failed, input, link, note, pageHead, Since, snippet, waiting, when } from '../parts';
 import { problemSentence, sentence } from '../reasons';
-import { asOf, mount, to } from '../router';
+import { asOf, mount, site, to } from '../router';
 import { can, has as hasFeature, meta } from '../session';
 import { goDuration, ms, span } from '../time';
 import type { Cluster as Answer, Need, Node, Worker } from '../types';
@@ -15,7 +15,7 @@ import { type Key, num, size, t, tn, tx } from '../words';
 
 // Cluster answers whether a node may be lost: who leads, who hears whom, and whose clock is off.
 export function Cluster() {
-  const data = useData<Answer>('nodes?omit_tenants=true&omit_sites=true', 'health', 3000);
+  const data = useData<Answer>(`nodes?omit_tenants=true&omit_sites=true${site ? '' : '&omit_queues=true'}`, 'health', 3000);
   const c = data.value;
   if (!c) return waiting(data);
   const { health, stats } = c;

@@ -6,7 +6,7 @@ import { useData } from '../live';
 import { mark, spark } from '../marks';
 import { button, copy, link, Since, waiting, when } from '../parts';
 import { RangeChart } from '../rangechart';
-import { gateWord, problemSentence } from '../reasons';
+import { gateWord, problemSentence, sentence } from '../reasons';
 import { asOf, route, to } from '../router';
 import { can, has } from '../session';
 import { Pulsing, usePulse } from '../shell';
@@ -87,8 +87,10 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
     case 'queue':
       return [
         tx('Backlog in {queue}', { queue: id(v.queue) }),
-        backlogText(v),
+        [backlogText(v), sentence(x.message?.text ?? '')].join(' ').trim(),
       ];
+    case 'more_queues':
+      return [t('Other queues with waiting runs: {n}', { n: v.count ?? 0 }), backlogText(v)];
     case 'no_worker':
       if (v.gate === 'site') return [tx('{task} is waiting for a site', { task: id(v.task) }), t('No connected site can take its runs. Open a run to see why.')];
       return [tx('No worker has a handler for {task}', { task: id(v.task) }), t('Check whether the task was renamed or removed in a release.')];

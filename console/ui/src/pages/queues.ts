@@ -8,6 +8,7 @@ import { icon } from '../icons';
 import { useData } from '../live';
 import { spark } from '../marks';
 import { button, empty, failed, input, note, pageHead, snippet, waiting } from '../parts';
+import { isPartial, maxQueues, queuesPath } from '../queuelist';
 import { mount, site, to } from '../router';
 import { gateWord } from '../reasons';
 import { can } from '../session';
@@ -27,7 +28,9 @@ const many = 20; // queues that are shown at once
 
 // Queues answers why runs wait: of each queue by what holds them.
 export function Queues() {
-  const data = useData<{ queues: Queue[] }>('queues?omit_tenants=true', 'queues', 3000);
+  const prefix = useSignal('');
+  const data = useData<{ queues: Queue[] }>(queuesPath(), 'queues', 3000);
+  const found = useData<{ queues: Queue[] }>(prefix.value && queuesPath(prefix.value), 'queues', 3000);
   const all = useSignal(false);
   if (!data.value) return waiting(data);
   const list = data.value.queues;
@@ -44,12 +47,17 @@ export function Queues() {
     ];
 
   // Those in which something is wrong come first; else the order stays, so that rows do not jump.
-  const sorted = [...list].sort((a, b) => Number(b.paused ?? false) - Number(a.paused ?? false) || Number(full(b) && ready(b) > 0) - Number(full(a) && ready(a) > 0));
-  const most = Math.max(1, ...list.map(waits));
+  const shown = prefix.value ? found : data;
+  const rows = [...(shown.value?.queues ?? [])];
+  if (!isPartial(rows)) rows.sort((a, b) => (a.name < b.name ? -1 : 1));
+  const sorted = rows.sort((a, b) => Number(b.paused ?? false) - Number(a.paused ?? false) || Number(full(b) && ready(b) > 0) - Number(full(a) && ready(a) > 0));
+  const most = Math.max(1, ...rows.map(waits));
   const ended = list.some(q => q.ended);
   return h(
     'div',
-    pageHead(t('Queues and limits'), h('p.lead', headline(list))),
+    pageHead(t('Queues and limits'), h('p.lead', isPartial(list) ? t('Only the {n} busiest queues are listed. Search to find others.', { n: num(maxQueues) }) : headline(list))),
+    (isPartial(list) || prefix.value !== '') &&
+      h('div.row.tenant-tools', h('label.field', icon('search', 14), input(prefix, { type: 'search', placeholder: t('Start of the name'), 'aria-label': t('Search queues') }))),
     h(
       'table.table.queues',
       h(
@@ -64,8 +72,9 @@ export function Queues() {
           h('th', h('span.sr', t('Actions'))),
         ),
       ),
-      h('tbody', sorted.slice(0, all.value ? undefined : many).map(q => row(q, most, ended, data.reload))),
+      h('tbody', sorted.slice(0, all.value ? undefined : many).map(q => row(q, most, ended, shown.reload))),
     ),
+    shown.value ? !rows.length && h('p.faint', t('No queue’s name starts with that text.')) : waiting(shown),
     h(
       'div.legend.gap-above',
       reasons.map(([, color, say]) => h('span', { key: say }, h('i.sw', { class: `bg-${color}` }), t(say))),

@@ -1,0 +1,205 @@
+package dispatch
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// This file explains which work occupies the capacity that a run waits for, and what would
+// help. Its functions need [runStartCandidate].tracker, and scan every lease.
+
+// describeHolder names the work that occupies what the run waits for at a closed gate, and
+// the remedy. It returns "" if that would add nothing to the gate's name.
+func (l *runStartCandidate) describeHolder(gate string) string {
+	if gate == "worker" {
+		return l.busy()
+	}
+	return l.describeCompetitor(gate)
+}
+
+// busy explains why no worker accepts the run.
+func (l *runStartCandidate) busy() string {
+	if l.needsResources() {
+		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.requires.uses), l.at.task)
+	}
+
+	slots := 0
+	for _, w := range l.group.workers {
+		if w.draining() {
+			continue
+		}
+		if w.held < w.effectiveSlots && l.isolated(w) {
+			return l.isolationReason()
+		}
+		if l.group.spreads {
+			slots += w.effectiveSlots
+			continue
+		}
+		if slots += w.slots; l.class == store.Critical {
+			slots += w.reserved
+		}
+	}
+
+	accepting := make(map[uint64]bool)
+	for _, w := range l.group.workers {
+		accepting[w.session] = !w.draining()
+	}
+	holder := l.largestHolder(func(has *leaseState) bool { return accepting[has.session] })
+	switch sole := l.soleTenant(); {
+	case slots == 0: // all are draining or starting
+		return fmt.Sprintf(message.NoWorkerAccepting, l.at.task)
+	case sole != nil && slots == 1:
+		return fmt.Sprintf(message.TenantUsesOnlySlot, sole.name(), l.at.task)
+	case sole != nil:
+		return fmt.Sprintf(message.TenantUsesAllSlots, sole.name(), slots, l.at.task)
+	case holder.leases > 0 && (slots > 1 || !holder.isLike(l)):
+		used := min(holder.leases, (holder.leases*slots+holder.total-1)/holder.total) // leases include prefetched runs
+		return fmt.Sprintf(message.TaskUsesSlots, holder.task, holder.queue, used, slots, l.at.task) + "; " + l.slotRemedy(&holder)
+	case slots == 1:
+		return fmt.Sprintf(message.OnlySlotBusy, l.at.task)
+	}
+	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
+}
+
+// soleTenant returns the tenant that holds every busy slot on the workers that could
+// execute this run. It returns nil if there is none, or if that tenant is unnamed or
+// is the run's own.
+func (l *runStartCandidate) soleTenant() (t *tenantState) {
+	for _, has := range l.tracker.leases {
+		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {
+			continue // occupies none of those slots
+		}
+		if has.tenant == l.tenant || has.tenant.name() == "" || t != nil && t != has.tenant {
+			return nil
+		}
+		t = has.tenant
+	}
+	return t
+}
+
+// A holding is one task's and queue's part of some leases, as it relates to a waiting run.
+type holding struct {
+	slotHolder
+	leases, total int
+
+	sameLine  int // leases of the run's own line
+	outranked int // other leases of its tenant, at its priority or a lower one
+}
+
+// largestHolder returns the task and queue with the most of the selected leases.
+func (l *runStartCandidate) largestHolder(selected func(*leaseState) bool) (h holding) {
+	all, sameLine, outranked := make(slotCounts), make(slotCounts), make(slotCounts)
+	var has leaseState // one for all iterations, since it escapes
+	for _, has = range l.tracker.leases {
+		if !has.holdsSlot() || !selected(&has) {
+			continue
+		}
+		all[has.holder()]++
+
+		samePlace := has.queue == l.queue && has.spec.Priority == l.class
+		switch {
+		case has.tenant != l.tenant || has.spec.Priority > l.class:
+		case samePlace && (has.slot == nil || has.slot.key == l.lineKey()):
+			sameLine[has.holder()]++
+		default:
+			outranked[has.holder()]++
+		}
+	}
+
+	h.slotHolder, h.total = all.largest()
+	h.leases, h.sameLine, h.outranked = all[h.slotHolder], sameLine[h.slotHolder], outranked[h.slotHolder]
+	return h
+}
+
+// isLike reports whether l is one more run of the work that h describes.
+func (h *holding) isLike(l *runStartCandidate) bool {
+	return h.slotHolder == slotHolder{l.at.queue, l.at.task} && 2*h.outranked <= h.leases
+}
+
+func (l *runStartCandidate) slotRemedy(h *holding) string {
+	if h.isLike(l) {
+		return message.RaiseConcurrency
+	}
+	if remedy := l.orderRemedy(h); remedy != "" {
+		return remedy
+	}
+	return message.LimitHolder
+}
+
+var obstacleReasons = map[overtakingObstacle]string{
+	overtakingOff:     message.OvertakingOff,
+	excludedRun:       message.RunNeverOvertakes,
+	tenantRateLimited: message.TenantKeepsOrder,
+	tooFewSlots:       message.TooFewSlotsToOvertake,
+	queueKeepsOrder:   message.QueueKeepsOrder,
+	quarterFull:       message.QuarterFull,
+}
+
+// orderRemedy says why the run cannot overtake the backlog of h, and what would help. It
+// returns "" if the order is not what delays the run.
+func (l *runStartCandidate) orderRemedy(h *holding) string {
+	hasBacklog := l.waitsBehind(func(w *runHeap) bool { return h.slotHolder == slotHolder{w.partition.at.queue, w.partition.at.task} })
+	if !hasBacklog || 2*(h.sameLine+h.outranked) <= h.leases {
+		return ""
+	}
+
+	obstacle := l.tracker.ready.overtaking.obstacle(l)
+	switch {
+	case obstacle == canOvertake && h.sameLine > h.outranked:
+		return message.LineKeepsOrder
+	case obstacle == canOvertake, obstacle == queueKeepsOrder && h.queue != l.at.queue:
+		return ""
+	}
+	return obstacleReasons[obstacle] + "; " + message.DeferBulkWork
+}
+
+// waitsBehind reports whether a selected heap of the run's tenant has a run that precedes
+// it in the regular order. It is false for a run whose StartWithin defers it on purpose.
+func (l *runStartCandidate) waitsBehind(selected func(*runHeap) bool) bool {
+	if agingInterval(l.class, l.at.within) > agingStep {
+		return false
+	}
+	own := queuedRun{since: l.elapsedAt(l.clock, l.due)}
+	rank := own.rank(l.class, l.at.within, l.elapsed)
+	for p := range l.tenant.allPartitions() {
+		for w := range p.heaps() {
+			if e := w.head(); e.since <= own.since && e.rank(w.class, p.at.within, l.elapsed) >= rank && selected(w) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// describeCompetitor names the other work that uses up the limit of a closed gate, and any
+// remedy. It returns "" if there is none, or if the gate is not such a limit.
+func (l *runStartCandidate) describeCompetitor(gate string) string {
+	switch gate {
+	case "queue_limit":
+		return l.describePermits(func(has *leaseState) bool { return has.queue == l.queue })
+	case "tenant_limit":
+		return l.describePermits(func(has *leaseState) bool { return has.tenant == l.tenant })
+	case "queue_rate", "queue_active", "tenant_rate":
+		if l.waitsBehind(func(w *runHeap) bool {
+			return w.class < l.class && (gate == "tenant_rate" || w.partition.queue == l.queue)
+		}) {
+			return message.BehindLowerPriority
+		}
+	}
+	return ""
+}
+
+func (l *runStartCandidate) describePermits(selected func(*leaseState) bool) string {
+	h := l.largestHolder(selected)
+	if h.leases == 0 || h.isLike(l) {
+		return ""
+	}
+	text := fmt.Sprintf(message.TaskUsesLimit, h.task, h.queue, h.leases)
+	if remedy := l.orderRemedy(&h); remedy != "" {
+		text += "; " + remedy
+	}
+	return text
+}
