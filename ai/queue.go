@@ -1,9 +1,11 @@
 package ai
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -13,22 +15,29 @@ import (
 // A queue's limit protects a downstream service whose capacity is unknown. The
 // advisor therefore proposes a bounded increase and reverts it if failures rise.
 
-func queueSettings(ctx context.Context, sched *scheduler.Scheduler) (map[string]scheduler.Queue, error) {
-	stats, err := sched.StatsFor(ctx)
-	all := make(map[string]scheduler.Queue)
-	for i := range stats.Queues {
-		all[stats.Queues[i].Name] = stats.Queues[i].Queue()
+// queueSettings finds a queue in stats, which are sorted by name.
+func queueSettings(stats *scheduler.Stats, name string) (_ scheduler.Queue, known bool) {
+	i, known := slices.BinarySearchFunc(stats.Queues, name, func(q scheduler.QueueStats, name string) int { return cmp.Compare(q.Name, name) })
+	if !known {
+		return scheduler.Queue{}, false
 	}
-	return all, err
+	return stats.Queues[i].Queue(), true
 }
 
 func findQueue(ctx context.Context, sched *scheduler.Scheduler, name string) (scheduler.Queue, error) {
-	all, err := queueSettings(ctx, sched)
-	q, known := all[name]
+	stats, err := sched.StatsFor(ctx)
+	q, known := queueSettings(&stats, name)
 	if err == nil && !known {
 		err = fmt.Errorf("queue %q: %w", name, scheduler.ErrNotFound)
 	}
 	return q, err
+}
+
+// hasManyQueues is false if sched is not readable, which the caller's next read reports.
+func hasManyQueues(ctx context.Context, sched *scheduler.Scheduler) bool {
+	const many = 10_000
+	stats, _ := sched.StatsFor(ctx)
+	return len(stats.Queues) > many
 }
 
 func limitOf(set json.RawMessage) int {
@@ -61,11 +70,12 @@ func (a *ruleBasedAnalyzer) checkQueueLimits(ctx context.Context, _ *scheduleAna
 	if err != nil {
 		return nil, err
 	}
-	queues, err := a.sched.Demand(ctx)
-	if err != nil {
+	stats, err := a.sched.StatsFor(ctx)
+	stats.Queues = slices.Clone(slices.DeleteFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Limit == 0 }))
+	if err != nil || len(stats.Queues) == 0 {
 		return nil, err
 	}
-	set, err := queueSettings(ctx, a.sched)
+	queues, err := a.sched.Demand(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +84,7 @@ func (a *ruleBasedAnalyzer) checkQueueLimits(ctx context.Context, _ *scheduleAna
 	}
 
 	for _, q := range queues {
-		is := set[q.Queue]
+		is, _ := queueSettings(&stats, q.Queue)
 		if is.Limit == 0 || q.Running < is.Limit || q.Held == 0 || q.Oldest < long || free < is.Limit {
 			continue
 		}

@@ -25,9 +25,12 @@ const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parame
 type apiRoute struct {
 	pattern    string     // its key in apiRoutes; set by resolveAPIPath
 	continues  bool       // the request has a cursor; set by resolveAPIPath
+	query      url.Values // of the request; set by resolveAPIPath
 	bounds     url.Values // replace the caller's parameters, except for lower numbers
+	ownBounds  url.Values // like bounds, but not for a site, which may be of an earlier release
 	noPayloads bool       // it needs ReadInput only for logs or commands, which tools may always read
 	scans      bool       // it may read every schedule
+	perQueue   bool       // it lists every queue, unless the request names some
 	authors    bool       // its items name the operators who made changes
 	cursor     string     // the parameter that takes the response's "next" or "more"
 	limit      string     // a parameter that cuts its list short, without a sign in the response
@@ -39,15 +42,15 @@ var apiRoutes = map[string]apiRoute{
 	"calendars":                  {},
 	"calendars/{name}":           {},
 	"causes":                     {limit: "limit"},
-	"demand":                     {},
+	"demand":                     {perQueue: true},
 	"forecast":                   {scans: true},
 	"lint":                       {scans: true},
 	"meta":                       {},
-	"nodes":                      {bounds: url.Values{"omit_tenants": {"true"}}, omit: []string{"alerts", "health", "stats"}},
+	"nodes":                      {bounds: url.Values{"omit_tenants": {"true"}}, ownBounds: url.Values{"omit_queues": {"true"}}, omit: []string{"alerts", "health", "stats"}},
 	"operations/{id}":            {},
 	"overview":                   {},
 	"pulse":                      {scans: true},
-	"queues":                     {bounds: url.Values{"omit_tenants": {"true"}}},
+	"queues":                     {bounds: url.Values{"omit_tenants": {"true"}}, ownBounds: url.Values{"limit": {"500"}}, cursor: "after"},
 	"queues/{name}":              {},
 	"runs":                       {cursor: "after"},
 	"runs/find":                  {},
@@ -108,6 +111,10 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	if route.scans && in.Site == "" && hasManySchedules(ctx, ts.sched) {
 		return nil, fmt.Errorf("too many schedules for this path; use list_schedules, get_schedule, findings or forecast: %w", scheduler.ErrInvalid)
 	}
+	namesQueues := route.query.Has("queue") || route.query.Has("queue_exact")
+	if route.perQueue && !namesQueues && in.Site == "" && c.Tenant == "" && hasManyQueues(ctx, ts.sched) {
+		return nil, fmt.Errorf("too many queues for this path; add the parameter queue, or read queues?busiest=true: %w", scheduler.ErrInvalid)
+	}
 
 	var result map[string]any
 	if err := ts.console.get(ctx, consoleAccess{c, ts.cfg.Payloads || route.noPayloads}, target, &result); err != nil {
@@ -154,7 +161,10 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 // partialNote says what a response, and so a search by match, leaves out.
 func (r *apiRoute) partialNote(result map[string]any, match string) string {
 	next := cmp.Or(result["next"], result["more"])
+	queues, _ := result["queues"].([]any)
 	switch {
+	case r.pattern == "queues" && strconv.Itoa(len(queues)) == r.query.Get("limit"): // it has no "next"
+		return "there may be more queues; add prefix, busiest=true, or after with the last name"
 	case r.cursor != "" && next != nil:
 		rest := fmt.Sprintf("add %s=%s to the path for the next page", r.cursor, url.QueryEscape(fmt.Sprint(next)))
 		if match == "" {
@@ -207,7 +217,12 @@ func resolveAPIPath(text, site string) (route apiRoute, target string, _ error) 
 		return route, "", fmt.Errorf("the parameters as, as_of and text are not supported; to search, set match: %w", scheduler.ErrInvalid)
 	}
 	route.continues = query.Has(route.cursor)
-	for name, bound := range route.bounds {
+	bounds := make(url.Values)
+	maps.Copy(bounds, route.bounds)
+	if site == "" {
+		maps.Copy(bounds, route.ownBounds)
+	}
+	for name, bound := range bounds {
 		own, _ := strconv.Atoi(query.Get(name))
 		most, _ := strconv.Atoi(bound[0])
 		if own <= 0 || own > most {
@@ -217,6 +232,7 @@ func resolveAPIPath(text, site string) (route apiRoute, target string, _ error) 
 	if site != "" {
 		query.Set("site", site)
 	}
+	route.query = query
 	return route, u.EscapedPath()[1:] + "?" + query.Encode(), nil
 }
 

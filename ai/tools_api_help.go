@@ -51,7 +51,7 @@ func (r *apiRoute) help() routeHelp {
 	op := apiOperations()["/"+r.pattern].Get
 	h := routeHelp{Path: r.pattern, Summary: op.Summary, Parameters: []routeParameter{}}
 	for _, p := range op.Parameters {
-		if p.In != "query" || p.Name == "site" || r.bounds.Has(p.Name) || slices.Contains(unsupportedParameters, p.Name) {
+		if p.In != "query" || p.Name == "site" || r.bounds.Has(p.Name) || r.ownBounds.Has(p.Name) || slices.Contains(unsupportedParameters, p.Name) {
 			continue
 		}
 		h.Parameters = append(h.Parameters, routeParameter{p.Name, cmp.Or(p.Schema.Format, p.Schema.Type), p.Description})

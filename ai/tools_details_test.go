@@ -64,7 +64,9 @@ func TestTools_ListWithLimitAndTotal(t *testing.T) {
 		wantResult(t, a, reader, "findings", `{"limit": 1, "rule": "gap"}`, `"total":0`)
 		wantResult(t, a, reader, "read_api", apiPath("schedules?limit=2"), `"total":60`, "!shop02", "!total_schedules")
 		wantResult(t, a, reader, "read_api", apiPath("schedules?prefix=shop1"), `"total_schedules":10`)
-		wantRefusal(t, a, reader, "read_api", apiPath("queues?limit=1"), "limit")
+		wantRefusal(t, a, reader, "read_api", apiPath("calendars?limit=1"), "limit")
+		wantResult(t, a, reader, "read_api", apiPath("queues?limit=1"), "there may be more queues", "!total_queues")
+		wantResult(t, a, reader, "read_api", apiPath("queues"), "!partial", "total_queues")
 
 		for _, id := range []string{"shop00", "shop01"} {
 			wantResult(t, a, proposer, "propose_action", `{"do": "pause", "why": "asked", "schedule": "`+id+`"}`, "!already paused")

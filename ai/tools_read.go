@@ -87,8 +87,10 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(stats.Queues, func(x, y scheduler.QueueStats) int { return cmp.Compare(y.Waiting, x.Waiting) })
-	stats.Queues = stats.Queues[:min(len(stats.Queues), 10)]
+	slices.SortFunc(stats.Queues, func(x, y scheduler.QueueStats) int {
+		return cmp.Or(cmp.Compare(y.Waiting, x.Waiting), cmp.Compare(x.Name, y.Name))
+	})
+	stats.Queues = slices.Clone(stats.Queues[:min(len(stats.Queues), 10)])
 
 	slots, err := totalSlots(ctx, ts.sched)
 	if err != nil {
