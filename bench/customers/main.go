@@ -1,11 +1,11 @@
 //go:build unix
 
-// Command customers measures a service with one schedule per customer, a webhook, a
-// metrics scrape and an open console.
+// Command customers measures a service with a schedule and a tenant per customer, a
+// webhook, a metrics scrape and an open console.
 //
-//	go run ./customers [-n schedules] [-steps idle,pages,storm,minute,outage,fleet,restart]
+//	go run ./customers [-n schedules] [-per-tenant n] [-steps idle,pages,storm,minute,outage,fleet,restart]
 //	go run ./customers -day
-//	go run ./customers -n 3000000 -steps cluster
+//	go run ./customers -n 3000000 -per-tenant 10 -steps cluster
 //
 // It uses only the API of release 0.7.0, so that scripts/bench-against.sh can build it
 // for both versions and alternate them.
@@ -37,16 +37,17 @@ import (
 )
 
 var (
-	number   = flag.Int("n", 0, "schedules, about ten per tenant (default 1,000,000)")
-	stepList = flag.String("steps", "", "of idle, pages, scans, storm, minute, outage, fleet, restart, inputs, hold, pause and, last, cluster (default "+defaultSteps+")")
-	day      = flag.Bool("day", false, "short for -n 10000000 -steps "+daySteps+" -max-memory 16")
-	lead     = flag.Duration("lead", 0, "time allowed for moving schedules to one tick (default: from the time to create them)")
-	observed = flag.Bool("console", true, "keep a console open and scrape metrics during ticks and pages")
-	profiles = flag.String("profiles", "", "existing directory for the node's CPU and heap profiles")
-	baseline = flag.String("baseline", "", "another build of this program, whose node alternates with this one's")
-	rounds   = flag.Int("rounds", 1, "passes for each build")
-	dataDir  = flag.String("data", "", "data directory to keep; if it exists, it must have -n schedules, and the steps change it")
-	logLevel = flag.String("log-level", "", "print the nodes' logs from this level")
+	number    = flag.Int("n", 0, "schedules (default 1,000,000)")
+	perTenant = flag.Int("per-tenant", 0, "schedules of each tenant (default 1)")
+	stepList  = flag.String("steps", "", "of idle, pages, scans, storm, minute, outage, fleet, restart, inputs, hold, pause and, last, cluster (default "+defaultSteps+")")
+	day       = flag.Bool("day", false, "short for -n 10000000 -per-tenant 10 -steps "+daySteps+" -max-memory 16")
+	lead      = flag.Duration("lead", 0, "time allowed for moving schedules to one tick (default: from the time to create them)")
+	observed  = flag.Bool("console", true, "keep a console open and scrape metrics during ticks and pages")
+	profiles  = flag.String("profiles", "", "existing directory for the node's CPU and heap profiles")
+	baseline  = flag.String("baseline", "", "another build of this program, whose node alternates with this one's")
+	rounds    = flag.Int("rounds", 1, "passes for each build")
+	dataDir   = flag.String("data", "", "data directory to keep; if it exists, it must have -n schedules, and the steps change it")
+	logLevel  = flag.String("log-level", "", "print the nodes' logs from this level")
 
 	maxMemory = flag.Uint64("max-memory", 0, "resident GB above which the node exits (default 6)")
 	timeout   = flag.Duration("timeout", 2*time.Hour, "time after which a pass fails")
@@ -97,11 +98,13 @@ func main() {
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	if *day {
+		*perTenant = cmp.Or(*perTenant, 10)
 		*number, *stepList, *maxMemory = cmp.Or(*number, 10_000_000), cmp.Or(*stepList, daySteps), cmp.Or(*maxMemory, 16)
 	}
 	*number, *maxMemory = cmp.Or(*number, program.Pick(p, 1_000_000, 200)), cmp.Or(*maxMemory, 6)
-	if *number < 100 || *rounds < 1 {
-		return errors.New("-n must be at least 100, and -rounds at least 1")
+	*perTenant = cmp.Or(*perTenant, 1)
+	if *number < 100 || *rounds < 1 || *perTenant < 1 || *perTenant > *number {
+		return errors.New("-n must be at least 100, -rounds at least 1, and -per-tenant between 1 and -n")
 	}
 	names := strings.Split("bulk,create,"+cmp.Or(*stepList, program.Pick(p, defaultSteps, "pages,storm")), ",")
 	if _, err := os.Stat(*dataDir); err == nil {
@@ -279,7 +282,7 @@ func (b *benchmark) bulk(ctx context.Context) error {
 
 // inputs enqueues the runs that ticks would create, each with its tenant and input.
 func (b *benchmark) inputs(ctx context.Context) error {
-	c, err := b.doAndFlush(ctx, "inputs", action{Name: "inputs", Count: b.bulkRuns(), Schedules: *number})
+	c, err := b.doAndFlush(ctx, "inputs", action{Name: "inputs", Count: b.bulkRuns(), Tenants: *number / *perTenant})
 	if err != nil {
 		return err
 	}
@@ -293,7 +296,7 @@ func (b *benchmark) create(ctx context.Context) error {
 	var each []float64
 	for part := range parts {
 		first, end := *number*part/parts, *number*(part+1)/parts
-		c, err := b.do(ctx, fmt.Sprint("create-", part+1), action{Name: "define", First: first, Count: end - first, Stride: 1, Schedules: *number})
+		c, err := b.do(ctx, fmt.Sprint("create-", part+1), action{Name: "define", First: first, Count: end - first, Stride: 1, Tenants: *number / *perTenant})
 		if err != nil {
 			return err
 		}
@@ -378,7 +381,7 @@ func (b *benchmark) tick(ctx context.Context, name string, stride int) (cost, er
 	// Scattered edits cost more than consecutive ones.
 	allowed := b.defineTime*5/2/time.Duration(max(stride/4, 1)) + 5*time.Second
 	due := time.Now().Add(cmp.Or(*lead, allowed)).Truncate(time.Second)
-	edit := action{Name: "define", Count: *number / stride, Stride: stride, Schedules: *number, Due: due}
+	edit := action{Name: "define", Count: *number / stride, Stride: stride, Tenants: *number / *perTenant, Due: due}
 	if _, err := b.do(ctx, "edit", edit); err != nil {
 		return cost{}, err
 	}
@@ -455,7 +458,7 @@ func (b *benchmark) outage(ctx context.Context) error {
 
 // fleet repeats idle and pages with limits for each tenant and 1,000 remote workers.
 func (b *benchmark) fleet(ctx context.Context) error {
-	if _, err := b.do(ctx, "tenants", action{Name: "limit", Count: max(*number, 1_000_000) / schedulesPerTenant}); err != nil {
+	if _, err := b.do(ctx, "tenants", action{Name: "limit", Count: max(*number / *perTenant, 100_000)}); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -26,10 +26,7 @@ import (
 	"github.com/escapement-go/scheduler/service"
 )
 
-const (
-	schedulesPerTenant = 10
-	callers            = 512
-)
+const callers = 512
 
 type subscription struct {
 	Account int
@@ -64,7 +61,7 @@ type action struct {
 
 	First, Stride int       // select the schedules to define
 	Due           time.Time // their next tick; zero spreads them over the day
-	Schedules     int       // in all, which determines the number of tenants
+	Tenants       int       // that share the schedules
 }
 
 // A measuredNode is the application, which runs in a child process.
@@ -191,7 +188,7 @@ func (n *measuredNode) do(ctx context.Context, a action) error {
 	case "bulk":
 		return n.enqueue(ctx, a.Count, func(i int) scheduler.Call { return noop.With(i) })
 	case "inputs":
-		return n.enqueue(ctx, a.Count, func(i int) scheduler.Call { return reminder(i, a.Schedules) })
+		return n.enqueue(ctx, a.Count, func(i int) scheduler.Call { return reminder(i, a.Tenants) })
 	case "define":
 		n.executed.Store(0)
 		return n.define(ctx, a)
@@ -246,7 +243,7 @@ func (n *measuredNode) define(ctx context.Context, a action) error {
 			at = earliest.Add(time.Duration(draw(i, "time")%(21*60)) * time.Minute)
 		}
 		trigger := scheduler.Cron(at.In(zone).Format("5 4 15 * * *"), scheduler.Zone(zone.String()))
-		return scheduler.ScheduleSpec{ID: scheduleID(i), When: trigger, Call: reminder(i, a.Schedules)}
+		return scheduler.ScheduleSpec{ID: scheduleID(i), When: trigger, Call: reminder(i, a.Tenants)}
 	}
 
 	const loaders, batch = 2, 1000
@@ -270,11 +267,10 @@ func (n *measuredNode) setEach(ctx context.Context, specs []scheduler.ScheduleSp
 	return err
 }
 
-// reminder returns the call of schedule i, out of the given number.
-func reminder(i, schedules int) scheduler.Call {
+// reminder returns the call of schedule i, for one of the given number of tenants.
+func reminder(i, tenants int) scheduler.Call {
 	input := subscription{i, fmt.Sprintf("%x@example.com", draw(i, "address")>>(8+i%32)), topics[i%3 : i%3+i%2+1]}
-	tenant := int(draw(i, "tenant") % uint64(schedules/schedulesPerTenant))
-	return remind.With(input, scheduler.ForTenant(tenantName(tenant)))
+	return remind.With(input, scheduler.ForTenant(tenantName(i%tenants)))
 }
 
 // Names are random, because sequential ones keep the writes to every index together.

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/escapement-go/scheduler/bench/internal/program"
 )
 
@@ -22,7 +24,7 @@ var (
 	passes      = flag.Int("passes", 3, "passes of each timed workload; the median is reported")
 	duration    = flag.Duration("d", 4*time.Second, "how long each pass enqueues")
 	backlogSize = flag.Int("backlog", 200_000, "pending jobs in the backlog workload")
-	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, realistic-bulk, realistic-single, writes, latency, workflows (default all)")
+	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, realistic-bulk, realistic-single, writes, latency, workflows, newsletter-priority, newsletter-queue, newsletter-reserved (default all)")
 	production  = flag.Bool("production", false, "compare bulk, single and latency with replication and slow disks")
 	alone       = flag.Bool("alone", false, "run the -production workloads on Escapement only, with -nodes, -sync-delay and -net-delay")
 	docs        = flag.String("docs", "", "update performance.md and pictures/peers.svg in this directory")
@@ -95,13 +97,25 @@ func selectWorkloads(names string) ([]workload, error) {
 // changing conditions affect all of them.
 func (r *benchmarkReport) measure(ctx context.Context, dir string, w workload) error {
 	for range w.passes() {
-		for _, sys := range w.systems {
-			values, err := runPass(ctx, dir, w, sys)
-			if err != nil {
-				return fmt.Errorf("%s on %s: %w", w.name, sys.name, err)
-			}
-			fmt.Printf("%-16s %-16s %.2f\n", w.name, sys.name, values)
-			r.add(w.metrics, sys, values)
+		g, ctx := errgroup.WithContext(ctx)
+		if !w.together {
+			g.SetLimit(1)
+		}
+		values := make([][]float64, len(w.systems))
+		for i, sys := range w.systems {
+			g.Go(func() (err error) {
+				if values[i], err = runPass(ctx, dir, w, sys); err != nil {
+					return fmt.Errorf("%s on %s: %w", w.name, sys.name, err)
+				}
+				fmt.Printf("%-19s %-16s %.2f\n", w.name, sys.name, values[i])
+				return nil
+			})
+		}
+		if err := g.Wait(); err != nil {
+			return err
+		}
+		for i, sys := range w.systems {
+			r.add(w.metrics, sys, values[i])
 		}
 	}
 	return nil
@@ -109,7 +123,7 @@ func (r *benchmarkReport) measure(ctx context.Context, dir string, w workload) e
 
 // runPass runs one pass of w with an empty directory and a new server.
 func runPass(ctx context.Context, parent string, w workload, sys *systemUnderTest) (values []float64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 20**duration+10*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 50**duration+10*time.Minute)
 	defer cancel()
 
 	dir, err := os.MkdirTemp(parent, "")

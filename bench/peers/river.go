@@ -32,7 +32,7 @@ type riverQueue[Tx any] struct {
 // cooldown. PostgreSQL commits such transactions one at a time, so the cooldown must be
 // several times as long as a commit.
 func riverOn(startServer func(context.Context, string) (*databaseServer, error), cooldown time.Duration) *systemUnderTest {
-	return &systemUnderTest{name: "River", startServer: startServer, withQueue: func(ctx context.Context, c queueConfig, use func(jobQueue) error) error {
+	return &systemUnderTest{name: "River", startServer: startServer, withMailer: withRiverMailer, withQueue: func(ctx context.Context, c queueConfig, use func(jobQueue) error) error {
 		pool, err := pgxpool.New(ctx, postgresDSN(c.dir))
 		if err != nil {
 			return err
@@ -42,12 +42,17 @@ func riverOn(startServer func(context.Context, string) (*databaseServer, error),
 	}}
 }
 
-func withRiver[Tx any](ctx context.Context, driver riverdriver.Driver[Tx], cooldown time.Duration, c queueConfig, use func(jobQueue) error) error {
+func migrateRiver[Tx any](ctx context.Context, driver riverdriver.Driver[Tx]) error {
 	migrator, err := rivermigrate.New(driver, &rivermigrate.Config{Logger: errorLog})
 	if err != nil {
 		return err
 	}
-	if _, err := migrator.Migrate(ctx, rivermigrate.DirectionUp, nil); err != nil {
+	_, err = migrator.Migrate(ctx, rivermigrate.DirectionUp, nil)
+	return err
+}
+
+func withRiver[Tx any](ctx context.Context, driver riverdriver.Driver[Tx], cooldown time.Duration, c queueConfig, use func(jobQueue) error) error {
+	if err := migrateRiver(ctx, driver); err != nil {
 		return err
 	}
 

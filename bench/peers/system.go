@@ -17,13 +17,14 @@ type systemUnderTest struct {
 	startServer func(ctx context.Context, dir string) (*databaseServer, error) // nil if embedded
 	withQueue   func(ctx context.Context, c queueConfig, use func(jobQueue) error) error
 	withEngine  func(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) error
+	withMailer  mailerFunc
 }
 
 var (
-	escapementSystem = &systemUnderTest{name: "Escapement", withQueue: withEscapementQueue, withEngine: withEscapementEngine}
+	escapementSystem = &systemUnderTest{name: "Escapement", withQueue: withEscapementQueue, withEngine: withEscapementEngine, withMailer: withEscapementMailer}
 	riverSystem      = riverOn(startPostgres, riverCooldown)
 	sqliteSystem     = &systemUnderTest{name: "River on SQLite", withQueue: withRiverOnSQLite}
-	asynqSystem      = &systemUnderTest{name: "asynq", startServer: startRedis, withQueue: withAsynq}
+	asynqSystem      = &systemUnderTest{name: "asynq", startServer: startRedis, withQueue: withAsynq, withMailer: withAsynqMailer}
 	dbosSystem       = &systemUnderTest{name: "DBOS", startServer: startPostgres, withEngine: withDBOS}
 
 	systems = []*systemUnderTest{escapementSystem, riverSystem, sqliteSystem, asynqSystem, dbosSystem}

@@ -26,6 +26,7 @@ type workload struct {
 	name       string
 	systems    []*systemUnderTest
 	singlePass bool
+	together   bool // the systems run at the same time, since the workload is long and mostly idle
 	realistic  bool
 	wait       time.Duration // in each handler
 	metrics    []metric
@@ -56,6 +57,9 @@ var workloads = []workload{
 	{name: "workflows", systems: engines, run: workflows, metrics: []metric{
 		{"64 concurrent workflows", "steps/s"}, {"One 10-step workflow, p50", "ms"},
 	}},
+	newsletterWorkload("newsletter-priority", "by priority", byPriority, escapementSystem, riverSystem, asynqSystem),
+	newsletterWorkload("newsletter-queue", "by queue", byQueue, escapementSystem, asynqSystem),
+	newsletterWorkload("newsletter-reserved", "with reserved slots", byReservedSlots, escapementSystem, riverSystem, asynqSystem),
 }
 
 // A benchmarkRun is one pass of a workload on one system.
