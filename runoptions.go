@@ -209,7 +209,8 @@ func (p *PriorityClass) UnmarshalText(text []byte) error {
 }
 
 // Priority sets the run's priority. To prevent starvation, it rises as the run
-// waits; see [StartWithin].
+// waits; see [StartWithin]. A run overtakes an older backlog of a lower declared
+// priority on a quarter of the slots; see [WithoutOvertaking].
 func Priority(class PriorityClass) RunOption {
 	return runOption(func(s *runSettings) {
 		if class > Critical {
@@ -222,6 +223,9 @@ func Priority(class PriorityClass) RunOption {
 // StartWithin sets how long a waiting run takes to reach the highest priority,
 // [Critical]. Its priority rises steadily over d. Without this option, it rises one
 // [PriorityClass] every 30 seconds. Priority has no effect between tenants.
+//
+// Give bulk work a long d, so that other runs precede it on all slots instead of a
+// quarter. A run that rises more slowly than by default never overtakes.
 //
 // d is rounded up to 1, 2 or 5 times a power of ten, so 3s becomes 5s.
 func StartWithin(d time.Duration) RunOption {

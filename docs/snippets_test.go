@@ -109,8 +109,13 @@ var _ = func(w http.ResponseWriter, err error) {
 	}
 }
 
+var (
+	Newsletter = scheduler.NewJob[string]("newsletter", scheduler.InQueue("bulk"), scheduler.Priority(scheduler.Low))
+	Reset      = scheduler.NewJob[string]("reset", scheduler.Priority(scheduler.High))
+)
+
 var _ = func(ctx context.Context, s *scheduler.Scheduler) error {
-	_, err := Sync.Enqueue(ctx, s, "a/b", scheduler.Priority(scheduler.Low), scheduler.StartWithin(24*time.Hour))
+	_, err := Newsletter.Enqueue(ctx, s, "mei@example.com", scheduler.StartWithin(24*time.Hour))
 	return err
 }
 

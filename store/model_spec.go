@@ -16,8 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
-// Priority is a run's priority class. Higher classes are served first, and aging
-// raises a pending run's class to prevent starvation.
+// Priority is a run's priority class. Aging raises a pending run's class to prevent
+// starvation; the declared class decides which runs overtake a backlog.
 type Priority uint8
 
 // The priority classes.
