@@ -13,6 +13,8 @@ import (
 
 func TestBacklog_SelectsAndLimits(t *testing.T) {
 	w := newFixture(t, 0)
+	w.d.Detach(w.session)
+	w.d.Attach(w.session, &w.worker, []string{"work"}, 1)
 	runs := make(map[string]store.RunID)
 	for _, name := range []string{"b/acme", "a/zeta", "c/zeta", "a/acme"} {
 		runs[name] = w.enqueue(spec(of(name[2:]), func(s *store.Spec) { s.Queue, s.Task = name[:1], "other" }), 0)

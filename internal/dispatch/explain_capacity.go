@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/message"
@@ -56,8 +57,7 @@ func (l *runStartCandidate) busy() string {
 	case sole != nil:
 		return fmt.Sprintf(message.TenantUsesAllSlots, sole.name(), slots, l.at.task)
 	case holder.leases > 0 && (slots > 1 || !holder.isLike(l)):
-		used := min(holder.leases, (holder.leases*slots+holder.total-1)/holder.total) // leases include prefetched runs
-		return fmt.Sprintf(message.TaskUsesSlots, holder.task, holder.queue, used, slots, l.at.task) + "; " + l.slotRemedy(&holder)
+		return fmt.Sprintf(message.TaskUsesSlots, holder.task, holder.queue, holder.share(slots), slots, l.at.task) + "; " + l.slotRemedy(&holder)
 	case slots == 1:
 		return fmt.Sprintf(message.OnlySlotBusy, l.at.task)
 	}
@@ -112,6 +112,12 @@ func (l *runStartCandidate) largestHolder(selected func(*leaseState) bool) (h ho
 	h.slotHolder, h.total = all.largest()
 	h.leases, h.sameLine, h.outranked = all[h.slotHolder], sameLine[h.slotHolder], outranked[h.slotHolder]
 	return h
+}
+
+// share estimates how much of a capacity h uses. Leases may exceed it, since they include
+// prefetched runs.
+func (h *holding) share(capacity int) int {
+	return min(h.leases, int(math.Ceil(float64(h.leases)*float64(capacity)/float64(h.total))))
 }
 
 // isLike reports whether l is one more run of the work that h describes.
@@ -179,9 +185,9 @@ func (l *runStartCandidate) waitsBehind(selected func(*runHeap) bool) bool {
 func (l *runStartCandidate) describeCompetitor(gate string) string {
 	switch gate {
 	case "queue_limit":
-		return l.describePermits(func(has *leaseState) bool { return has.queue == l.queue })
+		return l.describePermits(l.queue.Limit, func(has *leaseState) bool { return has.queue == l.queue })
 	case "tenant_limit":
-		return l.describePermits(func(has *leaseState) bool { return has.tenant == l.tenant })
+		return l.describePermits(l.tenant.Limit, func(has *leaseState) bool { return has.tenant == l.tenant })
 	case "queue_rate", "queue_active", "tenant_rate":
 		if l.waitsBehind(func(w *runHeap) bool {
 			return w.class < l.class && (gate == "tenant_rate" || w.partition.queue == l.queue)
@@ -192,12 +198,12 @@ func (l *runStartCandidate) describeCompetitor(gate string) string {
 	return ""
 }
 
-func (l *runStartCandidate) describePermits(selected func(*leaseState) bool) string {
+func (l *runStartCandidate) describePermits(limit uint32, selected func(*leaseState) bool) string {
 	h := l.largestHolder(selected)
 	if h.leases == 0 || h.isLike(l) {
 		return ""
 	}
-	text := fmt.Sprintf(message.TaskUsesLimit, h.task, h.queue, h.leases)
+	text := fmt.Sprintf(message.TaskUsesLimit, h.task, h.queue, h.share(int(limit)))
 	if remedy := l.orderRemedy(&h); remedy != "" {
 		text += "; " + remedy
 	}

@@ -23,7 +23,7 @@ func TestLimit_AllowsPrefetchWhenAboveSlotCount(t *testing.T) {
 	// A Critical run would use a fifth, reserved slot. It waits until at most three
 	// runs are leased, and blocks other grants meanwhile.
 	urgent := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Critical }), 0)
-	if got, want := w.why(urgent), `queue_limit: queue "default" is at its concurrency limit of 4 (4 running)`; got != want {
+	if got, want := w.why(urgent), `queue_limit: queue "default" is at its concurrency limit of 4 (4 running); task "work" of queue "default" is using 4 of that limit`; got != want {
 		t.Errorf("the urgent run: got %q, want %q", got, want)
 	}
 	for len(had) > 4 {

@@ -37,7 +37,7 @@ type readyQueue struct {
 	specs       specDecoder
 	looseKeys   keyInterner
 
-	candidate    runStartCandidate // scratch space for front, since a local variable would escape to the gates
+	candidate    runStartCandidate // scratch space for front and heldBy, since a local variable would escape to the gates
 	firstByShare leaseCandidate    // scratch space for pick
 }
 

@@ -122,12 +122,13 @@ func (r *leaseTracker) countAtSites(queues map[string]ReadyRunStats) {
 // heldBy names the limit that blocks the first of the pending runs in w. If no limit
 // does, the run only lacks a worker, and the result is "worker".
 func (b *readyQueue) heldBy(w *runHeap, now clockReading) string {
-	l := b.headInput(w, now)
+	l := &b.candidate
+	*l = b.headInput(w, now)
 	for i := range gates {
 		if gates[i].name == "due" { // the remaining gates concern workers
 			break
 		}
-		if gates[i].blocks(&l) {
+		if gates[i].blocks(l) {
 			return gates[i].name
 		}
 	}

@@ -25,8 +25,8 @@ func TestCounters_ReleaseTheOptionsOfCountedRuns(t *testing.T) {
 		if i == 0 {
 			first = weak.Make(r.decodedSpec)
 		}
-		counted := scanned.add(r)
-		if err := errors.Join(finished.add(r, nil), unfinished.add(nil, r, cache)); err != nil || !counted {
+		counted := scanned.add(r, r.decodedSpec)
+		if err := errors.Join(finished.add(r, nil), unfinished.add(new(runScanner), r, cache)); err != nil || !counted {
 			t.Fatalf("run %d: got counted %t and error %v, want it counted", i, counted, err)
 		}
 	}
