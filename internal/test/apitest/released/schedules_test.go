@@ -145,8 +145,8 @@ func TestMergedTick_DoesNotReleaseHeldRun(t *testing.T) {
 	}
 	runCases(t, map[string]hold{
 		"paused queue": {err: errUpstream, pause: true},
-		"RetryAfter":   {err: scheduler.RetryAfter(errUpstream, 5*time.Minute)},
-		"Snooze":       {err: scheduler.Snooze(5 * time.Minute)},
+		"RetryAfter":   {err: scheduler.RetryAfter(errUpstream, 290*time.Second)}, // ends between two ticks
+		"Snooze":       {err: scheduler.Snooze(290 * time.Second)},
 	}, func(t *testing.T, a *app, c hold) {
 		queue := scheduler.WithQueue("bank", scheduler.Queue{Limit: 1})
 		a.deploy(queue, exportEveryMinute("", scheduler.InQueue("bank")), scheduler.WithFunc(export, func(context.Context, string) error { return c.err }))
