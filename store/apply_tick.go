@@ -159,6 +159,9 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 // checkQuota returns a rejection if the queue or tenant is too full for another run
 // of schedule n, or else nil. Pending runs that the new one replaces do not count.
 func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, decision overlapPolicyDecision) *Result {
+	if !s.runs.queues.hasQuotas {
+		return nil // without creating a state for the tenant
+	}
 	for _, q := range s.runs.queues.queuesFor(spec) {
 		added := 1
 		if decision == decisionReplace {

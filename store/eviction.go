@@ -201,7 +201,7 @@ func (t *runTable) putEvicted(r *Run) {
 	}
 
 	if r.packable() {
-		t.packed.put(&n)
+		t.packed.put(&n, t.queues.hasFewRuns(r.Spec))
 		t.onlyPacked++
 	} else {
 		t.decoded[r.ID] = new(n)

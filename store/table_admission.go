@@ -83,7 +83,7 @@ func (l *activeRunLimiter) stateOf(r *Run) runActiveLimitState {
 	if r == nil || r.admissionExempt() || !r.hasQueuePosition() {
 		return runActiveLimitState{}
 	}
-	q := l.queues.queuesFor(r.Spec)[0]
+	q := l.queues.ensure(r.Spec.Queue)
 	if !q.ControlsAdmission() {
 		return runActiveLimitState{}
 	}
@@ -206,7 +206,7 @@ func (l *activeRunLimiter) rebuildIfStale(runs iter.Seq[*Run]) {
 		return
 	}
 	l.queues.admissionStale, l.keys = false, newConcurrencyKeyIndex()
-	for _, q := range l.queues.byName { // order does not matter
+	for q := range l.queues.states() { // order does not matter
 		q.admission = AdmissionCounts{}
 	}
 

@@ -69,7 +69,7 @@ func keyBreakerRecord(key KeyID, state Shut) *Record {
 }
 
 func (t *queueTable) keyBreakerRecords() (all []*Record) {
-	for _, q := range t.byName { // order does not matter
+	for q := range t.states() { // order does not matter
 		for key, state := range q.trippedKeys { // order does not matter
 			all = append(all, keyBreakerRecord(key, state))
 		}

@@ -14,7 +14,7 @@ import (
 // change to a live run passes through [queueTable.count].
 type queueTable struct {
 	*stateMachineContext
-	byName       map[string]*queueState
+	byName       map[string]queueEntry
 	queuesOnly   map[string]*queueState // byName without the tenants
 	unconfigured map[string]*queueState // includes all that evictIdle may remove
 	freed        []*queueState          // may have free permits for [attemptCommandHandler.resumeHandlers]; empty between commands
@@ -24,6 +24,7 @@ type queueTable struct {
 	slots     uint64 // see Slots
 
 	tenantResources tenantResourceUsage
+	variety         varietyCounter
 
 	admissionQueues int  // queues for which [Queue.ControlsAdmission] is true
 	admissionStale  bool // the [activeRunLimiter] must be rebuilt; false between commands
@@ -43,6 +44,16 @@ type queueTable struct {
 // A queueAndTenantStates holds the states of a run's queue and tenant, in that order.
 type queueAndTenantStates [2]*queueState
 
+// A queueEntry is a row of a [queueTable]. There may be a tenant for each run, so a tenant gets a
+// state only once it has settings, more than a few runs, or a run that changes.
+type queueEntry struct {
+	state   *queueState
+	waiting int // pending runs, while state is nil
+}
+
+// fewRuns is the most pending runs for which a tenant is stored compactly, at some cost in time.
+const fewRuns = 4
+
 type queueState struct {
 	Queue
 	effective *Queue                   // a tenant's cached [queueTable.limits]
@@ -57,6 +68,8 @@ type queueState struct {
 
 	admission   AdmissionCounts
 	trippedKeys map[KeyID]Shut // see [Queue].KeyBreaker
+
+	pendingKeys, repeatedKeys int32 // see [varietyCounter]
 }
 
 // concurrencyPermitWaiter is a leased run that is waiting to reacquire its concurrency permit.
@@ -69,7 +82,7 @@ func newQueueTable(shared *stateMachineContext) *queueTable {
 	t := &queueTable{
 		stateMachineContext: shared, usage: rateAndConcurrencyTable{stateMachineContext: shared},
 		queuesOnly: make(map[string]*queueState), unconfigured: make(map[string]*queueState),
-		byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage),
+		byName: make(map[string]queueEntry), templates: make(map[string]bool), resources: make(resourceUsage),
 		tenantResources: make(tenantResourceUsage),
 	}
 	t.defaultTenant = t.ensure(TenantQueue(AnyTenant))
@@ -87,7 +100,7 @@ func (t *queueTable) queuesFor(spec *Spec) queueAndTenantStates {
 	if !valid || last.spec.Queue != spec.Queue {
 		last.of[0] = t.ensure(spec.Queue)
 	}
-	tenant := t.byName[TenantQueue(spec.Tenant)] // unlike ensure, this does not allocate the name
+	tenant := t.byName[TenantQueue(spec.Tenant)].state // unlike ensure, this does not allocate the name
 	if tenant == nil {
 		tenant = t.ensure(TenantQueue(spec.Tenant))
 	}
@@ -262,7 +275,7 @@ func (t *queueTable) put(q *Queue, part QueuePart) Result {
 	// Validate Like only when it changes, so that a later edit of the template
 	// cannot prevent the application from starting.
 	if rec.Like != "" && rec.Like != current.Like {
-		if other := t.byName[TenantQueue(rec.Like)]; other == nil || other == current || !other.Known || other.Like != "" { // prevents cycles
+		if other := t.byName[TenantQueue(rec.Like)].state; other == nil || other == current || !other.Known || other.Like != "" { // prevents cycles
 			return Result{Code: CodeInvalid, Text: fmt.Sprintf("tenant %q is not configured, or is like another one itself", rec.Like)}
 		}
 	}
@@ -303,7 +316,7 @@ func (t *queueTable) set(current *queueState, rec Queue) {
 	}
 	if shared {
 		for _, q := range t.Tenants() {
-			if other := t.byName[q.Name]; len(other.resuming) > 0 {
+			if other := t.byName[q.Name].state; other != nil && len(other.resuming) > 0 {
 				t.freed = append(t.freed, other)
 			}
 		}
@@ -332,7 +345,9 @@ func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID
 func (t *queueTable) setConfig(current *queueState, rec Queue) {
 	t.unconfigured[current.Name] = current // it may have been reset
 	t.configureAdmission(current, &rec)
+	t.variety.countKeys(current, -1)
 	current.Queue = rec
+	t.variety.countKeys(current, +1)
 	t.revision++
 	t.hasDefaults = t.hasDefaults || current == t.defaultTenant
 	t.hasQuotas = t.hasQuotas || rec.MaxWaiting > 0 || rec.MaxSchedules > 0 || rec.Calls.N > 0 || rec.limitsResources()
@@ -352,10 +367,11 @@ func (t *queueTable) rateOf(id KeyID) Rate {
 }
 
 func (t *queueTable) ensure(name string) *queueState {
-	q := t.byName[name]
+	entry := t.byName[name]
+	q := entry.state
 	if q == nil {
-		q = &queueState{Queue: NewQueue(name)}
-		t.byName[name], t.unconfigured[name] = q, q
+		q = &queueState{Queue: NewQueue(name), waiting: entry.waiting}
+		t.byName[name], t.unconfigured[name] = queueEntry{state: q}, q
 		if _, isTenant := q.OfTenant(); !isTenant {
 			t.queuesOnly[name] = q
 		}
@@ -363,12 +379,43 @@ func (t *queueTable) ensure(name string) *queueState {
 	return q
 }
 
-// peek returns the named queue, or an empty placeholder that is not stored.
+// peek returns the named queue, or a placeholder that is not stored.
 func (t *queueTable) peek(name string) *queueState {
-	if q := t.byName[name]; q != nil {
-		return q
+	entry := t.byName[name]
+	if entry.state != nil {
+		return entry.state
 	}
-	return &queueState{Queue: Queue{Name: name}}
+	return &queueState{Queue: Queue{Name: name}, waiting: entry.waiting}
+}
+
+// hasFewRuns reports whether spec names a tenant with at most fewRuns pending runs.
+func (t *queueTable) hasFewRuns(spec *Spec) bool {
+	if spec.Tenant == "" {
+		return false
+	}
+	q := t.byName[TenantQueue(spec.Tenant)].state
+	return q == nil || q.waiting <= fewRuns
+}
+
+// addWithoutState counts the pending run r if its tenant needs no state, and reports whether it did.
+func (t *queueTable) addWithoutState(r *Run) bool {
+	if r.Spec == t.last.spec || r.State == Running || r.HoldsKey() {
+		return false
+	}
+	entry := t.byName[TenantQueue(r.Spec.Tenant)]
+	if entry.state != nil || entry.waiting == fewRuns {
+		return false
+	}
+
+	queue := t.ensure(r.Spec.Queue)
+	if _, isTenant := queue.OfTenant(); isTenant { // an invalid name, which may be that of entry
+		return false
+	}
+	queue.waiting++
+	entry.waiting++
+	t.byName[TenantQueue(r.Spec.Tenant)] = entry
+	t.variety.count(r, queue, entry.waiting, +1)
+	return true
 }
 
 // count updates the counters of both the queue and the tenant of unfinished run r.
@@ -377,7 +424,12 @@ func (t *queueTable) count(r *Run, n int) {
 	if r.Key != "" && r.keyHash == 0 {
 		r.keyHash = t.usage.byKey.Hash(r.KeyID())
 	}
-	for _, q := range t.queuesFor(r.Spec) {
+	if n > 0 && t.addWithoutState(r) {
+		return
+	}
+
+	queues := t.queuesFor(r.Spec)
+	for _, q := range queues {
 		if r.State != Running {
 			if q.waiting += n; n < 0 {
 				q.dequeued++
@@ -389,6 +441,9 @@ func (t *queueTable) count(r *Run, n int) {
 			q.critical += n
 		}
 		t.countPermit(q, r, n)
+	}
+	if r.State != Running {
+		t.variety.count(r, queues[0], queues[1].waiting, n)
 	}
 	switch {
 	case r.State == Running:
@@ -433,6 +488,17 @@ func (t *queueTable) countPermit(q *queueState, r *Run, n int) {
 // maxIdleQueues is the table size above which empty, unconfigured queues are
 // evicted. It bounds memory if callers create a queue per user.
 const maxIdleQueues = 1024
+
+// states yields the queues and tenants that have a state, in no order.
+func (t *queueTable) states() iter.Seq[*queueState] {
+	return func(yield func(*queueState) bool) {
+		for _, entry := range t.byName {
+			if entry.state != nil && !yield(entry.state) {
+				return
+			}
+		}
+	}
+}
 
 // evictIdle frees memory by removing empty, unconfigured queues once there are more
 // than maxIdleQueues queues. They disappear from listings, but scheduling is unaffected.
@@ -482,20 +548,26 @@ func (t *queueTable) KeyAtWork(id KeyID) int {
 }
 
 // AllQueues yields the configured, active and recently used queues, in no order.
-func (t *queueTable) AllQueues() iter.Seq[QueueStats] { return t.all(false) }
+func (t *queueTable) AllQueues() iter.Seq[QueueStats] {
+	return func(yield func(QueueStats) bool) {
+		for _, q := range t.queuesOnly {
+			if !yield(q.stats()) {
+				return
+			}
+		}
+	}
+}
 
 // AllTenants yields the configured, active and recently used tenants, in no order.
 // Their configurations omit inherited limits, which [State.Bounds] includes.
-func (t *queueTable) AllTenants() iter.Seq[QueueStats] { return t.all(true) }
-
-func (t *queueTable) all(tenants bool) iter.Seq[QueueStats] {
+func (t *queueTable) AllTenants() iter.Seq[QueueStats] {
 	return func(yield func(QueueStats) bool) {
-		states := t.queuesOnly
-		if tenants {
-			states = t.byName
-		}
-		for _, q := range states {
-			if _, isTenant := q.OfTenant(); isTenant == tenants && !yield(q.stats()) {
+		for name, entry := range t.byName {
+			stats := QueueStats{Queue: Queue{Name: name}, Waiting: entry.waiting}
+			if entry.state != nil {
+				stats = entry.state.stats()
+			}
+			if _, isTenant := stats.OfTenant(); isTenant && !yield(stats) {
 				return
 			}
 		}

@@ -31,6 +31,7 @@ const packedPageRuns = 256
 // fields are in [packedRunPage.extra], as one MessagePack (msgp) binary value that
 // holds, in order:
 //
+//	tenant                    msgp string, if hasTemplate
 //	input                     msgp binary, omitted if evicted from memory
 //	key                       msgp string
 //	flags                     1 byte                  ┐
@@ -45,6 +46,7 @@ type packedRun struct {
 	extra        uint32     // 1 + offset in packedRunPage.extra, or 0
 	spec         uint16     // index in packedRunPage.specs
 	clock        Clock
+	hasTemplate  bool // its spec lacks the tenant; see [packedRunPage.templateOf]
 }
 
 // Flags of a [packedRun].
@@ -90,8 +92,8 @@ func (t *compactPendingRunIndex) get(id RunID) *Run {
 	return r
 }
 
-// put adds or overwrites a run. It does not retain r.
-func (t *compactPendingRunIndex) put(r *Run) {
+// put adds or overwrites a run. It does not retain r. rareTenant means that few runs can share its spec.
+func (t *compactPendingRunIndex) put(r *Run, rareTenant bool) {
 	page, at, found := t.search(r.ID)
 	switch {
 	case found:
@@ -108,12 +110,19 @@ func (t *compactPendingRunIndex) put(r *Run) {
 	if isPlaceholder(r.Input) {
 		c.input = r.inputRef
 	}
-	p, extra := t.pages[page], t.encodeExtra(r)
+	p, spec, extra := t.pages[page], r.Spec, t.encodeExtra(r)
+	if rareTenant {
+		if template := p.templateOf(spec); template != nil {
+			var buf [64]byte
+			t.buf = slices.Insert(t.buf[:len(extra)], 0, msgp.AppendString(buf[:0], spec.Tenant)...)
+			spec, extra, c.hasTemplate = template, t.buf, true
+		}
+	}
 	if p.garbage > 0 && len(extra) > 0 && len(p.extra)+msgp.BytesPrefixSize+len(extra) > cap(p.extra) {
 		p = p.copyRange(0, len(p.runs)) // growing would let each retry's old versions double the page
 		t.pages[page] = p
 	}
-	p.link(&c, r.Spec, extra)
+	p.link(&c, spec, extra)
 	if found {
 		p.runs[at] = c
 		t.addGarbage(page)
@@ -123,7 +132,7 @@ func (t *compactPendingRunIndex) put(r *Run) {
 }
 
 // encodeExtra encodes the run fields that a packedRun lacks, or returns nil if they
-// are all zero. The result is valid until the next call.
+// are all zero. The result is a prefix of t.buf.
 func (t *compactPendingRunIndex) encodeExtra(r *Run) []byte {
 	input := r.Input
 	if isPlaceholder(input) {
@@ -302,10 +311,16 @@ func (p *packedRunPage) copyRange(from, to int) *packedRunPage {
 func (p *packedRunPage) unpack(at int, r *Run) {
 	c := &p.runs[at]
 	*r = Run{}
-	if extra := p.extraOf(c); extra != nil {
+	spec, extra := p.specs[c.spec], p.extraOf(c)
+	if c.hasTemplate {
+		tenant, rest, err := msgp.ReadStringBytes(extra)
+		checkPacking(err)
+		spec, extra = spec.withTenant(tenant), rest
+	}
+	if len(extra) > 0 {
 		decodeExtra(extra, r)
 	}
-	r.ID, r.Spec, r.Due, r.Created, r.Clock = c.id, p.specs[c.spec], c.due, c.created, c.clock
+	r.ID, r.Spec, r.Due, r.Created, r.Clock = c.id, spec, c.due, c.created, c.clock
 	if c.input.size > 0 {
 		r.Input, r.inputRef = placeholder, c.input
 	}
