@@ -18,26 +18,32 @@ func (d *Dispatcher) Ahead(r *store.Run) int {
 	}
 
 	l, run := d.ready.inputOf(r, now), entryOf(r, now)
-	own, obstacle := l.lineKey(), d.ready.overtaking.obstacle(&l)
-	overtakes := obstacle == canOvertake || obstacle == quarterFull
-	rank, priority := run.rank(own.class, own.within, now.elapsed), own.priorityOf(&run, now.elapsed)
+	if obstacle := d.ready.overtaking.obstacle(&l); obstacle != canOvertake && obstacle != quarterFull {
+		return l.countAhead(&run, MaxAhead, false)
+	}
+	return max(l.countAhead(&run, l.startsBeforeQuarter(), false), l.countAhead(&run, MaxAhead, true))
+}
 
-	n := 0
+// countAhead counts up to limit runs of l's queue and tenant that precede its entry in the
+// regular order. If overtakes is set, it omits those that the run may overtake.
+func (l *runStartCandidate) countAhead(run *queuedRun, limit int, overtakes bool) (n int) {
+	own := l.lineKey()
+	rank, priority := run.rank(own.class, own.within, l.elapsed), own.priorityOf(run, l.elapsed)
 	for p := range l.tenant.allPartitions() {
 		if p.queue != l.queue {
 			continue
 		}
 		for w := range p.heaps() {
 			key := w.lineKey()
-			n += w.count(0, MaxAhead-n, func(e *queuedRun) bool {
+			n += w.count(0, limit-n, func(e *queuedRun) bool {
 				if e.id == run.id { // its position may differ if the wall clock has moved
 					return false
 				}
-				if overtakes && key != own && key.priorityOf(e, now.elapsed) <= priority {
+				if overtakes && key != own && key.priorityOf(e, l.elapsed) <= priority {
 					return false
 				}
-				other := e.rank(key.class, key.within, now.elapsed)
-				return other > rank || other == rank && e.before(&run)
+				other := e.rank(key.class, key.within, l.elapsed)
+				return other > rank || other == rank && e.before(run)
 			})
 		}
 	}

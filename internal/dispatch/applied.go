@@ -1,6 +1,10 @@
 package dispatch
 
-import "github.com/escapement-go/scheduler/store"
+import (
+	"bytes"
+
+	"github.com/escapement-go/scheduler/store"
+)
 
 // Applied updates the dispatcher after a log entry was applied, possibly one from
 // an earlier leader. The caller holds the state lock.
@@ -200,7 +204,10 @@ func (d *Dispatcher) runPending(st *store.State, e *store.Event, now clockReadin
 // second one would make [Dispatcher.Ready] count the run twice.
 func (d *Dispatcher) keepsPosition(e *store.Event) bool {
 	old, r := e.Previous, e.Run
-	return old != nil && old.Debouncing() && old.Spec == r.Spec && old.Due == r.Due && old.Clock == r.Clock && !d.timers.inDoubt(old)
+	if old == nil || !old.Debouncing() || old.Due != r.Due || old.Clock != r.Clock || d.timers.inDoubt(old) {
+		return false
+	}
+	return old.Spec == r.Spec || bytes.Equal(old.Spec.Encode(), r.Spec.Encode()) // equal specs are not always shared
 }
 
 func (d *Dispatcher) runFinished(st *store.State, e *store.Event) {

@@ -112,6 +112,9 @@ func (d *Dispatcher) audit(st *store.State, now clockReading) error {
 	if err := d.timers.auditAgainst(&want.timers, st); err != nil {
 		return err
 	}
+	if err := d.ready.overtaking.audit(d.tracker.leases); err != nil {
+		return err
+	}
 	return d.ready.audit(now)
 }
 
@@ -329,6 +332,35 @@ func (b *readyQueue) audit(now clockReading) error {
 		}
 	}
 	return nil
+}
+
+// audit checks that each [lineIndex] counts its tenant's leases, and has its unblocked runs.
+func (o *overtakingRule) audit(leases map[store.RunID]leaseState) error {
+	got, want := make(map[string][2]int), make(map[string][2]int)
+	for _, l := range leases {
+		if l.tenant.lines != nil && l.slot != nil && l.place != store.PlaceYielded {
+			counts := want[l.tenant.Name]
+			counts[0]++
+			if l.slot.overtook {
+				counts[1]++
+			}
+			want[l.tenant.Name] = counts
+		}
+	}
+
+	for t := range o.indexed {
+		got[t.Name] = [2]int{t.lines.held, len(t.lines.overtakers)}
+		for p := range t.allPartitions() {
+			for w := range p.heaps() {
+				m := w.member
+				current := m != nil && m.node.key.queuePosition == w.head().position() && m.branch.line == t.lines.lines[w.lineKey()]
+				if current != w.competesForSlot() {
+					return fmt.Errorf("line of run %v is outdated", w.head().id)
+				}
+			}
+		}
+	}
+	return compare("count of slots and overtakers of tenant", got, want)
 }
 
 // heldWithCause reports whether a closed gate explains why w is out of the dispatch order.

@@ -122,7 +122,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 // lead rebuilds the dispatcher from st. That can happen any number of times in a term, as when
 // a queue is changed, so only [Dispatcher.Lead] may restart a timeout.
 func (d *Dispatcher) lead(st *store.State, leading bool) {
-	leases, victims := d.tracker.leases, d.tracker.victims
+	leases, victims := d.tracker.leaseAges(), d.tracker.victims
 	d.tracker.sessions = nil
 	d.tracker.loadSessions(st)
 	d.reset()

@@ -158,6 +158,13 @@ var Corruptions = map[string]func(*Dispatcher){
 	},
 }
 
+// LineIndexes returns the number of tenants that have one.
+func (d *Dispatcher) LineIndexes() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.ready.overtaking.indexed)
+}
+
 // ActiveTenants returns the number of tenants that a change of workers visits.
 func (d *Dispatcher) ActiveTenants() int {
 	d.mu.Lock()

@@ -151,9 +151,25 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	r.orphan(st, run, elapsed)
 }
 
+// A leaseAge is the part of a [leaseState] that outlasts a rebuild. The rest would keep the old
+// ready queue in memory while the new one is built.
+type leaseAge struct {
+	fence   uint64
+	since   int64
+	adopted bool
+}
+
+func (r *leaseTracker) leaseAges() map[store.RunID]leaseAge {
+	ages := make(map[store.RunID]leaseAge, len(r.leases))
+	for id, l := range r.leases {
+		ages[id] = leaseAge{l.fence, l.since, l.adopted}
+	}
+	return ages
+}
+
 // keepAges restores the start times of the leases and victims from before a rebuild. The age
 // of a victim that was asked to stop counts from that request, so that it has time to comply.
-func (r *leaseTracker) keepAges(leases map[store.RunID]leaseState, victims map[store.RunID]*preemptionVictim) {
+func (r *leaseTracker) keepAges(leases map[store.RunID]leaseAge, victims map[store.RunID]*preemptionVictim) {
 	for id, l := range r.leases {
 		old := leases[id]
 		if old.fence != l.fence {

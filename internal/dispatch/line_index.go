@@ -64,7 +64,8 @@ type queueBranch struct {
 type line struct {
 	lineKey
 	of        *queueLines
-	leases    int
+	leases    occupancy // including the yielded ones
+	yielded   int
 	held      []int // slots, by [slotPool].at; trailing zeros may be missing
 	lastStart int64 // elapsed ns
 	branches  []*lineBranch
@@ -115,8 +116,7 @@ func (x *lineIndex) discard() {
 
 // update follows a change of w's first run, or of whether w is blocked.
 func (x *lineIndex) update(w *runHeap) {
-	group := w.partition.group
-	listed := w.share != nil && w.blockedBy == nil && len(group.workers) > 0 && !group.locks
+	listed := w.competesForSlot()
 	if m := w.member; m != nil && (!listed || m.branch.parent.tier.tier != w.share.group.tier) {
 		w.member = nil
 		m.node.remove()
@@ -132,6 +132,12 @@ func (x *lineIndex) update(w *runHeap) {
 	b := w.member.branch
 	w.member.node.put(&b.heaps, standing{queuePosition: w.head().position()})
 	x.headChanged(b)
+}
+
+// competesForSlot reports whether w belongs in its tenant's index.
+func (w *runHeap) competesForSlot() bool {
+	group := w.partition.group
+	return w.share != nil && w.blockedBy == nil && len(group.workers) > 0 && !group.locks
 }
 
 func (x *lineIndex) headChanged(b *lineBranch) {
@@ -157,7 +163,7 @@ func (x *lineIndex) lineChanged(n *line) {
 			b.reconsider()
 		}
 	}
-	if n.leases > 0 || len(n.branches) > 0 {
+	if n.leases.held > 0 || len(n.branches) > 0 {
 		return
 	}
 
@@ -170,18 +176,21 @@ func (x *lineIndex) lineChanged(n *line) {
 
 func (x *lineIndex) addSlot(s *heldSlot) {
 	s.line = x.line(s.key)
-	s.line.leases++
 	x.countSlot(s, +1)
+	x.lineChanged(s.line)
 }
 
 func (x *lineIndex) removeSlot(s *heldSlot) {
-	s.line.leases--
 	x.countSlot(s, -1)
+	x.lineChanged(s.line)
 }
 
 // countSlot adds n (+1 or -1) to every count that includes s.
 func (x *lineIndex) countSlot(s *heldSlot, n int) {
-	if !s.yielded {
+	s.line.leases.count(s, n)
+	if s.yielded {
+		s.line.yielded += n
+	} else {
 		x.count(s, n)
 		if q := s.line.of; q.queue != nil {
 			q.count(s, n)
@@ -190,7 +199,6 @@ func (x *lineIndex) countSlot(s *heldSlot, n int) {
 	for _, p := range x.pools {
 		p.countSlot(s, n)
 	}
-	x.lineChanged(s.line)
 }
 
 func (p *slotPool) countSlot(s *heldSlot, n int) {

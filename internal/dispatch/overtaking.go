@@ -93,15 +93,14 @@ func (o *overtakingRule) choose(first *leaseCandidate) *leaseCandidate {
 		return first
 	}
 	takesSlot := len(first.prefetching) == 0 && l.left() <= 0 && !l.group.locks && !l.group.class.needsTrial()
-	holdsTooFew := t.busy()+1 < overtakingDivisor && l.queue.Rate.N == 0
-	if !takesSlot || holdsTooFew {
+	if !takesSlot || l.startsBeforeQuarter() > 0 {
 		return first
 	}
 
 	tiers := o.index(t).tiers
 	chosen, bound := first, first.heap.member.branch.claim(l.elapsed)
 	for _, tier := range tiers {
-		if b := o.front(tier, &bound, l.clockReading); b != nil && o.candidate.mayOvertake(first) {
+		if b := o.front(tier, &bound, first); b != nil && o.candidate.mayOvertake(first) {
 			o.best = o.candidate
 			chosen, bound = &o.best, b.claim(l.elapsed)
 		}
@@ -109,9 +108,19 @@ func (o *overtakingRule) choose(first *leaseCandidate) *leaseCandidate {
 	return chosen
 }
 
+// startsBeforeQuarter returns how many more slots the tenant needs before the runs of l's
+// queue can be overtaken.
+func (l *runStartCandidate) startsBeforeQuarter() int {
+	if l.queue.Rate.N > 0 { // free slots count there; see mayOvertake
+		return 0
+	}
+	return max(overtakingDivisor-1-l.tenant.busy(), 0)
+}
+
 // front returns the tier's best line that precedes bound and whose first run could start, or
 // nil. It leaves that run in o.candidate.
-func (o *overtakingRule) front(tier *lineTier, bound *overtakingClaim, now clockReading) *lineBranch {
+func (o *overtakingRule) front(tier *lineTier, bound *overtakingClaim, first *leaseCandidate) *lineBranch {
+	now := first.input.clockReading
 	for len(tier.queues) > 0 {
 		queue := tier.queues[0].owner.(*queueBranch)
 		b, passesQueue := queue.offer(now.elapsed)
@@ -133,6 +142,8 @@ func (o *overtakingRule) front(tier *lineTier, bound *overtakingClaim, now clock
 		closed := c.input.blocked()
 		c.prefetching = c.input.prefetchingWorkers(closed)
 		switch {
+		case b.awaitsYielded(first.heap.head().position(), passesQueue):
+			b.block(c.heap)
 		case o.suspend(b, &c.input, closed):
 		case closed == nil || len(c.prefetching) > 0:
 			return b
@@ -201,6 +212,21 @@ func (o *overtakingRule) suspend(b *lineBranch, l *runStartCandidate, closed *ru
 		limits.block(w, l, closed)
 	}
 	return true
+}
+
+// awaitsYielded reports whether b's line would fill the quarter if its waiting handlers resumed,
+// which the leader cannot prevent. They count only against their own line, since they may be
+// waiting for steps in another.
+func (b *lineBranch) awaitsYielded(passed queuePosition, passesQueue bool) bool {
+	if b.line.yielded == 0 {
+		return false
+	}
+	slots, _ := b.pool().group.slots()
+	slots = min(slots, freePermits(b.first().partition.tenant.Limit, 0))
+	if passesQueue {
+		slots = min(slots, freePermits(b.line.queue.Limit, 0))
+	}
+	return !b.line.leases.admits(passed, slots)
 }
 
 // passesOwnLine reports whether an earlier run of b's line, in another tier, could use w.
@@ -294,10 +320,11 @@ func (o *overtakingRule) obstacle(l *runStartCandidate) overtakingObstacle {
 
 	var pool, queue occupancy
 	for _, s := range t.slotsByPosition() {
-		if !s.yielded && l.group.includes(s.session) {
+		counts := !s.yielded || s.overtook && s.key == key
+		if counts && l.group.includes(s.session) {
 			pool.count(s, +1)
 		}
-		if !s.yielded && s.key.queue == q {
+		if counts && s.key.queue == q {
 			queue.count(s, +1)
 		}
 	}

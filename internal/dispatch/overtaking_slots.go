@@ -114,11 +114,14 @@ func (o *overtakingRule) placeChanged(l *leaseState) {
 }
 
 func (t *tenantState) changeSlot(s *heldSlot, change func()) {
-	if t.lines != nil {
-		t.lines.countSlot(s, -1)
-		defer t.lines.countSlot(s, +1)
+	if t.lines == nil {
+		change()
+		return
 	}
+	t.lines.countSlot(s, -1)
 	change()
+	t.lines.countSlot(s, +1)
+	t.lines.lineChanged(s.line)
 }
 
 // end releases the lease's slot.

@@ -60,7 +60,7 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 
 // reset discards all runs. The limiter and the fair share scheduler must be empty of them.
 func (b *readyQueue) reset(workers map[uint64]*workerState) {
-	b.looseKeys = keyInterner{}
+	b.looseKeys, b.candidate, b.firstByShare = keyInterner{}, runStartCandidate{}, leaseCandidate{}
 	b.overtaking = overtakingRule{ready: b, off: b.overtaking.off, indexed: make(map[*tenantState]struct{})}
 	b.critical = criticalBacklog{heaps: make(map[*runHeap]bool)}
 	b.partitions, b.index.interned, b.reservation = partitionTable{}, make(map[string]*workerRequirements), resourceReservation{}
@@ -137,6 +137,7 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 	t := b.fair.tenant(at.tenant)
 	l := b.partitions.get(t, at)
 	if l == nil {
+		at.tenant = t.name() // not a further copy
 		l = &pendingRunPartition{at: at, queue: b.limits.queue(at.queue), tenant: t, group: b.index.group(at.task, at.requires)}
 		if l.tenant.partitions == 0 && b.fair.contested() {
 			b.fair.join(l.tenant, slotTime)

@@ -30,12 +30,13 @@ func TestLongDispatcher_MatchesFullScan(t *testing.T) {
 // A randomFixture has several workers, queues and tasks with random settings.
 type randomFixture struct {
 	*fixture
-	rnd      *rand.Rand
-	sessions []uint64
-	tasks    [][]string // by session
-	running  []dispatch.LeaseGrant
-	waiting  []store.RunID
-	wide     int // if 2, workers declare slots and some limits exceed them
+	rnd        *rand.Rand
+	sessions   []uint64
+	tasks      [][]string // by session
+	running    []dispatch.LeaseGrant
+	waiting    []store.RunID
+	extraSlots int // added to those of each worker
+	wide       int // if 2, workers declare slots and some limits exceed them
 }
 
 func newRandomFixture(t *testing.T, seed uint64) *randomFixture {
@@ -56,8 +57,8 @@ func newRandomFixture(t *testing.T, seed uint64) *randomFixture {
 }
 
 func (c *randomFixture) attach(i int) {
-	c.d.Attach(c.sessions[i], &c.worker, c.tasks[i], 1+c.rnd.IntN(3))
-	c.d.SetCapacity(c.sessions[i], c.rnd.IntN(5), c.rnd.IntN(2))
+	c.d.Attach(c.sessions[i], &c.worker, c.tasks[i], c.extraSlots+1+c.rnd.IntN(3))
+	c.d.SetCapacity(c.sessions[i], c.extraSlots+c.rnd.IntN(5), c.rnd.IntN(2))
 }
 
 // step performs a random operation and a grant pass.
@@ -83,7 +84,7 @@ func (c *randomFixture) step() (granted int) {
 		}})
 	case 6:
 		i := c.rnd.IntN(len(c.sessions))
-		c.d.SetCapacity(c.sessions[i], c.rnd.IntN(5), c.rnd.IntN(2))
+		c.d.SetCapacity(c.sessions[i], c.extraSlots+c.rnd.IntN(5), c.rnd.IntN(2))
 		if c.rnd.IntN(4) == 0 {
 			c.d.Detach(c.sessions[i])
 			c.attach(i)
