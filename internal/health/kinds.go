@@ -285,6 +285,7 @@ var detailIDs = map[string]string{
 
 	message.LogLatency:         "detail/log_latency",
 	message.MemoryUsed:         "detail/memory_used",
+	message.MemoryExpected:     "detail/memory_expected",
 	message.DiskSpaceLow:       "detail/disk_space_low",
 	message.VerifyBackups:      "detail/verify_backups",
 	message.ArchiveNeedsBackup: "detail/archive_needs_backup",

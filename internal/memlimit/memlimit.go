@@ -19,18 +19,28 @@ var ownCgroupLimit = sync.OnceValue(func() uint64 { return cgroupLimit(os.DirFS(
 
 // Usage returns the Go runtime's memory use as a fraction of GOMEMLIMIT or the cgroup's
 // limit, whichever is lower, or 0 if neither is set. The cgroup's limit is read once.
-func Usage() float64 {
+func Usage() float64 { return UsageWith(0) }
+
+// UsageWith returns what [Usage] would be if the live heap grew by extra bytes.
+func UsageWith(extra uint64) float64 {
 	soft, hard := uint64(debug.SetMemoryLimit(-1)), ownCgroupLimit()
 	if min(soft, hard) == unlimited {
 		return 0
 	}
-	return readMemoryUsage().fractionOfLimit(soft, hard)
+	return readMemoryUsage().plus(extra).fractionOfLimit(soft, hard)
 }
 
 // A memoryUsage is the Go runtime's memory use, in bytes.
 type memoryUsage struct {
 	live uint64 // heap after the last collection
 	peak uint64 // total expected just before the next collection
+	gogc uint64 // percent by which the heap grows between collections
+}
+
+func (m memoryUsage) plus(live uint64) memoryUsage {
+	m.live += live
+	m.peak += live + live/100*m.gogc
+	return m
 }
 
 func readMemoryUsage() memoryUsage {
@@ -47,7 +57,7 @@ func readMemoryUsage() memoryUsage {
 	value := func(i int) uint64 { return s[i].Value.Uint64() }
 	live, goal, gogc, total, objects, idle := value(0), value(1), int64(value(2)), value(3), value(4), value(5)+value(6)
 
-	m := memoryUsage{live: live, peak: total - idle}
+	m := memoryUsage{live: live, peak: total - idle, gogc: uint64(max(gogc, 0))}
 	if gogc >= 0 && goal > objects { // GOGC=off has no meaningful goal
 		m.peak += goal - objects
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/message"
@@ -29,8 +30,9 @@ import (
 // The level rises immediately, and falls one step after five seconds well below the
 // threshold, so that returning producers do not make it oscillate.
 type backpressureController struct {
-	replica *replica.Replica
-	disk    storageops.DiskMonitor
+	replica  *replica.Replica
+	dispatch *dispatch.Dispatcher
+	disk     storageops.DiskMonitor
 
 	current         atomic.Pointer[overloadSample] // nil when green
 	sampleScheduled atomic.Bool                    // a sample is scheduled
@@ -106,12 +108,28 @@ func (c *backpressureController) metrics() []overloadMetric {
 		latency.Seconds(), 1, 10, health.LogLatency, health.Detail(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
-		all = append(all, overloadMetric{used, yellowMemory, redMemory, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
+		all = append(all, c.memoryMetric(used))
 	}
 	if disk := c.diskMetric(); disk != nil {
 		all = append(all, *disk)
 	}
 	return all
+}
+
+// expectedMemory returns the fraction of the memory limit that will be used if all pending runs
+// become due. By then it would be too late to reject them.
+func (c *backpressureController) expectedMemory() float64 {
+	var growth uint64
+	c.replica.View(func(st *store.State) { growth = c.dispatch.MemoryWhenDue(st) })
+	return memlimit.UsageWith(growth)
+}
+
+func (c *backpressureController) memoryMetric(used float64) overloadMetric {
+	expected, reason := c.expectedMemory(), health.Detail(message.MemoryUsed, 100*used)
+	if expected-used >= 0.01 {
+		reason = health.Detail(message.MemoryExpected, 100*used, 100*expected)
+	}
+	return overloadMetric{expected, yellowMemory, redMemory, health.Memory, reason, recoveryDelay}
 }
 
 // diskMetric returns the disk reserve as a fraction of the available space, or nil if unknown.
@@ -175,19 +193,25 @@ func (c *backpressureController) sample() *overloadSample {
 func (c *backpressureController) overShare() map[string]bool {
 	type tenantLoad struct{ waiting, weight float64 }
 	var total tenantLoad
-	loads := make(map[string]tenantLoad)
+	loads, defaultWeight := make(map[string]tenantLoad), c.weight(store.TenantQueue(store.AnyTenant))
 	for t := range cluster.Walk(c.replica.Raft(), (*store.State).AllTenants) {
-		if t.Waiting > 0 {
-			load := tenantLoad{float64(t.Waiting), c.weight(t.Name)}
+		if t.Waiting == 0 {
+			continue
+		}
+		load := tenantLoad{float64(t.Waiting), defaultWeight}
+		if t.Weight > 0 || t.Like != "" {
+			load.weight = c.weight(t.Name)
+		}
+		total.waiting += load.waiting
+		total.weight += load.weight
+		if t.Waiting >= minTenantBacklog { // memory may be short, and there may be a million others
 			loads[t.Name] = load
-			total.waiting += load.waiting
-			total.weight += load.weight
 		}
 	}
 
 	overShare := make(map[string]bool)
 	for name, t := range loads {
-		if t.waiting >= minTenantBacklog && t.waiting*total.weight > 2*total.waiting*t.weight {
+		if t.waiting*total.weight > 2*total.waiting*t.weight {
 			overShare[name] = true
 		}
 	}
@@ -201,7 +225,9 @@ func (c *backpressureController) scheduleSample() {
 		return
 	}
 	time.AfterFunc(sampleInterval, func() {
-		c.refreshMemory()
+		if c.replica.Check() == nil {
+			c.refreshMemory()
+		}
 		c.sampleScheduled.Store(false)
 		if c.replica.Check() == nil && c.sample() != nil {
 			c.scheduleSample()
@@ -217,7 +243,7 @@ func (c *backpressureController) refreshMemory() {
 	if c.current.Load() != nil {
 		threshold *= recoveryRatio
 	}
-	if memlimit.Usage() >= threshold {
+	if memlimit.Usage() > 0 && c.expectedMemory() >= threshold {
 		c.collector.Refresh()
 	}
 }

@@ -117,7 +117,7 @@ func (n *Node) flushOnRequest(ctx context.Context) {
 }
 
 func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
-	n.dispatch, n.worker.dispatch = d, d
+	n.dispatch, n.worker.dispatch, n.backpressure.dispatch = d, d, d
 	n.connector = newLeaderConnector(n.Replica, n.worker, n.log)
 	n.RemoteWorkers.link = n.connector
 	n.Peers.dispatch, n.Peers.sessions = d, n.connector.server

@@ -371,6 +371,7 @@ export const formats = {
   ArchiveNeedsBackup: "changes made after the gap cannot be restored until the next backup",
   LogLatency: "Raft log writes are delayed by %v",
   MemoryUsed: "memory usage is at %.0f%%",
+  MemoryExpected: "memory usage would rise from %.0f%% to %.0f%% if all pending runs were due",
   DiskSpaceLow: "disk space is low (%d MiB available, %d MiB must stay free)",
   SheddingLow: "%s: while this node is the leader, it rejects all Low priority runs and all runs of tenants that have more than twice their fair share of pending runs",
   SheddingAll: "%s: while this node is the leader, it rejects new runs unless they have Critical priority",

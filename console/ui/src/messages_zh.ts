@@ -458,6 +458,7 @@ export const messagesZh: Record<MessageID, string> = {
   ArchiveNeedsBackup: '缺口之后的更改要到下次备份后才能恢复',
   LogLatency: '日志写入延迟已达 {a}',
   DiskSpaceLow: '磁盘空间不足（可用 {a} MiB，预留 {b} MiB）',
+  MemoryExpected: '若所有等待中的运行同时到期，内存用量将从 {a}% 升至 {b}%',
   MemoryUsed: '内存已用 {a}%',
   SheddingLow: '{A}：本节点担任领导者期间不接受 Low 级运行，也不接受占用超过应得份额两倍的租户的运行',
   SheddingAll: '{A}：本节点担任领导者期间只接受 Critical 级的新运行',

@@ -198,6 +198,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'detail/quorum_unrecoverable': 'QuorumUnrecoverable',
   'detail/log_latency': 'LogLatency',
   'detail/memory_used': 'MemoryUsed',
+  'detail/memory_expected': 'MemoryExpected',
   'detail/disk_space_low': 'DiskSpaceLow',
   'detail/verify_backups': 'VerifyBackups',
   'detail/archive_needs_backup': 'ArchiveNeedsBackup',
