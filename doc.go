@@ -51,7 +51,8 @@
 //   - Billing: [OncePerMonth] with [CatchUpAll] gives each month one run, even if the
 //     customer changes zone; see docs/customers.md
 //   - Reminders: [At] and [Unique], then [Task.Find] and [Future.Reschedule]
-//   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
+//   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [Go],
+//     [WaitUntil], [NewSignal],
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
 //   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
 //   - Requests to a workflow: [NewUpdate], [Update.Call], [Request.Reply]

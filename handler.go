@@ -170,12 +170,16 @@ func callHandler(ctx context.Context, x *worker.Execution, watcher *workflow.Wat
 			return
 		}
 		watcher.MarkWorkflow()
+		steps.CloseBranches()
 		steps.Exit(ctx, returned && err == nil)
 		if !returned && !x.Left() {
 			_ = steps.Fail(ctx) // the panic takes precedence
 		}
 	}()
-	err = f(ctx)
+	err = workflow.CallHandler(ctx, f)
+	if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
+		err = steps.JoinBranches(ctx, err)
+	}
 	returned = true
 	return err
 }
@@ -196,6 +200,7 @@ func (w *unknownFieldWarner) shouldCheck() bool {
 }
 
 const (
+	keyError  = "error"
 	keyFields = "fields"
 	keyType   = "type"
 )

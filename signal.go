@@ -145,7 +145,11 @@ func receiveNextSignal(ctx context.Context, sig *signalSpec, opts []StepOption) 
 	if err != nil {
 		return futureRef{err: opError(err, "signal %q", sig.name)}
 	}
-	return receiveSignal(ctx, sig, f.NextWaitName(ctx, sig.name), opts)
+	name, err := f.NextWaitName(ctx, sig.name)
+	if err != nil {
+		return futureRef{err: f.NoteUndeclared(ctx, opError(err, "signal %q", sig.name))}
+	}
+	return receiveSignal(ctx, sig, name, opts)
 }
 
 // WithKey returns a copy of the signal that is sent with an idempotency key of

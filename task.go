@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // A Task is a named kind of work with typed input and output, both encoded as JSON.
@@ -300,12 +301,17 @@ func findFinishedRun(client Client, id RunID) (run Run, known bool) {
 	return publicFinishedRun(r), true
 }
 
-// Cancel cancels the run; see [Scheduler.Cancel].
+// Cancel cancels the run; see [Scheduler.Cancel]. For a branch, it cancels the context; see [Go].
 func (f Future[Out]) Cancel(ctx context.Context) error { return cancelFuture(ctx, &f.futureRef) }
 
 func cancelFuture(ctx context.Context, f *futureRef) error {
 	if f.client == nil {
 		return fmt.Errorf("scheduler: cancel run %v: %w", f.id, errNoClient)
+	}
+	if x := worker.Current(ctx); x != nil {
+		if fl, ok := x.Flow(nil).(*workflowAttempt); ok && fl.IsBranch(store.RunID(f.id)) {
+			return fl.CancelBranch(store.RunID(f.id))
+		}
 	}
 	return f.client.Cancel(ctx, f.id)
 }

@@ -368,7 +368,7 @@ func keepCorrection(ctx context.Context, name string, call *Call, policy retrypl
 // declared steps on another branch, such as an error path, a retry may also get 0.
 //
 // Start with latest = 1 and increment it with each change at the same place. Call
-// Version on the handler's own goroutine. A run that recorded a version above
+// Version in the handler or a branch. A run that recorded a version above
 // latest, as after a rollback, waits for a release that supports it.
 //
 // Errors: [ErrInvalid].

@@ -328,6 +328,9 @@ type continueAsNewError struct{ next store.Continuation }
 
 func (*continueAsNewError) Error() string { return "scheduler: continue as new" }
 
+// ContinuesAsNew identifies the error to [workflow.IsContinuation].
+func (*continueAsNewError) ContinuesAsNew() {}
+
 func (f *workflowAttempt) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
 	switch err := cmp.Or(call.check(f.maxPayload), reviewCall(ctx, f.client, &call)); {
 	case err != nil:

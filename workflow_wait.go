@@ -66,6 +66,9 @@ func waitForFuture(ctx context.Context, f *futureRef, out any) error {
 }
 
 func waitForStep(ctx context.Context, f *workflowAttempt, id RunID, out any) error {
+	if f.IsBranch(store.RunID(id)) {
+		return waitForBranch(ctx, f, id, out)
+	}
 	r, err := f.Wait(ctx, store.RunID(id))
 	if r == nil {
 		return opError(err, "wait for run %v", id)
@@ -91,7 +94,7 @@ func waitForStep(ctx context.Context, f *workflowAttempt, id RunID, out any) err
 
 // waitForRun returns the result of a run that is not a step of the caller's workflow.
 func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([]byte, error) {
-	await := func() ([]byte, error) {
+	await := func(ctx context.Context) ([]byte, error) {
 		run, err := awaitYielding(ctx, client, id)
 		for err == nil && !run.ContinuedAs.IsZero() {
 			run, err = awaitYielding(ctx, client, run.ContinuedAs)
@@ -107,12 +110,12 @@ func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([
 
 	// A step's dependencies have succeeded and are retained as long as the step.
 	if x := worker.Current(ctx); fromInput && x.Run().Step != nil && workflow.SameTree(x.ID(), store.RunID(id)) {
-		return await()
+		return await(ctx)
 	}
 	if f, err := currentWorkflow(ctx); err == nil {
 		return f.WaitExternal(ctx, store.RunID(id), await)
 	}
-	return await()
+	return await(ctx)
 }
 
 // awaitYielding waits for a run, and releases a calling handler's worker slot meanwhile.
@@ -123,6 +126,9 @@ func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
 	}
 	if run, ok := findFinishedRun(client, id); ok {
 		return run, nil
+	}
+	if workflow.IsBackgroundWait(ctx) {
+		return awaitExisting(ctx, client, id)
 	}
 	resume := x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
 	run, err := awaitExisting(ctx, client, id)
@@ -240,8 +246,8 @@ type AnyFuture interface {
 }
 
 // WaitAny waits until one of the given futures has finished, successfully or not,
-// and returns its index. Each must be a step, signal wait or timer of the calling
-// handler, or a [Value], which wins immediately. If several have finished, the
+// and returns its index. Each must be a step, signal wait, timer or branch of the
+// calling handler, or a [Value], which wins immediately. If several have finished, the
 // earliest wins, and a signal or update counts from when it arrived. Call Wait on the
 // winner for its outcome.
 //
@@ -249,6 +255,7 @@ type AnyFuture interface {
 // the same one. The losers continue and may be awaited again:
 //
 //   - A task step runs to completion unless canceled, and the workflow waits for it.
+//   - A branch must be awaited or canceled before the handler returns; see [Go].
 //   - A timer is canceled when the handler returns.
 //   - A signal wait does not consume a signal that was sent to the run. The
 //     signal goes to the next wait that the handler declares, or stays unread.

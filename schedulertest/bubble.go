@@ -19,7 +19,7 @@ func runInBubble(t *testing.T, begin time.Time, f func(*testing.T, *Scheduler), 
 
 		// Some timers outlive the scheduler and must expire before the bubble exits.
 		t.Cleanup(func() { time.Sleep(time.Hour) })
-		run(t, bubbleMode{t}, f, opts)
+		run(t, bubbleMode{t}, &watchdog.branches, f, opts)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/workflow"
 )
 
 // errHandlerFailed is reported to the scheduler in place of the handler's error, so that an
@@ -24,7 +25,7 @@ func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, e
 	var handlerErr error // the run stores only the message
 	task := scheduler.NewTask[In, Out]("call", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	mode := modeForCall(tb)
-	s, err := scheduler.New(append(mode.options(), scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(task, func(ctx context.Context, in In) (Out, error) {
+	s, err := scheduler.New(append(mode.options(), failOnBlockedBranch(tb, new(workflow.BranchMonitor)), scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(task, func(ctx context.Context, in In) (Out, error) {
 		out, err := f(ctx, in)
 		if handlerErr = err; err != nil {
 			err = errHandlerFailed

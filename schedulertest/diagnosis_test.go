@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,6 +19,12 @@ import (
 func blockUntilCanceled(ctx context.Context) error {
 	<-ctx.Done()
 	return ctx.Err()
+}
+
+func inBranch(name string, f func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return errorOf(scheduler.Go(ctx, name, func(ctx context.Context) (int, error) { return 0, f(ctx) }).Wait(ctx))
+	}
 }
 
 func enqueueAndAdvance(t *testing.T, s *schedulertest.Scheduler) {
@@ -61,6 +68,14 @@ func TestLongRun_ExplainsHangs(t *testing.T) {
 				withSubject(func(context.Context) error { return scheduler.Permanent(errFlaky) }),
 				scheduler.WithOnFailed(func(ctx context.Context, _ scheduler.Run) { _ = blockUntilCanceled(ctx) }))
 		}, `WithOnFailed made no progress.*blockUntilCanceled`},
+		"branch on a channel": {func(t *testing.T) {
+			schedulertest.Run(t, enqueueAndWait, withSubject(inBranch("reader", blockUntilCanceled)))
+		}, `branch "reader" of task "subject" .* is blocking`},
+		"branch on a mutex": {func(t *testing.T) {
+			var mu sync.Mutex
+			mu.Lock()
+			schedulertest.Run(t, enqueueAndWait, withSubject(inBranch("writer", func(context.Context) error { mu.Lock(); return nil })))
+		}, `branch "writer" of task "subject" .* is blocking`},
 		"missing signal": {func(t *testing.T) {
 			schedulertest.Run(t, enqueueAndWait, schedulertest.RealIO(), withSubject(func(ctx context.Context) error {
 				return errorOf(approval.Receive(ctx, "approved").Wait(ctx))

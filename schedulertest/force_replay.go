@@ -20,7 +20,7 @@ import (
 //
 // Restarts use no attempts and no virtual time. There is no restart:
 //   - while the function passed to a Step call is executing
-//   - after a wait on a goroutine other than the handler's
+//   - after a wait on a plain goroutine, as opposed to the handler or a [scheduler.Go] branch
 //   - after a wait with its own deadline
 //   - after a wait for a run that is not a step of the workflow
 func ForceReplay(tb testing.TB) scheduler.Option {

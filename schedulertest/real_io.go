@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/timeskip"
+	"github.com/escapement-go/scheduler/internal/workflow"
 )
 
 // RealIO returns an option that lets a test use databases, HTTP, programs, subtests
@@ -55,7 +56,7 @@ func runWithRealIO(t *testing.T, begin time.Time, f func(*testing.T, *Scheduler)
 		m.clock.Store(timeskip.New(begin))
 		realIOTests.Store(m, nil)
 		t.Cleanup(func() { realIOTests.Delete(m) })
-		run(t, m, f, opts)
+		run(t, m, new(workflow.BranchMonitor), f, opts)
 	})
 	if !passed {
 		t.FailNow() // as synctest.Test does

@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/sandbox"
+	"github.com/escapement-go/scheduler/internal/workflow"
 )
 
 // internals provides access to unexported parts of the scheduler.
@@ -71,12 +72,13 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 	}
 }
 
-func run(t *testing.T, mode timeMode, f func(*testing.T, *Scheduler), opts []scheduler.Option) {
+func run(t *testing.T, mode timeMode, branches *workflow.BranchMonitor, f func(*testing.T, *Scheduler), opts []scheduler.Option) {
 	t.Helper()
 	s := &Scheduler{t: t, mode: mode, sandbox: sandbox.New(t), startTime: mode.now(), pendingFailures: make(map[string][]error)}
 	s.opts = []scheduler.Option{
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 		scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
+		failOnBlockedBranch(t, branches),
 	}
 	for _, o := range opts {
 		switch o := o.(type) {

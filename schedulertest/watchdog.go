@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/workflow"
 )
 
 // watchInterval is the real time between a watchdog's checks. Tests of this package
@@ -24,11 +25,12 @@ const checksBeforeReport = 5
 // A bubbleWatchdog explains why virtual time has stopped. That happens while any
 // goroutine of the bubble waits for a socket or for a channel from outside.
 //
-// The watchdog only reports. No stack proves that a stall is permanent: a slow call
-// may return, and a server may close an unused connection.
+// Except for a locked branch, the watchdog only reports. No stack proves that a stall is
+// permanent: a slow call may return, and a server may close an unused connection.
 type bubbleWatchdog struct {
 	test     string
 	bubble   atomic.Value // string; as in a goroutine's header
+	branches workflow.BranchMonitor
 	done     chan struct{}
 	watching sync.WaitGroup
 }
@@ -70,6 +72,7 @@ func (w *bubbleWatchdog) watch() {
 
 		checks, pause = checks+1, watchInterval
 		if checks == checksBeforeReport {
+			w.panicIfBranchIsLocked(blockers)
 			fmt.Fprintln(os.Stderr, w.report(blockers)) // the test's log would be lost in a timeout
 		}
 	}

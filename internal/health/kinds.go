@@ -146,6 +146,7 @@ var (
 	WorkflowStepOmitted      = define("workflow_step_omitted", Warning, Task, message.WorkflowStepOmitted)
 	WorkflowStepRepeated     = define("workflow_step_repeated", Warning, Task, message.WorkflowStepRepeated)
 	WorkflowUnordered        = define("workflow_unordered", Warning, Task, message.WorkflowUnordered)
+	WorkflowBranchBlocked    = define("workflow_branch_blocked", Warning, Task, message.WorkflowBranchBlocked)
 	WorkflowMisuse           = define("workflow_misuse", Warning, Task, message.WorkflowMisuse)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)

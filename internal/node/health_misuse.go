@@ -32,7 +32,7 @@ func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 }
 
 // describeOmittedSteps reports the tasks whose workflows recently went on without a step,
-// with a repeated one, or without keeping their goroutines in order.
+// with a repeated one, with a blocked branch, or without keeping their goroutines in order.
 func (d *diagnosticsCollector) describeOmittedSteps() (problems []health.Problem) {
 	_, now := d.replica.Now()
 	for o := range cluster.Walk(d.replica.Raft(), func(s *store.State) iter.Seq[store.OmittedStep] { return slices.Values(s.Meta().Omitted) }) {
@@ -41,6 +41,8 @@ func (d *diagnosticsCollector) describeOmittedSteps() (problems []health.Problem
 			switch {
 			case o.Repeated:
 				kind = health.WorkflowStepRepeated
+			case o.Blocked:
+				kind = health.WorkflowBranchBlocked
 			case o.Unordered:
 				kind = health.WorkflowUnordered
 			}

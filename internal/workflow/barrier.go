@@ -13,7 +13,7 @@ import (
 
 func currentTracker(ctx context.Context) *StepTracker {
 	if x := worker.Current(ctx); x != nil && !x.Ended() {
-		if holder, ok := x.Flow(nil).(interface{ self() *StepTracker }); ok {
+		if holder, ok := x.Flow(nil).(interface{ self() *StepTracker }); ok && !IsBackgroundWait(ctx) {
 			return holder.self()
 		}
 	}

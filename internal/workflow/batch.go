@@ -30,6 +30,9 @@ type uncommittedStepBuffer struct {
 	failedOn        lazySet[string] // goroutines whose failed inline steps are buffered
 	failedOnHandler bool            // one of them is the handler's own
 
+	dropped     lazySet[store.RunID] // by all calls of discard; nil unless the handler has branches
+	keepsNested bool                 // discard spares the steps of inline steps, whose results will be stored
+
 	specs [][]byte
 	index map[*store.Spec]uint32 // into specs
 
@@ -113,11 +116,13 @@ func (b *uncommittedStepBuffer) commit(n int) {
 // the results of steps that ran inside the handler, so that their work is not
 // repeated. It also keeps cleanup steps, unless they depend on a dropped step.
 func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
+	dropped = b.dropped
 	for _, id := range b.resume {
 		dropped.add(id)
 	}
 	kept := slices.DeleteFunc(b.steps[b.sent:], func(n store.NewStep) bool {
 		done := n.Step.Kind == store.StepValue && n.Error == "" && !n.Step.Marker
+		done = done || n.Step.Nested && b.keepsNested
 		if n.Step.When == store.StepNow && !done || slices.ContainsFunc(n.Step.Needs, func(id store.RunID) bool { return dropped[id] }) {
 			dropped.add(n.Run.ID)
 		}

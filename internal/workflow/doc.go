@@ -13,7 +13,9 @@
 //   - A declared step exists before any call that blocks or refers to it, see
 //     barrier.go.
 //
-// A handler may start goroutines. It is suspended only while all of them wait for
+// A handler may start branches, which take turns in a recorded order (branch_set.go).
+//
+// Instead, it may start goroutines. It is suspended only while all of them wait for
 // steps (goroutines.go, block.go), and every attempt returns their waits in the same
 // order (release_order.go, release_log.go). A replay that would repeat a step under
 // another name (input_guard.go) starts over (start_over.go), until it is clear whether

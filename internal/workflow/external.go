@@ -7,12 +7,28 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// An ExternalWait waits for a run outside the workflow, and returns its result.
+type ExternalWait func(context.Context) ([]byte, error)
+
+func externalSubject(id store.RunID) string { return "run " + id.String() }
+
 // WaitExternal waits for a run outside this workflow by calling await. It records the
 // outcome for replays, because that run may later be retried or deleted. It records
 // nothing if the calling handler does not use workflow steps.
-func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
+func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await ExternalWait) ([]byte, error) {
+	switch s, err := t.route(ctx); {
+	case err != nil:
+		return nil, err
+	case s != nil:
+		return s.waitExternal(ctx, id, await)
+	}
+
+	return t.awaitExternal(ctx, id, await)
+}
+
+func (t *StepTracker) awaitExternal(ctx context.Context, id store.RunID, await ExternalWait) (value []byte, err error) {
 	var runErr error
-	replayed, subject := false, "run "+id.String()
+	replayed, subject := false, externalSubject(id)
 	if t.mayHaveMarkers() {
 		err = t.withLock(ctx, func(logCtx context.Context) error {
 			waitErr, err := t.replayFailedWaitLocked(logCtx, t.scopes.current(ctx), subject)
@@ -33,7 +49,7 @@ func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await fu
 	}
 	if err == nil && !replayed {
 		if err = t.flushBeforeBlocking(ctx); err == nil {
-			value, runErr = await()
+			value, runErr = await(ctx)
 			err = t.recordExternal(ctx, id, subject, value, runErr)
 		}
 	}

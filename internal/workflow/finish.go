@@ -174,6 +174,7 @@ func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 	if t.attempt.Ended() {
 		t.publisher.pending = nil
 	}
+	t.batch.keepsNested = t.draining && !t.attempt.Ended() && t.interruption == nil
 	dropped := t.batch.discard()
 	t.order.withLog(func(l *releaseLog) { l.retract(dropped) })
 	return dropped

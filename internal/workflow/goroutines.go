@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,6 +58,7 @@ func (w *Watcher) MarkWorkflow() {
 type goroutineSet struct {
 	watched      atomic.Pointer[spawn.Group] // nil if the attempt is not watched
 	handlerWaits atomic.Bool                 // the handler's own goroutine is blocked in a wait
+	handlerLike  atomic.Int32                // goroutines that wait as if they were the handler's; see [StepTracker.maySuspend]
 	concurrent   atomic.Bool                 // as stored in [store.Waits].Concurrent
 	stopped      atomic.Bool                 // the handler is being suspended; written under mu
 	handlerStack uintptr                     // guarded by the tracker's mu; see [StepTracker.onHandlerGoroutineLocked]
@@ -94,6 +94,13 @@ func (s *goroutineSet) alone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !s.seen && s.group().Alone()
+}
+
+// sequential reports whether only the handler's goroutine has waited or executed a step.
+func (s *goroutineSet) sequential() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.seen && !s.concurrent.Load()
 }
 
 // stopIfAlone is [goroutineSet.stop] for a handler that is alone. A goroutine that it did not
@@ -231,22 +238,16 @@ var handlerRoot atomic.Uintptr
 func (t *StepTracker) onHandlerGoroutineLocked() bool {
 	var local byte
 	address := uintptr(unsafe.Pointer(&local)) // only compared
-	if address != t.goroutines.handlerStack && !t.hasHandlerRoot() {
+	if address != t.goroutines.handlerStack && !t.isHandlerRoot(stackRoot()) {
 		return false
 	}
 	t.goroutines.handlerStack = address
 	return true
 }
 
-// hasHandlerRoot reports whether the caller's stack begins like that of a handler. It
+// isHandlerRoot reports whether root, the caller's [stackRoot], is that of a handler. It
 // does not tell one handler from another.
-func (t *StepTracker) hasHandlerRoot() bool {
-	var stack [64]uintptr
-	n := runtime.Callers(2, stack[:])
-	if n < 2 || n == len(stack) {
-		return t.attempt.OnOwnGoroutine()
-	}
-	root := stack[n-2] // the last is runtime.goexit
+func (t *StepTracker) isHandlerRoot(root uintptr) bool {
 	if root != handlerRoot.Load() {
 		if !t.attempt.OnOwnGoroutine() {
 			return false

@@ -23,6 +23,9 @@ type stepHistory struct {
 	scratch       []*store.Run                  // backs the result of records
 	probe         *Probe                        // may be nil
 
+	// turnsAhead reports whether branches have recorded turns left. It is nil without branches.
+	turnsAhead func() bool
+
 	replayProgress
 }
 
@@ -85,6 +88,9 @@ func (h *stepHistory) records(ctx context.Context, name string, order stepNumber
 	find := func(id store.RunID) (*store.Run, error) { return h.log.Step(ctx, id) }
 	h.scratch, err = retryplan.AppendRecords(h.scratch[:0], find, h.run, name)
 	for _, r := range h.scratch {
+		if h.turnsAhead != nil && r.Step.Kind == store.StepValue && r.Step.Reply() == nil {
+			order = inserted // it was numbered when it ended, so it counts in its turn
+		}
 		h.advance(r.Step, order)
 		h.probe.noteReached(r)
 		order = inserted
@@ -97,12 +103,16 @@ func (h *stepHistory) records(ctx context.Context, name string, order stepNumber
 // stored in data format version 1 lacks reliable step positions. For such a run, any
 // stored step that this attempt has not yet reached counts as evidence.
 func (h *stepHistory) mayHavePassed() bool {
-	return h.laterStep() != 0 || h.last != 0 && h.run.Steps().Waits == nil
+	return h.laterStep() != 0 || h.hasTurnsAhead() || h.last != 0 && h.run.Steps().Waits == nil
 }
 
 // pastRecords reports whether a step that executes now ends the replay. One that a code
 // change has inserted before recorded steps does not.
-func (h *stepHistory) pastRecords() bool { return h.generation > 0 || h.laterStep() == 0 }
+func (h *stepHistory) pastRecords() bool {
+	return h.generation > 0 || h.laterStep() == 0 && !h.hasTurnsAhead()
+}
+
+func (h *stepHistory) hasTurnsAhead() bool { return h.turnsAhead != nil && h.turnsAhead() }
 
 func (h *stepHistory) catchUp(ctx context.Context) error {
 	if h.caughtUp {

@@ -32,6 +32,13 @@ type InlineStepResult struct {
 // buffered, and is stored with the workflow's next write. If the handler fails before
 // that write, the error is discarded and a retry calls fn again.
 func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
+	switch s, err := t.route(ctx); {
+	case err != nil:
+		return out, err
+	case s != nil:
+		return s.inline(ctx, name, fn)
+	}
+
 	var scope *inlineStepScope
 	var record *store.Run
 	var unexecuted bool // a [Probe] never calls fn
@@ -95,12 +102,10 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	name := n.Step.Name
 	value, stepErr := t.callInline(ctx, name, scope, fn)
 	if stepErr == nil {
-		if n.Result, err = t.host.EncodeResult(ctx, value); err != nil {
-			return out, t.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
+		if stepErr, err = t.encodeInline(ctx, &n, value); err != nil {
+			return out, t.abort(ctx, fmt.Errorf("scheduler: step %q: %w", name, err))
 		}
-		if size, limit := len(n.Result), t.host.MaxPayload(); size > limit {
-			value, stepErr = nil, worker.Permanent(fmt.Errorf("scheduler: step %q: %w", name, &worker.SizeError{What: "result", Size: size, Limit: limit}))
-		}
+		value = nil
 	}
 	if stepErr != nil {
 		return t.failInline(ctx, scope, n, value, stepErr)
@@ -113,6 +118,17 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	t.notePassedLocked(t.batch.written + uint32(len(t.batch.steps)))
 	t.mu.Unlock()
 	return out, t.withLock(ctx, t.flushResultLocked)
+}
+
+// encodeInline sets the result of n. One that is too large fails the step.
+func (t *StepTracker) encodeInline(ctx context.Context, n *store.NewStep, value []byte) (stepErr, err error) {
+	if n.Result, err = t.host.EncodeResult(ctx, value); err != nil {
+		return nil, fmt.Errorf("encode result: %w", err)
+	}
+	if size, limit := len(n.Result), t.host.MaxPayload(); size > limit {
+		return worker.Permanent(fmt.Errorf("scheduler: step %q: %w", n.Step.Name, &worker.SizeError{What: "result", Size: size, Limit: limit})), nil
+	}
+	return nil, nil
 }
 
 // callInline calls the function of an inline step. Goroutines that it leaves behind do
@@ -195,8 +211,10 @@ func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n 
 		n.Error = cmp.Or(errorKey(stepErr).Text, "error without a text")
 
 		t.addInlineLocked(scope, n)
-		t.batch.failedOn.add(spawn.Name())
-		t.batch.failedOnHandler = t.batch.failedOnHandler || t.attempt.OnOwnGoroutine()
+		if t.callerBranches() == nil { // a branch stores its failure at the end of its turn
+			t.batch.failedOn.add(spawn.Name())
+			t.batch.failedOnHandler = t.batch.failedOnHandler || t.attempt.OnOwnGoroutine()
+		}
 		t.outcomes.observe(returnedStepError{err: stepErr, steps: steps, original: true, scope: scope.parent})
 		return nil
 	})

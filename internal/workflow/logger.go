@@ -24,7 +24,7 @@ func (t *StepTracker) admitRecord(level slog.Level) bool {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.executing > 0 || t.attempt.Ended() { // a replay does not come this way
+	if t.executing > 0 && t.callerBranches() == nil || t.attempt.Ended() { // a replay does not come this way
 		return true
 	}
 

@@ -27,6 +27,10 @@ type stepFailureTracker struct {
 	unlisted lazySet[uint32]     // numbers of their steps that no [store.StepMore].AfterFailures has
 	finals   []lateFinally       // declared since the handler's last step
 
+	// Sorted indexes in failures, set when a handler with branches fails.
+	ofBranches []int // those that branches returned, and that nothing has handled
+	ofCanceled []int // those that canceled branches returned
+
 	handled     store.StepSet   // steps stored as handled
 	savedCauses []store.RunID   // the stored value of causes
 	unsaved     lazySet[uint32] // numbers of handled steps, not stored yet
@@ -185,9 +189,12 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 	}
 
 	t.causes = nil
+	afterCause := false
 	firstRecent := len(t.failures) // of those to repeat, since the handler's last step
 	for i, f := range t.failures {
-		_, isCause := slices.BinarySearch(returned, i)
+		// A cancellation that follows a cause may be a reaction to it.
+		isCause := hasIndex(returned, i) || hasIndex(t.ofBranches, i) || afterCause && hasIndex(t.ofCanceled, i)
+		afterCause = afterCause || isCause
 		if !isCause && (i < from || inherited[f.steps[0].id]) {
 			continue
 		}
@@ -210,6 +217,11 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 		}
 	}
 	t.dirty = len(t.unsaved) > 0 || !slices.Equal(t.causes, t.savedCauses)
+}
+
+func hasIndex(sorted []int, i int) bool {
+	_, found := slices.BinarySearch(sorted, i)
+	return found
 }
 
 // errorIdentity returns a map key for an error, which may not be comparable.

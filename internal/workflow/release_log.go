@@ -24,6 +24,7 @@ type releaseLog struct {
 	released  []uint32         // by this attempt
 	saved     int              // length of the prefix of released that the run has
 	retracted bool             // the run has outcomes that were removed from released
+	closed    bool             // further outcomes are not recorded
 	version   uint32
 
 	firstReplaced int // position of the first failure known to have been replaced, or unlisted
@@ -61,6 +62,23 @@ func (l *releaseLog) claim(key uint32) int {
 	return unlisted
 }
 
+// due returns the key of the outcome that the stored order has next, or 0.
+func (l *releaseLog) due() uint32 {
+	if l.next >= len(l.stored) {
+		return 0
+	}
+	return l.stored[l.next]
+}
+
+// lists reports whether the rest of the stored order has the outcome.
+func (l *releaseLog) lists(key uint32) bool {
+	positions := l.positions[key]
+	return len(positions) > 0 && positions[len(positions)-1] >= l.next
+}
+
+// skip removes the outcome that is due.
+func (l *releaseLog) skip() { l.next, l.retracted = l.next+1, true }
+
 func (l *releaseLog) noteReplaced(key uint32) {
 	if positions := l.positions[key]; len(positions) > 0 {
 		l.firstReplaced = min(l.firstReplaced, positions[0])
@@ -76,7 +94,7 @@ func (l *releaseLog) overtakes(position int) bool { return l.next < min(position
 // add appends an outcome, unless key is 0. It returns false if the log is full.
 func (l *releaseLog) add(key uint32, position int) bool {
 	switch {
-	case key == 0:
+	case key == 0, l.closed:
 		return true
 	case position == unlisted && len(l.released) >= maxReleases:
 		return false
@@ -91,6 +109,9 @@ func (l *releaseLog) add(key uint32, position int) bool {
 
 // retract removes the outcomes of steps that were discarded without being stored.
 func (l *releaseLog) retract(dropped lazySet[store.RunID]) {
+	if len(dropped) == 0 {
+		return
+	}
 	var keys lazySet[uint32]
 	for id := range dropped {
 		keys.add(outcomeKey(id, 0))

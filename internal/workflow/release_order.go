@@ -37,12 +37,15 @@ const (
 // handlerName identifies the handler's own goroutine among the names of goroutines.
 const handlerName = "handler"
 
+// useBranches ends the reasons that do not apply to branches.
+const useBranches = "; for an exact order, replace the goroutines with scheduler.Go"
+
 // The reasons why the order could not be established.
 const (
-	lostBusy      = "a goroutine ran for too long without waiting; move its work into a step"
-	lostUnchecked = "its goroutines could not all be checked; wait for many steps with WaitAll instead"
-	lostOvertaken = "a replay did not reach a wait in its turn; the code has changed, goroutines race for a lock, or one sleeps or does I/O outside of a step"
-	lostShared    = "several goroutines wait for the same step; wait for it before starting them"
+	lostBusy      = "a goroutine ran for too long without waiting; move its work into a step" + useBranches
+	lostUnchecked = "its goroutines could not all be checked; wait for many steps with WaitAll instead" + useBranches
+	lostOvertaken = "a replay did not reach a wait in its turn; the code has changed, goroutines race for a lock, or one sleeps or does I/O outside of a step" + useBranches
+	lostShared    = "several goroutines wait for the same step; wait for it before starting them" + useBranches
 	lostTooLong   = "it has too many waits to record; use ContinueAsNew"
 )
 
@@ -167,6 +170,12 @@ func (o *releaseOrder) beginCall() {
 }
 
 func (o *releaseOrder) endCall() { o.update(func() { o.calls-- }) }
+
+func (o *releaseOrder) inCall() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.calls > 0
+}
 
 // leave records that the caller blocks in a wait or executes an inline step.
 func (o *releaseOrder) leave() {

@@ -15,6 +15,13 @@ import (
 //
 // Errors: [store.ErrDuplicate] if this attempt has; see also [StepTracker.Flush].
 func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, plain, result []byte) error {
+	switch s, err := t.route(ctx); {
+	case err != nil:
+		return err
+	case s != nil:
+		s.admit()
+	}
+
 	name := retryplan.ReplyName(reply.Update, reply.Request)
 	err := t.withLock(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)

@@ -2,8 +2,6 @@ package workflow
 
 import (
 	"context"
-	"reflect"
-	"runtime"
 	"slices"
 
 	"github.com/escapement-go/scheduler/store"
@@ -22,6 +20,7 @@ type workflowWaitSequencer struct {
 type inlineStepScope struct {
 	name   string // of the step
 	parent *inlineStepScope
+	exited bool
 	// positions counts the waits made during the call. A replay skips the call,
 	// so it adds these counts to [workflowWaitSequencer] to number later waits.
 	positions []store.Position
@@ -30,13 +29,26 @@ type inlineStepScope struct {
 type stepScopeContextKey struct{}
 
 func (s *workflowWaitSequencer) enter(ctx context.Context, name string) *inlineStepScope {
-	scope := &inlineStepScope{name: name, parent: s.current(ctx)}
+	return s.enterWithin(s.current(ctx), name)
+}
+
+func (s *workflowWaitSequencer) enterWithin(parent *inlineStepScope, name string) *inlineStepScope {
+	scope := &inlineStepScope{name: name, parent: parent}
 	s.active = append(s.active, scope)
 	return scope
 }
 
 func (s *workflowWaitSequencer) exit(scope *inlineStepScope) {
-	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == scope })
+	if scope.exited {
+		return
+	}
+	scope.exited = true
+	if at := slices.Index(s.active, scope); at < len(s.active)/2 { // close the gap from the nearer end
+		copy(s.active[1:], s.active[:at])
+		s.active = s.active[1:]
+	} else {
+		s.active = slices.Delete(s.active, at, at+1)
+	}
 }
 
 // current returns the innermost [StepTracker.Inline] call that the caller is running
@@ -90,11 +102,4 @@ func callInScope(ctx context.Context, scope *inlineStepScope, fn InlineStepFunc)
 	return fn(context.WithValue(ctx, stepScopeContextKey{}, scope))
 }
 
-func calledInScope() bool {
-	var stack [128]uintptr
-	entry := reflect.ValueOf(callInScope).Pointer()
-	return slices.ContainsFunc(stack[:runtime.Callers(2, stack[:])], func(pc uintptr) bool {
-		fn := runtime.FuncForPC(pc)
-		return fn != nil && fn.Entry() == entry
-	})
-}
+func calledInScope() bool { return calledFrom(callInScope) }

@@ -13,13 +13,20 @@ import (
 // This file declares the steps of signal waits. [signalWaiterSet] holds their state.
 
 // NextWaitName generates a step name for a wait on signal: "x", then "x 2", and so on.
-func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
+func (t *StepTracker) NextWaitName(ctx context.Context, signal string) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if n := t.scopes.advance(t.scopes.current(ctx), signal, 1); n > 1 {
-		return fmt.Sprintf("%s %d", signal, n)
+	scope := t.scopes.current(ctx)
+	switch inTurn := t.branches.Load() == nil || t.callerBranches() != nil; {
+	case !inTurn && scope != nil:
+		return "", errNestedNext
+	case !inTurn:
+		return "", errNotOnBranch
 	}
-	return signal
+	if n := t.scopes.advance(scope, signal, 1); n > 1 {
+		return fmt.Sprintf("%s %d", signal, n), nil
+	}
+	return signal, nil
 }
 
 // DeclareSignal adds a step that waits for a signal, unless an earlier attempt already
@@ -27,6 +34,9 @@ func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 // signal is never delivered and the wait continues. n.Step.More must not be nil.
 // The errors are those of [StepTracker.Declare].
 func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalPayloadValidator) (id store.RunID, err error) {
+	if err := t.admitStep(ctx, &n.Step); err != nil {
+		return id, err
+	}
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: t.scopes.current(ctx)}
 		w.template.Step.Nested = w.scope != nil
@@ -98,6 +108,9 @@ func (t *StepTracker) activateWaitsLocked(ctx context.Context, ids []store.RunID
 // returns. It also updates stale IDs in n.Step.Needs. A signal wait's ID changes
 // when its step is canceled and recreated; see [signalWaiter].
 func (t *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
+	if slices.ContainsFunc(n.Step.Needs, func(id store.RunID) bool { return t.branchIDs[id] }) {
+		return errNeedsBranch
+	}
 	if t.signals.empty() && len(t.idleTimers) == 0 {
 		return nil
 	}

@@ -50,6 +50,9 @@ func (t *StepTracker) leaveAbandoned(ctx context.Context) error {
 	t.mu.Unlock()
 
 	if drains {
+		if s := t.callerBranches(); s != nil {
+			s.watchdog.enter(nil) // the branch is not at fault for this wait
+		}
 		resume := workerbridge.PauseHeartbeat(t.attempt)
 		select {
 		case <-t.attempt.Context().Done():
@@ -64,7 +67,7 @@ func (t *StepTracker) leaveAbandoned(ctx context.Context) error {
 // return. The others get the error of a suspension.
 func (t *StepTracker) finishAbandoned() error {
 	t.cancelAbandoned()
-	if t.attempt.OnOwnGoroutine() {
+	if t.callerBranches() != nil || t.attempt.OnOwnGoroutine() {
 		t.attempt.Leave(nil)
 	}
 	return errSuspended

@@ -31,7 +31,8 @@ type StepTracker struct {
 
 	goroutines goroutineSet
 	order      releaseOrder
-	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
+	branches   atomic.Pointer[branchSet] // from the first call of Go until the handler ends
+	misuse     atomic.Pointer[error]     // the latest; see [StepTracker.NoteMisuse]
 	undeclared undeclaredSteps
 	replied    atomic.Bool   // this attempt has stored the reply to an update
 	logged     atomic.Uint32 // see [StepTracker.LoggedRecords]
@@ -56,6 +57,7 @@ type StepTracker struct {
 	idleTimers lazySet[store.RunID] // sleep steps to cancel when the handler returns
 	canceled   lazySet[store.RunID] // by the handler
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
+	branchIDs  lazySet[store.RunID] // declared, but not steps
 	publisher  queryableStatePublisher
 	versions   map[string]int
 	copies     map[Dependency]store.RunID // see [StepTracker.CopyDependency]
@@ -65,19 +67,21 @@ type StepTracker struct {
 	reportedUnguarded bool
 	reportedRepeats   lazySet[string] // step names
 
-	addedWork      bool  // the handler has added or resumed a step, so it is no longer repeating itself
-	usesInline     bool  // as stored in [store.Waits].Inline
-	wroteCleanup   bool  // a cleanup step was written without buffering
-	interruption   error // why the attempt ended early, once a write has failed
-	exited         bool  // the handler has returned, panicked or been suspended
-	withoutLease   bool  // the current flush is made after losing the lease
-	finalWrite     bool  // the current flush concludes the attempt
-	excessSteps    int   // declared beyond [store.MaxSteps]
-	executing      int   // inline steps whose outcome is not recorded yet
-	inlineReturned sync.Cond
-	replay         *determinismCheckState // nil outside of tests
-	inputs         inputCheckState
-	probe          *Probe // nil unless the attempt is a dry run
+	addedWork        bool  // the handler has added or resumed a step, so it is no longer repeating itself
+	usesInline       bool  // as stored in [store.Waits].Inline
+	wroteCleanup     bool  // a cleanup step was written without buffering
+	interruption     error // why the attempt ended early, once a write has failed
+	exited           bool  // the handler has returned, panicked or been suspended
+	withoutLease     bool  // the current flush is made after losing the lease
+	finalWrite       bool  // the current flush concludes the attempt
+	excessSteps      int   // declared beyond [store.MaxSteps]
+	executing        int   // inline steps whose outcome is not recorded yet
+	draining         bool  // the branches of a failed attempt may declare only cleanup
+	holdsInlineCalls bool  // see [StepTracker.awaitVerdictLocked]
+	inlineReturned   sync.Cond
+	replay           *determinismCheckState // nil outside of tests
+	inputs           inputCheckState
+	probe            *Probe // nil unless the attempt is a dry run
 }
 
 // NewStepTracker returns the StepTracker of an attempt.
@@ -114,6 +118,9 @@ func (t *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.
 // DeclareGuarded is like Declare for a step that the application has named. plain is its input
 // before the codec. If a replay has moved that input from a recorded step, the attempt may end.
 func (t *StepTracker) DeclareGuarded(ctx context.Context, n store.NewStep, spec *store.Spec, plain []byte) (id store.RunID, err error) {
+	if err := t.admitStep(ctx, &n.Step); err != nil {
+		return id, err
+	}
 	if n.Step.Kind == store.StepTask && (spec.SharedTrace || t.run.Spec.SharedTrace) {
 		n.Run.Trace = telemetry.CaptureTrace(ctx)
 	}
@@ -187,6 +194,9 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		}
 		t.keepCleanupOrder(&n.Step, found.previous)
 		t.addLocked(n, spec)
+	}
+	if t.draining && t.callerBranches() != nil {
+		t.discardLocked()
 	}
 	if t.batch.full() {
 		return found, t.flushLocked(ctx)
@@ -332,6 +342,7 @@ func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context
 		defer group.Resume()
 		t.mu.Lock()
 		defer t.mu.Unlock()
+		t.awaitVerdictLocked(ctx)
 		if t.goroutines.stopped.Load() && !t.attempt.OnOwnGoroutine() {
 			return errSuspended
 		}
@@ -393,6 +404,9 @@ func isRejection(err error) bool {
 // When called on the handler's goroutine, abort does not return. On other
 // goroutines it returns the error, which later overrides the handler's result.
 func (t *StepTracker) abort(ctx context.Context, err error) error {
+	if s := t.callerBranches(); s != nil {
+		s.abort(err)
+	}
 	err = t.host.AttemptError(err)
 	if t.attempt.OnOwnGoroutine() {
 		_ = t.Fail(ctx) // this may be the last attempt, so cleanup steps must be written
@@ -410,6 +424,9 @@ func (t *StepTracker) abort(ctx context.Context, err error) error {
 // recorded steps. If called on the handler's goroutine, it exits that goroutine. If
 // called on another, it returns the error, which later overrides the handler's result.
 func (t *StepTracker) AbortMismatch(err error) error {
+	if s := t.callerBranches(); s != nil {
+		s.abort(replayMismatchError(err.Error()))
+	}
 	err = worker.Misfit(err)
 	if t.attempt.OnOwnGoroutine() {
 		t.attempt.Leave(err)

@@ -28,6 +28,9 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 	nested := t.scopes.current(ctx) != nil
 	t.mu.Unlock()
 
+	if !nested && t.branches.Load() != nil { // its wait began just before the first branch
+		return t.NoteMisuse(errNotOnBranch)
+	}
 	if t.order.enabled.Load() && !nested {
 		t.goroutines.show(ctx) // a goroutine of a pool has not inherited the label
 	}

@@ -16,6 +16,13 @@ import (
 // of returning. The handler is then replayed once the step finishes. Wait does not
 // suspend the handler in this way if ctx has its own deadline.
 func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
+	switch s, err := t.route(ctx); {
+	case err != nil:
+		return nil, err
+	case s != nil:
+		return s.wait(ctx, id)
+	}
+
 	runs, _, err := t.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
 		err = t.awaitTurn(ctx, runs[0])
@@ -33,6 +40,16 @@ func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, err
 // WaitAny waits for one of the steps in ids to finish and returns its index. It stores
 // the winner in a step called name, so that a replay gets the same result.
 func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
+	switch s, err := t.route(ctx); {
+	case err != nil:
+		return -1, err
+	case s != nil:
+		return s.waitAny(ctx, name, ids)
+	}
+
+	if slices.ContainsFunc(ids, t.IsBranch) {
+		return -1, errNotOnBranch
+	}
 	if err := t.RequireLevel2(ctx, "WaitAny"); err != nil {
 		return -1, err
 	}
@@ -196,11 +213,15 @@ func (t *StepTracker) readStepsLocked(ctx context.Context, ids []store.RunID) ([
 			return nil, err
 		}
 		if r.Step.When != store.StepNow && !r.State.Final() {
-			return nil, fmt.Errorf("cannot wait for cleanup step %q, which runs at the end of the workflow: %w", r.Step.Name, store.ErrInvalid)
+			return nil, cleanupWaitError(r.Step.Name)
 		}
 		runs[i] = r
 	}
 	return runs, nil
+}
+
+func cleanupWaitError(step string) error {
+	return fmt.Errorf("cannot wait for cleanup step %q, which runs at the end of the workflow: %w", step, store.ErrInvalid)
 }
 
 // firstFinishedLocked returns the index of the step that finished first, or -1 if none

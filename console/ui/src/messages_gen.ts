@@ -393,6 +393,7 @@ export const formats = {
   WorkflowStepOmitted: "workflow %q declared an invalid step, which did not run (latest run: %v): %s",
   WorkflowStepRepeated: "workflow %q may have done the same work twice; check what both steps did, and whether an item was left out (latest run: %v): %s",
   WorkflowUnordered: "workflow %q could not keep its goroutines in order, so a replay may see other values in the variables that they share (run %v): %s",
+  WorkflowBranchBlocked: "workflow %q was held up by a branch that blocked outside of a wait; replace channels and locks with WaitUntil, and move slow work into a step (latest run: %v): %s",
   WorkflowMisuse: "workflow %q has a programming error that retries cannot fix (runs: %d, such as %v): %s",
   InputUndecodable: "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s",
   TaskUnschedulable: "task %[2]q cannot run (%[1]d pending): %[3]s",

@@ -480,6 +480,7 @@ export const messagesZh: Record<MessageID, string> = {
   StepsIncompatible: '运行 {a} 正在等待工作流代码与已记录步骤一致的 worker：{b}',
   WorkflowStepOmitted: '工作流 {a} 声明了无效的步骤，该步骤未执行（最近的运行：{b}）：{c}',
   WorkflowStepRepeated: '工作流 {a} 可能重复执行了同一项工作；请检查这两个步骤的效果，以及是否有遗漏的条目（最近的运行：{b}）：{c}',
+  WorkflowBranchBlocked: '工作流 {a} 的一个分支在等待之外发生阻塞，使其他分支无法继续；请用 WaitUntil 代替通道和锁，并把耗时的工作移入步骤（最近的运行：{b}）：{c}',
   WorkflowUnordered: '工作流 {a} 无法保持其 goroutine 的顺序，重放时共享变量的值可能不同（运行 {b}）：{c}',
   WorkflowMisuse: '工作流 {a} 有重试无法解决的编程错误（{b} 个运行，例如 {c}）：{d}',
   InputUndecodable: '没有 worker 能解码任务 {b} 的输入（{a} 个等待中）：{c}',

@@ -95,6 +95,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'workflow_step_omitted': 'WorkflowStepOmitted',
   'workflow_step_repeated': 'WorkflowStepRepeated',
   'workflow_unordered': 'WorkflowUnordered',
+  'workflow_branch_blocked': 'WorkflowBranchBlocked',
   'workflow_misuse': 'WorkflowMisuse',
   'input_undecodable': 'InputUndecodable',
   'task_unschedulable': 'TaskUnschedulable',

@@ -1,0 +1,208 @@
+package branches_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestInlineError_ReturnedAtOnceIsRetried(t *testing.T) {
+	for _, inHandler := range []bool{false, true} {
+		run(t, func(ctx context.Context, f *fixture) (string, error) {
+			sibling := spawn(ctx, "sibling", func(ctx context.Context) error {
+				return errors.Join(f.inline(ctx, "same time", time.Second), f.inline(ctx, "later", time.Minute), perform(ctx, "task"))
+			})
+			charge := func(ctx context.Context) error { return f.inline(ctx, "charge", time.Second) }
+			if !inHandler {
+				return "", join(ctx, sibling, spawn(ctx, "billing", charge))
+			}
+			if err := charge(ctx); err != nil {
+				return "", err
+			}
+			return "", join(ctx, sibling)
+		}, func(f *fixture) {
+			f.failTimes("charge", 2)
+			f.start(time.Hour)
+			f.wantResult("")
+			f.wantEffects("charge", "charge!", "charge!", "later", "same time", "task")
+		})
+	}
+}
+
+func TestInlineError_ReachesWaitOnceFinal(t *testing.T) {
+	for name, c := range map[string]struct {
+		react func(context.Context, error) error
+		want  []string
+	}{
+		"last attempt": {func(_ context.Context, err error) error { return err }, []string{"card!", "card!", "card!", "wallet"}},
+		"permanent":    {func(_ context.Context, err error) error { return scheduler.Permanent(err) }, []string{"card!", "wallet"}},
+		"moved past":   {func(ctx context.Context, err error) error { return errors.Join(err, perform(ctx, "log")) }, []string{"card!", "log", "wallet"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(ctx context.Context, f *fixture) (string, error) {
+				err := join(ctx, spawn(ctx, "card", func(ctx context.Context) error { return c.react(ctx, f.inline(ctx, "card", 0)) }))
+				return fmt.Sprint(errors.Is(err, errRefused)), perform(ctx, "wallet", scheduler.In(5*time.Minute))
+			}, func(f *fixture) {
+				f.failTimes("card", 100)
+				f.start(time.Hour, apitest.ExactBackoff(time.Second, 3))
+				f.wantResult("true")
+				f.wantEffects(c.want...)
+			})
+		})
+	}
+}
+
+// staggered performs three effects in branches, a minute apart. The last comes first in WaitAll.
+func staggered(ctx context.Context, _ *fixture) (string, error) {
+	return "", each(ctx, func(ctx context.Context, name string) error {
+		return errors.Join(scheduler.Sleep(ctx, "before "+name, minutes(name)), perform(ctx, name))
+	}, "3", "2", "1")
+}
+
+func TestRetryNow_RepeatsEveryFailedBranch(t *testing.T) {
+	for _, opts := range [][]scheduler.RunOption{nil, {scheduler.PauseOnFailure(24 * time.Hour)}} {
+		run(t, staggered, func(f *fixture) {
+			f.failTimes("1", 1)
+			f.failTimes("2", 1)
+			f.start(time.Hour, opts...)
+			f.wantEffects("1!", "2!", "3")
+			f.retry()
+			f.wantResult("")
+			f.wantEffects("1", "2")
+		})
+	}
+}
+
+func TestResolve_ContinuesFailedBranch(t *testing.T) {
+	run(t, staggered, func(f *fixture) {
+		f.failTimes("1", 1)
+		f.start(time.Hour)
+		apitest.NoError(f.t, apitest.ErrOf(f.Resolve(f.t.Context(), apitest.Steps(f.t, f.Scheduler.Scheduler, f.id)["1"].ID, "by hand")))
+		f.retry()
+		f.wantResult("")
+		f.wantEffects("1!", "2", "3")
+	})
+}
+
+func TestRetryNow_KeepsHandledBranchFailure(t *testing.T) {
+	run(t, func(ctx context.Context, _ *fixture) (string, error) {
+		if join(ctx, spawn(ctx, "card", func(ctx context.Context) error { return perform(ctx, "card") })) == nil {
+			return "card", nil
+		}
+		return "wallet", errors.Join(perform(ctx, "wallet"), perform(ctx, "ship"))
+	}, func(f *fixture) {
+		f.failTimes("card", 1)
+		f.failTimes("ship", 1)
+		f.start(time.Minute)
+		f.retry()
+		f.wantResult("wallet")
+		f.wantEffects("card!", "ship", "ship!", "wallet")
+	})
+}
+
+func TestRetryNow_RepeatsInlineStepThatFailureCanceled(t *testing.T) {
+	run(t, func(ctx context.Context, f *fixture) (string, error) {
+		upload := spawn(ctx, "upload", func(ctx context.Context) error {
+			return apitest.ErrOf(scheduler.Step(ctx, "upload", func(ctx context.Context) (int, error) {
+				time.Sleep(time.Minute)
+				return 0, ctx.Err()
+			}))
+		})
+		if err := perform(ctx, "check"); err != nil {
+			_, _ = upload.Cancel(ctx), join(ctx, upload)
+			return "", err
+		}
+		return "", join(ctx, upload)
+	}, func(f *fixture) {
+		f.failTimes("check", 1)
+		f.start(time.Hour)
+		f.retry()
+		f.wantResult("")
+	})
+}
+
+// A shared variable may have told the later branches of the failure.
+func TestStrictRetry_NeedsConfirmationAfterLaterSteps(t *testing.T) {
+	run(t, staggered, func(f *fixture) {
+		f.failTimes("1", 1)
+		f.start(time.Hour, scheduler.StrictRetry())
+		apitest.WantErr(f.t, "RetryNow", f.RetryNow(f.t.Context(), f.id), scheduler.ErrConflict)
+		apitest.NoError(f.t, f.RetrySteps(f.t.Context(), f.id, apitest.Steps(f.t, f.Scheduler.Scheduler, f.id)["1"].ID))
+		f.Advance(time.Minute)
+		f.wantResult("")
+		f.wantEffects("1", "1!", "2", "3")
+	})
+}
+
+func TestStrictRetry_ReopensRaceOfFailedBranch(t *testing.T) {
+	run(t, func(ctx context.Context, _ *fixture) (string, error) {
+		b := spawn(ctx, "pay", func(ctx context.Context) error { return perform(ctx, "pay") })
+		winner, err := scheduler.WaitAny(ctx, "race", message.Next(ctx), b)
+		return fmt.Sprint(winner), errors.Join(err, join(ctx, b))
+	}, func(f *fixture) {
+		f.failTimes("pay", 1)
+		f.start(time.Minute, scheduler.StrictRetry())
+		f.retry()
+		f.wantResult("1")
+	})
+}
+
+func TestRetryNow_RepeatedLockKeepsOrder(t *testing.T) {
+	for _, awaitsLock := range []bool{false, true} {
+		run(t, func(ctx context.Context, _ *fixture) (seen string, err error) {
+			err = each(ctx, func(ctx context.Context, name string) (err error) {
+				defer func() { seen += name }()
+				if name == "b" {
+					return scheduler.Sleep(ctx, name, 10*time.Minute)
+				}
+				lock := effect.Step(ctx, "lock", "lock", scheduler.KeepDependents(), scheduler.In(5*time.Minute))
+				effect.Step(ctx, "unlock", "unlock", scheduler.Finally(), scheduler.Needs(lock))
+				if awaitsLock {
+					_, err = lock.Wait(ctx)
+				}
+				return errors.Join(err, perform(ctx, "pay", scheduler.Needs(lock)))
+			}, "a", "b")
+			return seen, errors.Join(err, perform(ctx, "ship"))
+		}, func(f *fixture) {
+			f.failTimes("ship", 1)
+			f.start(time.Hour)
+			f.wantEffects("lock", "pay", "ship!", "unlock")
+			f.retry()
+			f.wantResult("ab")
+			f.wantEffects("lock", "ship", "unlock")
+		})
+	}
+}
+
+func TestRetryNow_RestartedChildKeepsWinningBranch(t *testing.T) {
+	child := scheduler.NewTask[int, int]("child")
+	var f *fixture
+	run(t, func(ctx context.Context, _ *fixture) (string, error) {
+		lock := effect.Step(ctx, "lock", "lock")
+		effect.Step(ctx, "unlock", "unlock", scheduler.Finally(), scheduler.Needs(lock))
+		winner, err := child.Step(ctx, "child", 0, scheduler.Needs(lock)).Wait(ctx)
+		return fmt.Sprint(winner), errors.Join(err, perform(ctx, "ship"))
+	}, func(started *fixture) {
+		f = started
+		f.failTimes("ship", 1)
+		f.start(time.Hour)
+		f.deployed.Store(true)
+		f.retry()
+		f.wantResult("1")
+		f.wantEffects("lock", "lock", "quote", "quote", "ship", "ship!", "unlock", "unlock")
+	}, scheduler.WithHandler(child, func(ctx context.Context, _ int) (int, error) {
+		delay := time.Minute
+		if f.deployed.Load() {
+			delay = 9 * time.Minute
+		}
+		a := sleeper(ctx, "a", 5*time.Minute)
+		b := spawn(ctx, "b", func(ctx context.Context) error { return f.inline(ctx, "quote", delay) })
+		winner, err := scheduler.WaitAny(ctx, "race", a, b)
+		return winner, errors.Join(err, join(ctx, a, b))
+	}))
+}
