@@ -38,7 +38,7 @@ func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bo
 
 	// Nothing would resume a suspended handler at the deadline of ctx.
 	resumable := ctx.Err() == nil && !t.attempt.Bounded(ctx)
-	own := t.attempt.OnOwnGoroutine() // only that goroutine can suspend the attempt
+	own := t.waitsAsHandler()
 	defer t.order.rejoin()
 
 	var resume func(context.Context) error
@@ -64,6 +64,13 @@ func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bo
 	return err == nil, nil
 }
 
+// waitsAsHandler reports whether the caller of block appears to be the handler's goroutine;
+// see [StepTracker.maySuspend]. Any other has already joined the set, so a sequential
+// workflow needs no walk of its stack.
+func (t *StepTracker) waitsAsHandler() bool {
+	return t.goroutines.sequential() && !t.attempt.Ended() || t.isHandlerRoot(stackRoot())
+}
+
 // awaitOnOther is the wait of a goroutine other than the handler's. resume regains the
 // worker slot. It is nil if the caller must return err at once.
 func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
@@ -83,6 +90,14 @@ func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resum
 
 // awaitOnHandler is awaitOnOther for the handler's goroutine, which it may suspend.
 func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
+	shared := t.goroutines.handlerLike.Add(1) > 1
+	defer t.goroutines.handlerLike.Add(-1)
+	if shared {
+		if err := t.goroutines.join(); err != nil {
+			return nil, err
+		}
+	}
+
 	t.goroutines.begin(nil)
 	defer t.goroutines.end(ctx, nil)
 	alone := t.goroutines.alone()
@@ -166,9 +181,19 @@ func (s *suspension) postpone() time.Duration {
 	return d
 }
 
+// maySuspend reports whether the caller is the handler's goroutine, and the only one in
+// awaitOnHandler. Another run's handler gets there too if it executes work for this one.
+// Telling them apart formats a stack trace, which is too slow for every wait.
+func (t *StepTracker) maySuspend() bool {
+	return t.goroutines.handlerLike.Load() == 1 && t.attempt.OnOwnGoroutine()
+}
+
 // trySuspend ends the attempt if each of the handler's goroutines waits for a step.
 // Otherwise it returns the delay before the next try.
 func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool) (retryAfter time.Duration, err error) {
+	if !t.maySuspend() {
+		return s.postpone(), nil
+	}
 	if t.goroutines.stopIfAlone() {
 		t.attempt.LeaveForAny(runIDs(s.runs)...)
 	}
@@ -223,6 +248,9 @@ func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool
 // shutdown, so that the wait costs no attempt. It returns if the attempt timed out
 // during another goroutine's inline step, because that is a failure.
 func (t *StepTracker) suspendInterrupted(ctx context.Context, runs []*store.Run) {
+	if !t.attempt.OnOwnGoroutine() {
+		return
+	}
 	if t.goroutines.alone() {
 		t.attempt.LeaveForAny(runIDs(runs)...)
 	}

@@ -35,6 +35,9 @@ func (t *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunI
 	}
 
 	// Middleware has moved the handler to a goroutine that cannot suspend the run.
+	if err := t.goroutines.join(); err != nil {
+		return nil, err
+	}
 	for i := range runs {
 		if finished, err := t.block(ctx, runs[i:i+1]); !finished {
 			return nil, cmp.Or(err, context.Cause(ctx))
