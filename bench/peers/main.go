@@ -24,7 +24,7 @@ var (
 	passes      = flag.Int("passes", 3, "passes of each timed workload; the median is reported")
 	duration    = flag.Duration("d", 4*time.Second, "how long each pass enqueues")
 	backlogSize = flag.Int("backlog", 200_000, "pending jobs in the backlog workload")
-	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, realistic-bulk, realistic-single, writes, latency, workflows, newsletter-priority, newsletter-queue, newsletter-reserved (default all)")
+	only        = flag.String("only", "", "comma-separated workloads: backlog, bulk, single, realistic-bulk, realistic-single, writes, latency, workflows, task-steps, newsletter-priority, newsletter-queue, newsletter-reserved (default all)")
 	production  = flag.Bool("production", false, "compare bulk, single and latency with replication and slow disks")
 	alone       = flag.Bool("alone", false, "run the -production workloads on Escapement only, with -nodes, -sync-delay and -net-delay")
 	docs        = flag.String("docs", "", "update performance.md and pictures/peers.svg in this directory")

@@ -55,8 +55,9 @@ var workloads = []workload{
 		{"Enqueue call, p50", "ms"}, {"Enqueue to start, p50", "ms"}, {"Enqueue to start, p99", "ms"},
 	}},
 	{name: "workflows", systems: engines, run: workflows, metrics: []metric{
-		{"64 concurrent workflows", "steps/s"}, {"One 10-step workflow, p50", "ms"},
+		{"Inline steps of 64 workflows", "steps/s"}, {"Ten inline steps, p50", "ms"},
 	}},
+	taskStepsWorkload,
 	newsletterWorkload("newsletter-priority", "by priority", byPriority, escapementSystem, riverSystem, asynqSystem),
 	newsletterWorkload("newsletter-queue", "by queue", byQueue, escapementSystem, asynqSystem),
 	newsletterWorkload("newsletter-reserved", "with reserved slots", byReservedSlots, escapementSystem, riverSystem, asynqSystem),

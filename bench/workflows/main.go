@@ -1,7 +1,8 @@
 // Command workflows measures fan-out (fan), sequential steps (chain), one very wide
-// workflow (wide), inline steps (here) and signal waits (person).
+// workflow (wide), inline steps (here), signal waits (person), sleeping workflows with
+// branches (idle) and one workflow with many (branches).
 //
-//	go run ./workflows [-case fan|chain|wide|here|person|all] [-cpuprofile prefix]
+//	go run ./workflows [-case fan|chain|wide|here|person|idle|branches|all] [-cpuprofile prefix]
 package main
 
 import (
@@ -17,7 +18,7 @@ import (
 )
 
 var (
-	which    = flag.String("case", "all", "fan, chain, wide, here, person, or all")
+	which    = flag.String("case", "all", "fan, chain, wide, here, person, idle, branches, or all")
 	profiles = flag.String("cpuprofile", "", "write a CPU profile of each case to PREFIX.CASE.pprof")
 )
 
@@ -25,7 +26,13 @@ var cases = []struct {
 	name string
 	run  func(context.Context, *program.BenchmarkConfig) error
 }{
-	{"fan", fan}, {"chain", chain}, {"wide", wide}, {"here", inlineSteps}, {"person", signalWaits},
+	{"fan", fan},
+	{"chain", chain},
+	{"wide", wide},
+	{"here", inlineSteps},
+	{"person", signalWaits},
+	{"idle", idleBranches},
+	{"branches", manyBranches},
 }
 
 func main() { program.Main(run) }
@@ -42,7 +49,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		}
 	}
 	if !found {
-		return fmt.Errorf("-case %s: want fan, chain, wide, here, person or all", *which)
+		return fmt.Errorf("-case %s: want fan, chain, wide, here, person, idle, branches or all", *which)
 	}
 	return nil
 }
