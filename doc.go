@@ -77,7 +77,7 @@
 //     [WithAcceptedFindings] and docs/changing.md
 //   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
-//     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve]
+//     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve], [Scheduler.ChangeRuns]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany], [WithCodec]
 //   - Erasing a customer: [Scheduler.PreviewErasure], [Scheduler.EraseTenant], and then
 //     [Scheduler.Purge] to clear the files at once; see docs/retention.md

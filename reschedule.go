@@ -13,7 +13,8 @@ import (
 
 // Reschedule atomically changes a pending run's due time, priority or queue. opts
 // are any of [In], [At], [Priority] and [InQueue]. The run keeps its ID, input, keys
-// and attempts, and may be one that is waiting to retry.
+// and attempts, and may be one that is waiting to retry. For other options, or many runs,
+// use [Scheduler.ChangeRuns].
 //
 // [ExpireAfter] still counts from the enqueue. [TotalTimeout] counts from the new
 // due time if the run has never started. Reschedule requires every node to support

@@ -80,7 +80,10 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // RetryNow retries a failed, canceled or expired run, from its last checkpoint and
 // with a new retry budget. If the run is still pending, RetryNow skips its delay or
 // backoff, and the backoff of its steps. It also retries the run or its child workflows
-// if they are paused by [PauseOnFailure].
+// if they are paused by [PauseOnFailure]. A run that is already due keeps its place.
+//
+// The run keeps its options. If it failed because of one that its task no longer has,
+// RetryNow logs a warning; call [Scheduler.ChangeRuns] first.
 //
 // A workflow resumes, as does any failed child workflow. Only these steps repeat:
 //   - Interrupted steps, and failed steps whose errors the handler never received.

@@ -13,7 +13,7 @@ import (
 
 // An Action is a one-time operation on runs or schedules.
 type Action struct {
-	Do   string            `json:"do"`             // retry or cancel runs; pause, resume, run or backfill a schedule
+	Do   string            `json:"do"`             // retry, cancel or change runs; pause, resume, run or backfill a schedule
 	Runs []scheduler.RunID `json:"runs,omitempty"` // at most 100
 	From time.Time         `json:"from,omitzero"`  // backfill range
 	To   time.Time         `json:"to,omitzero"`
@@ -28,6 +28,13 @@ type Action struct {
 	// An empty value, or an exception that matches nothing, is invalid. Declared
 	// schedules are skipped.
 	Filter json.RawMessage `json:"filter,omitempty"`
+
+	// Task and Options describe a change: the task's pending and failed runs get the options, as
+	// by [scheduler.Scheduler.ChangeRuns]. They have the form of the HTTP API:
+	//
+	//	{"from_task": ["timeout"], "attempts": 10}
+	Task    string          `json:"task,omitempty"`
+	Options json.RawMessage `json:"options,omitempty"`
 }
 
 const maxActionRuns = 100
@@ -75,7 +82,7 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 		}
 		return err
 	}
-	return fmt.Errorf("action %q: want one of %s: %w", act.Do, strings.Join(slices.Concat(runActions, scheduleActions), ", "), scheduler.ErrInvalid)
+	return fmt.Errorf("action %q: want one of %s: %w", act.Do, strings.Join(slices.Concat(runActions, []string{actionChange}, scheduleActions), ", "), scheduler.ErrInvalid)
 }
 
 // planRetries records the retry plans of p's runs, as far as its author may see them.

@@ -92,7 +92,7 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.reports = &reportBuilder{sched: s, budget: a.budget, redact: redact, history: a.history, analyzer: a.analyzer}
 
 	a.planner = &proposalPlanner{sched: s, console: reader, budget: a.budget, redact: redact, proposals: a.proposals}
-	applier := &proposalApplier{sched: s, redact: redact, proposals: a.proposals}
+	applier := &proposalApplier{sched: s, redact: redact, console: reader, proposals: a.proposals}
 	a.monitor = &regressionMonitor{sched: s, proposals: a.proposals, applier: applier}
 	a.reviewer = &proposalReviewer{sched: s, budget: a.budget, redact: redact, proposals: a.proposals, applier: applier, monitor: a.monitor}
 	a.suggester = &fixSuggester{cfg: c, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer}

@@ -15,6 +15,7 @@ import (
 type proposalApplier struct {
 	sched     *scheduler.Scheduler
 	redact    *redactor
+	console   *consoleReader
 	proposals *proposalStore
 
 	beforeBatch func() // lets tests act between the check of a batch and its write
@@ -169,7 +170,16 @@ func (ca *proposalApplier) checkUnchanged(ctx context.Context, p *Proposal) erro
 	return err
 }
 
-// execute performs a proposal's one-time action, such as retrying runs, and returns
+// perform carries out a proposal's one-time action on behalf of by, and describes the outcome.
+func (ca *proposalApplier) perform(ctx context.Context, p *Proposal, by string) (outcome string, _ error) {
+	if p.changesRuns() {
+		return ca.changeRuns(ctx, p, by)
+	}
+	done, err := ca.execute(scheduler.By(ctx, by, p.note()), p)
+	return fmt.Sprintf("%d succeeded", done), err
+}
+
+// execute performs an action on a schedule or a list of runs, and returns
 // the number of successes. One failure does not stop the rest.
 func (ca *proposalApplier) execute(ctx context.Context, p *Proposal) (done int, err error) {
 	s, id := ca.sched, p.Schedule

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"sync"
@@ -16,7 +17,7 @@ import (
 )
 
 // A consoleReader reads the HTTP API in process, so that tools share its answers, tenant
-// scopes and masking. It is safe for concurrent use.
+// scopes and masking. Its only write is an approved change of options. It is safe for concurrent use.
 type consoleReader struct {
 	handler func() http.Handler
 }
@@ -24,7 +25,8 @@ type consoleReader struct {
 // consoleAccess holds the rights of one request.
 type consoleAccess struct {
 	Caller
-	readInput bool
+	readInput  bool
+	changeRuns bool // to preview or apply a change of options
 }
 
 type (
@@ -36,9 +38,8 @@ type (
 func newConsoleReader(s *scheduler.Scheduler) *consoleReader {
 	access := func(r *http.Request) consoleAccess { return r.Context().Value(consoleAccessKey{}).(consoleAccess) }
 	config := console.Config{
-		ReadOnly: true,
-		User:     func(r *http.Request) string { return access(r).Name },
-		Scope:    func(r *http.Request) console.Scope { return console.Scope{Tenants: only(access(r).Tenant)} },
+		User:  func(r *http.Request) string { return access(r).Name },
+		Scope: func(r *http.Request) console.Scope { return console.Scope{Tenants: only(access(r).Tenant)} },
 		Authorize: func(r *http.Request, action console.Action, on console.Target) error {
 			switch {
 			case on.Site != "" && r.Context().Value(sharedAnswerKey{}) != nil:
@@ -46,6 +47,7 @@ func newConsoleReader(s *scheduler.Scheduler) *consoleReader {
 			case action == console.Read:
 			case action == console.ReadInput && access(r).readInput:
 			case action == console.ReadAudit && canReadAudit(r.Context(), access(r).Caller):
+			case access(r).changeRuns && (action == console.Bulk || action == console.Retry || action == console.Enqueue):
 			default:
 				return fmt.Errorf("the caller lacks the permission %s", action)
 			}
@@ -62,10 +64,16 @@ func canReadAudit(ctx context.Context, c Caller) bool {
 // get decodes the response to a path under api/v1 into out. JSON Lines become the field
 // "lines". An error response is returned as a [console.Problem].
 func (cr *consoleReader) get(ctx context.Context, access consoleAccess, path string, out any) error {
-	r, err := http.NewRequestWithContext(context.WithValue(ctx, consoleAccessKey{}, access), http.MethodGet, "/api/v1/"+path, http.NoBody)
+	return cr.call(ctx, access, http.MethodGet, path, http.NoBody, out)
+}
+
+// call is like get, for any method and a body in JSON.
+func (cr *consoleReader) call(ctx context.Context, access consoleAccess, method, path string, request io.Reader, out any) error {
+	r, err := http.NewRequestWithContext(context.WithValue(ctx, consoleAccessKey{}, access), method, "/api/v1/"+path, request)
 	if err != nil {
 		return fmt.Errorf("%w: %w", scheduler.ErrInvalid, err)
 	}
+	r.Header.Set("Content-Type", "application/json")
 	response := &bufferedResponse{header: make(http.Header)}
 	cr.handler().ServeHTTP(response, r)
 

@@ -39,6 +39,8 @@ func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, er
 	switch {
 	case d.By == "" || (d.Set == nil) == (d.Action == nil):
 		err = fmt.Errorf("Draft.By and exactly one of Draft.Set and Draft.Action are required: %w", scheduler.ErrInvalid)
+	case p.changesRuns():
+		err = pl.planRunChange(ctx, &p)
 	case p.hasFilter():
 		selected, err = pl.planFilter(ctx, &p)
 	case d.Queue != "":

@@ -75,7 +75,8 @@ type Effect struct {
 	Retry []string `json:"retry,omitempty"`
 
 	// Count is the number of schedules that an [Action] with a filter changes, and Sample
-	// holds the first ten IDs. The proposal's evidence has the effect of catch-up.
+	// holds the first ten IDs. The proposal's evidence has the effect of catch-up. For a change
+	// of options, Count is the number of runs.
 	Count  int      `json:"count,omitzero"`
 	Sample []string `json:"sample,omitempty"`
 }

@@ -172,8 +172,7 @@ func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal
 		if err != nil {
 			return r.Value, err
 		}
-		done, opErr := rv.applier.execute(scheduler.By(ctx, by, p.note()), p)
-		what := fmt.Sprintf("%d succeeded", done)
+		what, opErr := rv.applier.perform(ctx, p, by)
 		if opErr != nil {
 			what += ": " + opErr.Error()
 		}

@@ -117,7 +117,7 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 	}
 
 	var result map[string]any
-	if err := ts.console.get(ctx, consoleAccess{c, ts.cfg.Payloads || route.noPayloads}, target, &result); err != nil {
+	if err := ts.console.get(ctx, consoleAccess{Caller: c, readInput: ts.cfg.Payloads || route.noPayloads}, target, &result); err != nil {
 		return nil, route.suggestParameters(err)
 	}
 	if note := route.partialNote(result, in.Match); note != "" {

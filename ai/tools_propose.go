@@ -88,10 +88,12 @@ func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
 }
 
 func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
-	Do       string            `json:"do" about:"retry or cancel runs; pause, resume, run or backfill a schedule"`
+	Do       string            `json:"do" about:"retry, cancel or change runs; pause, resume, run or backfill a schedule"`
 	Schedule string            `json:"schedule,omitzero"`
 	Filter   json.RawMessage   `json:"filter,omitzero" about:"to pause or resume up to 5000 schedules, always with approval: prefix, text, and lists tasks, tenants, queues, except (IDs), except_tenants"`
 	Runs     []scheduler.RunID `json:"runs,omitzero" about:"100 at most"`
+	Task     string            `json:"task,omitzero" about:"to change its stored runs, always with approval"`
+	Options  json.RawMessage   `json:"options,omitzero" about:"new values, or from_task: a list such as timeout, retry"`
 	From     time.Time         `json:"from,omitzero" about:"backfill range"`
 	To       time.Time         `json:"to,omitzero"`
 	Why      string            `json:"why"`
@@ -108,12 +110,15 @@ func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
 		}
 	}
 
-	action := &Action{Do: in.Do, Runs: in.Runs, From: in.From, To: in.To}
+	action := &Action{Do: in.Do, Runs: in.Runs, From: in.From, To: in.To, Task: in.Task}
+	if string(in.Options) != "null" {
+		action.Options = in.Options
+	}
 	if string(in.Filter) != "null" {
 		action.Filter = in.Filter
 	}
 	p, err := ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Action: action, Why: in.Why, By: c.Name, Tenant: c.Tenant})
-	if err == nil && c.Right >= Act && !p.hasFilter() {
+	if err == nil && c.Right >= Act && !p.hasFilter() && !p.changesRuns() {
 		r, err := ts.proposals.records.Get(ctx, p.ID)
 		if err != nil {
 			return nil, err

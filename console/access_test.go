@@ -52,13 +52,15 @@ func TestRoutes_AuthorizeTheirAction(t *testing.T) {
 	}, daily)
 }
 
-// exampleBodies holds the body or query of each route for which "{}" is not enough.
+// exampleBodies holds the query, the body or both of each route for which "{}" is not enough.
 var exampleBodies = map[string]string{
 	"POST runs":                      `{"task": "greet", "input": "Mei"}`,
 	"POST runs/many":                 `{"runs": [{"task": "greet", "input": "Mei"}]}`,
 	"POST runs/{id}/signals/{name}":  `{"approved": true}`,
 	"POST updates/{name}":            `{"start": {"task": "greet", "input": "Mei", "unique": "Mei"}}`,
 	"POST runs/{id}/reschedule":      `{"priority": "high"}`,
+	"POST runs/{id}/change":          `{"timeout": "1m"}`,
+	"POST runs/change":               `task=greet {"options": {"timeout": "1m"}}`,
 	"POST schedules":                 `{"id": "new", "task": "greet", "every": "24h"}`,
 	"POST schedules/{id}/backfill":   `{"from": "1999-12-01T00:00:00Z", "to": "1999-12-02T00:00:00Z"}`,
 	"POST schedules/{id}/rollback":   `{"version": 1}`,
@@ -84,7 +86,7 @@ var exampleBodies = map[string]string{
 func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
 		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/reschedule": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
-		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
+		"POST runs/{id}/change": http.StatusConflict, "POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
 		"POST runs/{id}/updates/{name}": http.StatusConflict, "POST updates/{name}": http.StatusConflict, "POST runs/{id}/resolve": http.StatusConflict,
 		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
@@ -107,7 +109,11 @@ func TestLongRoutes_ServeAuthorizedUser(t *testing.T) {
 			name := r.Method + " " + r.Path
 			switch more, own := exampleBodies[name]; {
 			case strings.Contains(more, "="):
-				call += "?" + more
+				query, object, hasBody := strings.Cut(more, " {")
+				call += "?" + query
+				if hasBody {
+					body = "{" + object
+				}
 			case own:
 				body = more
 			}

@@ -107,11 +107,14 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 
 	var proposal struct {
 		Schedule, Queue string
+		Tenant          string
 		Set             Fields
 		Action          struct {
-			Do     string
-			Runs   []scheduler.RunID
-			Filter *proposedFilter
+			Do      string
+			Runs    []scheduler.RunID
+			Filter  *proposedFilter
+			Task    string
+			Options json.RawMessage
 		}
 		Effect struct{ Count int }
 	}
@@ -126,6 +129,13 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 		return q.authorize(ChangeQueue, Target{Queue: proposal.Queue})
 	}
 	act := proposal.Action
+	if act.Do == changeAction {
+		filter := runsFilter{Task: []string{act.Task}}
+		if proposal.Tenant != "" {
+			filter.Tenant = []string{proposal.Tenant}
+		}
+		return (&bulkActionHTTPHandler{sched: p.sched, config: p.admission.config}).authorizeChange(q, filter, act.Options)
+	}
 	if act.Filter != nil {
 		return p.authorizeFilter(q, act.Filter, proposal.Effect.Count)
 	}

@@ -8,7 +8,9 @@ import (
 
 type bulkActionQuery struct {
 	runsFilter
-	Action string `query:"action"` // retry, cancel or delete
+	Action string `query:"action"` // retry, cancel, delete or change
+
+	Options string `query:"options"` // for change, the new options in JSON, as in the body of runs/{id}/change
 
 	allowed func(*scheduler.Run) bool // reuses earlier authorization decisions; may be nil
 }
@@ -46,10 +48,13 @@ type Preview struct {
 	Will     int         `json:"will"`              // runs or schedules that would be changed
 	Left     []LeftAlone `json:"left,omitempty"`    // those that would be skipped, by reason
 	Refused  string      `json:"refused,omitempty"` // why permission would be denied; empty if allowed
-	Go       string      `json:"go"`                // equivalent Go code, ignoring first and rate
+	Go       string      `json:"go"`                // equivalent Go code, ignoring first and rate; empty for a change of options
 	Examples []Run       `json:"examples"`          // up to five affected runs
 
 	Workflows int `json:"workflows,omitempty"` // affected runs that have steps; retry-plan shows what a retry of each would do
+
+	Differences []optionDifference `json:"differences,omitempty"` // of a change: the old and new values, up to 50
+	Outdated    []outdatedOptions  `json:"outdated,omitempty"`    // of a retry: up to ten tasks whose runs need a change first, from a sample
 
 	Schedules []string `json:"schedules,omitempty"` // IDs of up to five affected schedules
 
@@ -66,7 +71,7 @@ type pauseGroup struct {
 // LeftAlone counts the runs or schedules that a bulk action skips for one reason.
 type LeftAlone struct {
 	N      int    `json:"n"`
-	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state; for a schedule, "declared", "paused", "not paused" or "not allowed", and in an undo "edited" (since the pause) or "too old"
+	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state; for a change of options, those of RunChanges in Go, such as "unchanged" or "running"; for a schedule, "declared", "paused", "not paused" or "not allowed", and in an undo "edited" (since the pause) or "too old"
 }
 
 type bulkActionInput struct {
@@ -88,7 +93,7 @@ type bulkOperationPathParams struct {
 // An Operation reports the progress of a bulk action.
 type Operation struct {
 	ID       scheduler.RunID `json:"id"`
-	Action   string          `json:"action"` // retry, cancel or delete for runs; pause_schedules, resume_schedules, delete_schedules or undo_schedules
+	Action   string          `json:"action"` // retry, cancel, delete or change for runs; pause_schedules, resume_schedules, delete_schedules or undo_schedules
 	Filter   string          `json:"filter"` // the query string that selects the runs or schedules
 	State    string          `json:"state"`  // first (waiting for the initial batch), running, stopping, done, stopped or failed
 	User     string          `json:"user,omitempty"`
@@ -105,6 +110,12 @@ type Operation struct {
 
 	Undoable bool `json:"undoable,omitempty"` // schedules/undo takes its ID
 	Skipped  int  `json:"skipped,omitempty"`  // of an undo: schedules that were edited since, were deleted too long ago or are not allowed
+
+	Options  string       `json:"options,omitempty"`  // of a change, such as from_task=timeout
+	Left     *[]LeftAlone `json:"left,omitempty"`     // of a change that has ended: the skipped runs, by reason
+	Warnings *[]Warning   `json:"warnings,omitempty"` // only in the response that starts it
+
+	// The lists are pointers, so that the type stays comparable.
 }
 
 // RetryOutcomes counts the runs of a bulk retry by their latest known result.

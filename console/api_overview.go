@@ -59,6 +59,8 @@ type NeedAbout struct {
 	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
 	Gate     string          `json:"gate,omitempty"`  // for queue, the start condition that blocks most runs, such as queue_rate; for no_worker, site if the run requires one
 
+	Remedy string `json:"remedy,omitempty"` // if run fails or waits because of options that its task no longer has: those, and the command that changes them
+
 	Schedules int `json:"schedules,omitempty"` // for ticks, the number of the task's schedules if over 100 share this alert
 
 	Problem string `json:"problem,omitempty"` // for health, the kind of problem, such as backup_failed; for cause and queue, the problem whose alert includes this one

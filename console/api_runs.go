@@ -77,6 +77,8 @@ type Explanation struct {
 	Run    Run              `json:"run"`
 
 	Question scheduler.RunID `json:"question,omitzero"` // the step awaiting a signal; signal this ID to avoid answering a later wait
+
+	Outdated *outdatedOptions `json:"outdated,omitempty"` // its text ends the reason
 }
 
 type enqueueInput struct {

@@ -122,10 +122,16 @@ func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *
 }
 
 func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error) {
+	if in.Action == changeAction {
+		return h.previewChangeQuery(q, in)
+	}
 	out := Preview{Examples: []Run{}}
 	spec, ok := bulkActions[in.Action]
 	if !ok {
-		return out, invalid("parameter action must be retry, cancel or delete")
+		return out, invalid("parameter action must be retry, cancel, delete or change")
+	}
+	if in.Options != "" {
+		return out, invalid("parameter options requires the action change")
 	}
 
 	if err := checkUnambiguous(q, h.sched, in.runsFilter); err != nil {
@@ -141,6 +147,7 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 	}
 
 	skipped, debounced := make(map[string]int), internals.Node(h.sched).Runs.DebounceHistory()
+	outdated := outdatedSampler{sched: h.sched, scope: q.scope, seen: make(map[string]int)}
 	var corruption error
 	listing := selectionContext(q.ctx(), in.Action, func(err error) { corruption = err })
 	for r, err := range h.sched.Runs(listing, f.RunFilter) {
@@ -164,6 +171,9 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 			continue
 		}
 
+		if in.Action == "retry" {
+			outdated.add(&r)
+		}
 		if r.Steps > 0 {
 			out.Workflows++
 		}
@@ -175,6 +185,7 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 	if out.Will == 0 && corruption != nil { // no operation will report it
 		return out, node.IncompleteDeletion(corruption)
 	}
+	out.Outdated = outdated.found
 	out.conclude(q, spec.action, in.asTarget(), skipped)
 	return out, nil
 }
@@ -183,14 +194,19 @@ const maxExamples = 5
 
 // conclude adds the counts of skipped items by reason, and the caller's permission.
 func (p *Preview) conclude(q *apiRequest, action Action, target Target, skipped map[string]int) {
-	for reason, n := range skipped {
-		p.Left = append(p.Left, LeftAlone{N: n, Reason: reason})
-	}
-	slices.SortFunc(p.Left, func(a, b LeftAlone) int { return cmp.Or(b.N-a.N, cmp.Compare(a.Reason, b.Reason)) })
-
+	p.Left = sortedCounts(skipped)
 	if err := p.authorize(q, action, target); err != nil {
 		p.Refused = err.Error()
 	}
+}
+
+// sortedCounts lists counts, the largest first.
+func sortedCounts(counts map[string]int) (list []LeftAlone) {
+	for reason, n := range counts {
+		list = append(list, LeftAlone{N: n, Reason: reason})
+	}
+	slices.SortFunc(list, func(a, b LeftAlone) int { return cmp.Or(b.N-a.N, cmp.Compare(a.Reason, b.Reason)) })
+	return list
 }
 
 // checkCount rejects an action on many more items than the caller confirmed, if any.
@@ -259,7 +275,8 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 	op := newOperation(q, id, action, &in)
 	op.state.Expected = preview.Will
 	f.payloads, f.allowed = q.redact.payloadReader(detached), allowed
-	return h.launch(q, op, func() error { return h.runner.applyAll(op, f) })
+	started, err := h.launch(q, op, func() error { return h.runner.applyAll(op, f) })
+	return started.withWarnings(preview.warnings()), err
 }
 
 // launch registers op and calls apply in the background, unless a duplicate request came first.

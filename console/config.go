@@ -82,7 +82,7 @@ const (
 	ReadInput      Action = "read_input"      // view inputs, results and logs
 	ReadAudit      Action = "read_audit"      // view the audit log and settings, and export recordings
 	Enqueue        Action = "enqueue"         // enqueue runs, or run a schedule manually
-	Retry          Action = "retry"           // retry or reschedule a run
+	Retry          Action = "retry"           // retry or reschedule a run, or give it its task's options; other values also need Enqueue
 	Cancel         Action = "cancel"          // cancel, pause or resume a run
 	Bulk           Action = "bulk"            // change runs or schedules by filter; skips those for which the single action is denied
 	Approve        Action = "approve"         // send an approval, another signal or an update to a run

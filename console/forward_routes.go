@@ -12,7 +12,7 @@ var forwardedRoutes = []string{
 	"GET runs", "GET runs/find", "GET runs/tally", "GET runs/preview", "GET causes", "GET tasks", "GET tasks/{name}/command",
 	"GET runs/{id}", "GET runs/{id}/explain", "GET runs/{id}/comparison", "GET runs/{id}/log", "GET runs/{id}/command", "GET runs/{id}/watch",
 	"GET runs/{id}/streams", "GET runs/{id}/streams/{name}", "GET runs/{id}/retry-plan", "GET workflows", "GET workflows/{name}/runs/{id}",
-	"POST runs", "POST runs/many", "POST runs/retry", "POST runs/cancel", "POST updates/{name}",
+	"POST runs", "POST runs/many", "POST runs/retry", "POST runs/cancel", "POST runs/change", "POST runs/{id}/change", "POST updates/{name}",
 	"POST runs/{id}/retry", "POST runs/{id}/retry-steps", "POST runs/{id}/resolve", "POST runs/{id}/reschedule", "POST runs/{id}/again",
 	"POST runs/{id}/cancel", "POST runs/{id}/pause", "POST runs/{id}/resume", "POST runs/{id}/signals/{name}", "POST runs/{id}/updates/{name}",
 	"GET operations/{id}", "DELETE operations/{id}", // only stops the operation

@@ -389,11 +389,28 @@ func (d *document) registerSchema(t reflect.Type) string {
 			properties[f.Name] = submissionSchema(f, properties[f.Name] != nil)
 		}
 	}
+	if t == reflect.TypeFor[optionChanges]() {
+		for _, option := range runspec.Changeable {
+			properties[option] = changeSchema(option)
+		}
+	}
 	schema["properties"] = properties
 	if len(required) > 0 {
 		schema["required"] = required
 	}
 	return name
+}
+
+// changeSchema returns the schema of an option of a stored run, to which no default applies.
+func changeSchema(option string) object {
+	f, _ := runspec.Lookup(option)
+	schema := f.Schema()
+	text := strings.Replace(f.Description, "those of the task", "those of the run", 1)
+	if f.Kind != runspec.KindLabels && f.Kind != runspec.KindAmounts {
+		text, _, _ = strings.Cut(text, ". ")
+	}
+	schema["description"] = strings.TrimSuffix(text, ".") + "."
+	return schema
 }
 
 // submissionSchema returns the schema of a run option. Those of typedOptions were released

@@ -61,6 +61,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", h.runs.retrySteps),
 		newRoute("POST runs/{id}/resolve", Resolve, "Record the result of a failed run or step, and continue its workflow. Requires --console-allow-resolve (in Go, Config.AllowResolve).", h.runs.resolve),
 		newRoute("POST runs/{id}/reschedule", Retry, "Change a pending run's due time, priority or queue.", h.runs.reschedule),
+		newRoute("POST runs/{id}/change", Retry, "Change the timeouts, retries, queue, priority, labels or resources of a pending or failed run.", h.runs.change),
 		newRoute("POST runs/{id}/cancel", Cancel, "Cancel a run.", h.runs.cancel),
 		newRoute("DELETE runs/{id}", Delete, "Delete a finished run with its steps and logs. Requires --console-allow-delete (in Go, Config.AllowDelete).", h.runs.delete),
 		newRoute("POST runs/{id}/pause", Cancel, "Pause a run, so that no new attempt or step starts.", h.runs.pause),
@@ -70,8 +71,9 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST runs/{id}/updates/{name}", Approve, "Send an update to a workflow and wait for its reply. Supports Idempotency-Key.", h.runs.update),
 		newRoute("POST updates/{name}", Enqueue, "Send an update to the run with a unique key or ID, enqueueing it if there is none. Also requires approve. Supports Idempotency-Key.", h.enqueues.updateOrStart),
 
-		newRoute("GET runs/preview", Read, "Preview a bulk retry, cancel or delete.", h.bulk.preview),
+		newRoute("GET runs/preview", Read, "Preview a bulk retry, cancel, delete or change.", h.bulk.preview),
 		newRoute("POST runs/retry", Bulk, "Retry all matching runs.", h.bulk.retry),
+		newRoute("POST runs/change", Bulk, "Change the options of all matching pending and failed runs.", h.bulk.change),
 		newRoute("POST runs/cancel", Bulk, "Cancel all matching runs.", h.bulk.cancel),
 		newRoute("POST runs/delete", Bulk, "Delete all matching finished runs. Requires --console-allow-delete (in Go, Config.AllowDelete).", h.bulk.delete),
 		newRoute("POST purge", Delete, "Remove the data of deleted and expired runs from every node's files now.", h.runs.purge),

@@ -45,7 +45,7 @@ func (h *runHTTPHandler) explain(q *apiRequest, in runPathParams) (Explanation, 
 	if err != nil {
 		return Explanation{}, err
 	}
-	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: q.runDetail(e.Run), Question: e.Question}, nil
+	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: q.runDetail(e.Run), Question: e.Question, Outdated: explainOutdated(q, h.sched, &e)}, nil
 }
 
 // explainRun reports why a run has not started, how it is progressing or how it
@@ -82,7 +82,12 @@ func reloadRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, er
 }
 
 func (h *runHTTPHandler) retry(q *apiRequest, in runPathParams) (Run, error) {
-	return reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
+	outdated := findOutdated(h.sched, q.scope, in.run.ID, "") // the retry resets some of the evidence
+	run, err := reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
+	if outdated != nil {
+		run.Warnings = []Warning{{outdatedWarning, maskText(outdated.ForRun())}}
+	}
+	return run, err
 }
 
 func (h *runHTTPHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {

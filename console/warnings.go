@@ -15,7 +15,7 @@ import (
 
 // A Warning points out a likely mistake in a write that succeeded.
 type Warning struct {
-	Kind string `json:"kind"` // such as unknown_queue, input_rejected, tenant_changed, missing_days, time_passed, tick_repeated or tick_dropped
+	Kind string `json:"kind"` // such as unknown_queue, input_rejected, tenant_changed, missing_days, time_passed, tick_repeated, tick_dropped or options_outdated
 	Text string `json:"text"`
 }
 

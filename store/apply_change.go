@@ -87,12 +87,14 @@ func (f *runFinalizer) changeRun(c *ChangeRun) Result {
 		return Result{Code: CodeInvalid, Run: id, Text: "the row is not that of the finished run"}
 	case f.rowOutdated(&c.Run):
 		return Result{Code: CodeOutdated, Run: id}
+	case r.hasSteps() && f.history.segments[c.Run.Segment].Torn: // in another segment, it would seem to have all its steps
+		return Result{Code: CodeConflict, Run: id, Text: string(storebridge.NotRetryable)}
 	}
 	if r == nil || r.Spec.Task != c.From.Task || r.Spec.differingOptions(c.From) != 0 {
 		return Result{Code: CodeOutdated, Run: id}
 	}
 
-	next, refusal := f.planChange(r, c.To)
+	next, refusal := f.planChange(r, c.To, f.meta.Elapsed)
 	switch {
 	case refusal != "":
 		return Result{Code: CodeConflict, Run: id, Text: string(refusal)}
@@ -105,14 +107,14 @@ func (f *runFinalizer) changeRun(c *ChangeRun) Result {
 	return Result{}
 }
 
-var _ = storebridge.RegisterRunChanges(func(st, run, spec any) storebridge.Refusal {
-	_, refusal := st.(*State).finalizer.planChange(run.(*Run), spec.(*Spec))
+var _ = storebridge.RegisterRunChanges(func(st, run, spec any, now int64) storebridge.Refusal {
+	_, refusal := st.(*State).finalizer.planChange(run.(*Run), spec.(*Spec), now)
 	return refusal
 })
 
-// planChange is [runFinalizer.withOptions] for an operator's change.
-func (f *runFinalizer) planChange(r *Run, to *Spec) (*Run, storebridge.Refusal) {
-	next, refusal := f.withOptions(r, to, changeableOptions)
+// planChange is [runFinalizer.withOptionsAt] for an operator's change.
+func (f *runFinalizer) planChange(r *Run, to *Spec, now int64) (*Run, storebridge.Refusal) {
+	next, refusal := f.withOptionsAt(r, to, changeableOptions, now)
 	if refusal != "" {
 		return nil, refusal
 	}
@@ -134,6 +136,11 @@ func (f *runFinalizer) planChange(r *Run, to *Spec) (*Run, storebridge.Refusal) 
 // mask, or the reason why r cannot have them. The copy shares r.Spec if no option differs.
 // It does not modify the state.
 func (f *runFinalizer) withOptions(r *Run, from *Spec, mask uint64) (*Run, storebridge.Refusal) {
+	return f.withOptionsAt(r, from, mask, f.meta.Elapsed)
+}
+
+// withOptionsAt takes the elapsed time, since a dry run may come long after the last log entry.
+func (f *runFinalizer) withOptionsAt(r *Run, from *Spec, mask uint64, now int64) (*Run, storebridge.Refusal) {
 	switch {
 	case r.Spec.Task == Locks || r.Step != nil && r.Step.Kind != StepTask:
 		return nil, storebridge.NotATask
@@ -146,7 +153,7 @@ func (f *runFinalizer) withOptions(r *Run, from *Spec, mask uint64) (*Run, store
 		return &next, ""
 	}
 	next.Spec = spec
-	if refusal := cmp.Or(f.checkHolder(r, &next), f.checkMove(r, spec), f.checkUses(r, spec), f.moveDeadlines(r, &next)); refusal != "" {
+	if refusal := cmp.Or(f.checkHolder(r, &next), f.checkMove(r, spec), f.checkUses(r, spec), f.moveDeadlines(r, &next, now)); refusal != "" {
 		return nil, refusal
 	}
 	return &next, ""
@@ -204,14 +211,14 @@ func (f *runFinalizer) checkUses(r *Run, spec *Spec) storebridge.Refusal {
 
 // moveDeadlines adjusts the deadlines of next, a mutable copy of r, to its new options. A deadline
 // keeps its starting point. One that r lacks counts from now, or from the due time if that is later.
-func (f *runFinalizer) moveDeadlines(r, next *Run) storebridge.Refusal {
+func (f *runFinalizer) moveDeadlines(r, next *Run, now int64) storebridge.Refusal {
 	was, is, m := r.Spec, next.Spec, next.More
 	if was.EndAfter == is.EndAfter && was.ExpireAfter == is.ExpireAfter {
 		return ""
 	}
-	start := f.meta.Elapsed
+	start := now
 	if r.Due != Never {
-		start = f.after(max(f.timeUntilDue(r), 0))
+		start = max(now, f.after(f.timeUntilDue(r)))
 	}
 
 	passed := false

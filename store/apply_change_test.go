@@ -62,7 +62,7 @@ func TestChangeRun_Refusals(t *testing.T) {
 			if res := m.do(c); res.Code != store.CodeConflict || res.Text != string(want) || m.s.LiveRun(id(1)) != before {
 				t.Errorf("result = %+v, want a refusal without effect", res)
 			}
-			if got := storebridge.CheckRunChange(m.s, before, c.ChangeRun.To); got != want {
+			if got := storebridge.CheckRunChange(m.s, before, c.ChangeRun.To, m.elapsed); got != want {
 				t.Errorf("CheckRunChange = %q", got)
 			}
 		})

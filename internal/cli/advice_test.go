@@ -38,6 +38,8 @@ var adviceScenarios = map[string]func(*operator){
 	message.QuorumRemedy:        func(o *operator) { lostQuorum(o, false) },
 	message.QuorumUnrecoverable: func(o *operator) { lostQuorum(o, true) },
 
+	message.TaskOptionsOutdated: outdatedTimeout,
+
 	message.WorkflowsPaused: func(o *operator) { pausedWorkflow(o, false) },
 	message.WorkflowsHeld:   func(o *operator) { pausedWorkflow(o, true) },
 

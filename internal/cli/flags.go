@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,12 +23,13 @@ import (
 // field's JSON type; the server validates the value.
 type apiFlag struct {
 	field     string
+	flag      string // its name, if that differs from the field's
 	inQuery   bool
 	schema    jsonSchema
 	rawValues []string // one per occurrence
 }
 
-func (f *apiFlag) name() string { return strings.ReplaceAll(f.field, "_", "-") }
+func (f *apiFlag) name() string { return cmp.Or(f.flag, strings.ReplaceAll(f.field, "_", "-")) }
 
 func (f *apiFlag) register(cmd *cobra.Command) {
 	usage, choices := f.schema.Description, f.schema.choices()

@@ -64,6 +64,7 @@ func (a *app) runsCommand() *cobra.Command {
 			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"}, blocks: true,
 			run: func(ctx context.Context, r *apiRequest, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
+		a.changeCommand(),
 		a.bulkCommand("Retry"),
 		a.retryStepsCommand(),
 		a.resolveCommand(),

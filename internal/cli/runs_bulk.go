@@ -51,10 +51,8 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 
 // changeRuns applies an action to each run, continuing after failures.
 func (a *app) changeRuns(ctx context.Context, action string, ids []string, dryRun bool) (err error) {
-	for i := range ids {
-		if ids[i], err = a.resolveRunID(ctx, ids[i], true); err != nil {
-			return err
-		}
+	if err := a.resolveRunIDs(ctx, ids); err != nil {
+		return err
 	}
 	switch {
 	case dryRun:
@@ -69,12 +67,26 @@ func (a *app) changeRuns(ctx context.Context, action string, ids []string, dryRu
 	if err != nil {
 		return err
 	}
+	return a.postToRuns(ctx, action, ids, nil)
+}
 
+// resolveRunIDs expands the abbreviated IDs of a write in place.
+func (a *app) resolveRunIDs(ctx context.Context, ids []string) (err error) {
+	for i := range ids {
+		if ids[i], err = a.resolveRunID(ctx, ids[i], true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// postToRuns sends a request for each run, continuing after failures, and prints the runs.
+func (a *app) postToRuns(ctx context.Context, action string, ids []string, body any) error {
 	var changed runPage
 	var errs []error
 	for _, id := range ids {
 		var run json.RawMessage
-		if err := a.client.call(ctx, &apiRequest{method: http.MethodPost, path: "runs/" + id + "/" + action}, &run); err != nil {
+		if err := a.client.call(ctx, &apiRequest{method: http.MethodPost, path: "runs/" + id + "/" + action, body: body}, &run); err != nil {
 			errs = append(errs, err)
 			continue
 		}
@@ -90,6 +102,13 @@ func (a *app) changeRuns(ctx context.Context, action string, ids []string, dryRu
 func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string, r *apiRequest, dryRun bool) error {
 	query := maps.Clone(r.query)
 	query.Set("action", strings.ToLower(verb))
+	if options, ok := r.fields()["options"]; ok {
+		text, err := json.Marshal(options)
+		if err != nil {
+			return err
+		}
+		query.Set("options", string(text))
+	}
 	var preview console.Preview
 	if err := a.callUntilComplete(ctx, newGetRequest(previewPath, query), &preview); err != nil {
 		return err
@@ -102,9 +121,15 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 		if len(preview.PausedBy) > 0 {
 			tables = append(tables, table("paused_by", "paused=n", "by=author", "operation"))
 		}
+		if len(preview.Differences) > 0 {
+			tables = append(tables, table("differences", "runs=n", "change=text"))
+		}
+		for _, o := range preview.Outdated {
+			a.client.warn(o.Text)
+		}
 		return a.print(preview, tables...)
 	}
-	question := describePauses(&preview) + fmt.Sprintf("%s %d of %d matching %s?", verb, preview.Will, preview.Matching, noun)
+	question := describePauses(&preview) + describeOptions(&preview) + fmt.Sprintf("%s %d of %d matching %s?", verb, preview.Will, preview.Matching, noun)
 	if verb == "Retry" {
 		question = bulkRetryWarning(preview.Workflows) + question
 	}
@@ -134,8 +159,14 @@ func (a *app) noteSkipped(preview *console.Preview, op *console.Operation, noun 
 	if op.Declared > 0 {
 		a.notef("Declared schedules skipped: %d. Change them by ID or in their declaration.", op.Declared)
 	}
-	for _, left := range preview.Left {
+	skipped, exact := preview.Left, op.Left != nil
+	if exact {
+		skipped = *op.Left
+	}
+	for _, left := range skipped {
 		switch {
+		case left.Reason == "running" && exact:
+			a.notef("Skipped %d of the matching %s: running. Repeat the command when their attempts have ended.", left.N, noun)
 		case left.Reason == "declared" && op.Declared > 0:
 		case left.Reason == "step":
 			a.notef("Skipped %d of the matching %s: steps, which change only with their workflow.", left.N, noun)
@@ -143,7 +174,7 @@ func (a *app) noteSkipped(preview *console.Preview, op *console.Operation, noun 
 			a.notef("Skipped %d of the matching %s: %s.", left.N, noun, left.Reason)
 		}
 	}
-	if missed := op.Expected - op.Done; missed > 0 && op.State == "done" {
+	if missed := op.Expected - op.Done; missed > 0 && op.State == "done" && !exact {
 		a.notef("Skipped %d of the expected %s, which changed meanwhile or have unfinished steps.", missed, noun)
 	}
 }

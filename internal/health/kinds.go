@@ -291,6 +291,8 @@ var detailIDs = map[string]string{
 	message.VerifyBackups:      "detail/verify_backups",
 	message.ArchiveNeedsBackup: "detail/archive_needs_backup",
 
+	message.TaskOptionsOutdated: "detail/task_options_outdated",
+
 	message.BreakerRemedy:      "detail/breaker_remedy",
 	message.KeySuspended:       "detail/key_suspended",
 	message.TenantKeySuspended: "detail/tenant_key_suspended",

@@ -8,6 +8,7 @@ const (
 	AuditCancel           = "cancel"
 	AuditRetry            = "retry"
 	AuditResolve          = "resolve"
+	AuditChangeRun        = "change run"
 	AuditPauseRun         = "pause run"
 	AuditResumeRun        = "resume run"
 	AuditSignal           = "signal"

@@ -105,7 +105,18 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	if reason := moveReason(run); reason != "" {
 		e.Reason += "; " + reason
 	}
+	if o := r.OutdatedOptions(run, e.closedGate()); o != nil {
+		e.Reason += "; " + o.ForRun()
+	}
 	return e, err
+}
+
+// closedGate returns the name of the first condition that is not met, or "".
+func (e *RunStateExplanation) closedGate() string {
+	if i := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open }); i >= 0 {
+		return e.Gates[i].Name
+	}
+	return ""
 }
 
 func (r *RunService) explainWait(e *RunStateExplanation) {

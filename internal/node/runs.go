@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/message"
@@ -29,6 +30,8 @@ type RunService struct {
 	retryAfter retryAfterEstimator
 	ids        IDGenerator
 	tel        *telemetry.Telemetry
+
+	retryWarnings sync.Map // by task, the last minute in which [RunService.NoteRetry] logged
 }
 
 // finishedChunkSize limits how long [RunService.Finished] holds the state lock.

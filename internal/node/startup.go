@@ -241,7 +241,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Storage.StartMaintenance(n.Go)
 	n.Go(n.diagnostics.logUnschedulable)
 	n.Go(func(ctx context.Context) {
-		n.trouble.run(ctx, &troubleDetector{replica: n.Replica, dispatch: n.dispatch})
+		n.trouble.run(ctx, &troubleDetector{replica: n.Replica, dispatch: n.dispatch, runs: n.Runs})
 	})
 	n.Go(func(ctx context.Context) { n.WhileLeading(ctx, n.Sites.lead) })
 

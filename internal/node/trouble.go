@@ -29,6 +29,7 @@ const (
 type troubleDetector struct {
 	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
+	runs     *RunService
 
 	lastFailures map[scheduleFailure]health.Problem // cached, since they are read from history; zero for none
 	durations    attemptDurations
@@ -47,9 +48,9 @@ func (d *troubleDetector) find(ctx context.Context) []health.Problem {
 	found := d.judgeSchedules()
 	return slices.Concat(
 		d.checkSlots(ctx),
-		d.describeSchedules(ctx, found),
+		d.runs.withOutdatedOptions(d.describeSchedules(ctx, found)),
 		health.Summarize(d.checkStarvation(&found.waiting), health.MoreStarvedSchedules),
-		health.Summarize(d.describeTasks(found.stepTasks), health.MoreFailingTasks),
+		d.runs.withOutdatedOptions(health.Summarize(d.describeTasks(found.stepTasks), health.MoreFailingTasks)),
 		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
 	)
 }

@@ -20,14 +20,16 @@ const (
 	Debounced      Refusal = "debounced"       // its debounce key is scoped to its queue
 )
 
-var checkRunChange func(st, run, spec any) Refusal
+var checkRunChange func(st, run, spec any, now int64) Refusal
 
 // RegisterRunChanges is like [Register] for [CheckRunChange].
-func RegisterRunChanges(check func(st, run, spec any) Refusal) struct{} {
+func RegisterRunChanges(check func(st, run, spec any, now int64) Refusal) struct{} {
 	checkRunChange = check
 	return struct{}{}
 }
 
 // CheckRunChange returns why the *store.State would not give the *store.Run the options of the
-// *store.Spec now, or "". It only reads the state.
-func CheckRunChange(st, run, spec any) Refusal { return checkRunChange(st, run, spec) }
+// *store.Spec at the elapsed time now, or "". It only reads the state.
+func CheckRunChange(st, run, spec any, now int64) Refusal {
+	return checkRunChange(st, run, spec, now)
+}

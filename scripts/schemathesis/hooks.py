@@ -20,6 +20,8 @@ EXPECTED_PROBLEMS = {
 
 MINIMAL_BODIES: dict[str, dict[str, object]] = {
     "POST /runs": {"task": "send"},
+    "POST /runs/change": {"options": {"priority": "high"}},
+    "POST /runs/{id}/change": {"priority": "high"},
     "POST /runs/{id}/reschedule": {"priority": "high"},
     "POST /schedules": {"id": "digest", "task": "send", "cron": "@daily"},
     "POST /triggers/preview": {"cron": "@daily"},

@@ -103,25 +103,28 @@ const put = (o: Operation) => {
   operations.value = operations.peek().map(x => (x.id === o.id ? o : x));
 };
 
-async function follow(id: string) {
+// follow returns an operation's last state, unless it was dismissed first.
+async function follow(id: string): Promise<Operation | undefined> {
   while (operations.peek().some(o => o.id === id)) {
     await new Promise(done => setTimeout(done, 1000));
     try {
       const now = await call<Operation>('GET', path('operations', id));
       put(now);
-      if (isOver(now) && !now.outcomes?.pending) return;
+      if (isOver(now) && !now.outcomes?.pending) return now;
     } catch (err) {
       if (err instanceof Problem && err.status === 404) dismiss(id);
     }
   }
+  return undefined;
 }
 
-export const begin = (route: string, filter: URLSearchParams, body: Record<string, unknown>) =>
+// begin starts an operation, and calls then if it completes.
+export const begin = (route: string, filter: URLSearchParams, body: Record<string, unknown>, then?: () => unknown) =>
   act(
     () => call<Operation>('POST', `${route}?${filter}`, body, once()),
     o => {
       operations.value = [...operations.peek(), o];
-      void follow(o.id);
+      void follow(o.id).then(last => last?.state === 'done' && then?.());
     },
   );
 

@@ -131,7 +131,7 @@ export function Snippet({ go, http: local }: { go: string; http: string }) {
   const http = site ? local.replace(/^[A-Z]+ .*/, line => `${line}${line.includes('?') ? '&' : '?'}site=${encodeURIComponent(site)}`) : local;
   const which = useSignal('Go');
   const text = which.value === 'Go' ? go : http;
-  if (has('serve')) return http ? h('div.always.code-box', h('pre.code.wrap', { tabindex: 0 }, http), copy(http)) : null;
+  if (has('serve') || !go) return http ? h('div.always.code-box', h('pre.code.wrap', { tabindex: 0 }, http), copy(http)) : null;
   return h(
     'div.stack.tight',
     h(
@@ -158,7 +158,7 @@ export function Snippet({ go, http: local }: { go: string; http: string }) {
     h('pre.code.wrap', { tabindex: 0 }, text),
   );
 }
-export const snippet = (go: string, http: string) => h('details', h('summary.small', t(has('serve') ? 'Equivalent HTTP request' : 'Equivalent Go and HTTP calls')), h(Snippet, { go, http }));
+export const snippet = (go: string, http: string) => h('details', h('summary.small', t(has('serve') || !go ? 'Equivalent HTTP request' : 'Equivalent Go and HTTP calls')), h(Snippet, { go, http }));
 
 // runCall is the snippet of a change of one run.
 export const runCall = (id: string, go: string, path: string, body: unknown = {}) =>

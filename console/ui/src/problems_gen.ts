@@ -203,6 +203,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'detail/disk_space_low': 'DiskSpaceLow',
   'detail/verify_backups': 'VerifyBackups',
   'detail/archive_needs_backup': 'ArchiveNeedsBackup',
+  'detail/task_options_outdated': 'TaskOptionsOutdated',
   'detail/breaker_remedy': 'BreakerRemedy',
   'detail/key_suspended': 'KeySuspended',
   'detail/tenant_key_suspended': 'TenantKeySuspended',

@@ -43,6 +43,13 @@ export type Bulk = {
   rate?: number;
 };
 
+export type BulkChange = {
+  count?: number;
+  note?: string;
+  options: OptionChanges;
+  rate?: number;
+};
+
 export type Calendar = {
   except: Array<CalendarPart>;
 };
@@ -194,6 +201,7 @@ export type Erasure = {
 export type Explanation = {
   ahead?: number;
   gates?: Array<Gate>;
+  outdated?: OutdatedOptions;
   question?: string;
   reason: string;
   run: Run;
@@ -535,6 +543,7 @@ export type NeedAbout = {
   outcome?: string;
   problem?: string;
   queue?: string;
+  remedy?: string;
   retrying?: number;
   run?: string;
   schedule?: string;
@@ -591,13 +600,45 @@ export type Operation = {
   expected: number;
   filter: string;
   id: string;
+  left?: Array<LeftAlone>;
   note?: string;
+  options?: string;
   outcomes?: RetryOutcomes;
   reason?: string;
   skipped?: number;
   state: string;
   undoable?: boolean;
   user?: string;
+  warnings?: Array<Warning>;
+};
+
+export type OptionChanges = {
+  attempts?: number | string;
+  backoff?: string;
+  backoff_factor?: number;
+  backoff_jitter?: number;
+  expire_after?: string;
+  from_task?: Array<string>;
+  heartbeat_timeout?: string;
+  max_backoff?: string;
+  priority?: "low" | "normal" | "high" | "critical";
+  queue?: string;
+  requires?: Record<string, Array<string> | string>;
+  timeout?: string;
+  total_timeout?: string;
+  uses?: Record<string, number>;
+};
+
+export type OptionDifference = {
+  n: number;
+  text: string;
+};
+
+export type OutdatedOptions = {
+  options: Array<string>;
+  run: string;
+  task: string;
+  text: string;
 };
 
 export type Overview = {
@@ -647,10 +688,12 @@ export type PlannedStep = {
 };
 
 export type Preview = {
+  differences?: Array<OptionDifference>;
   examples: Array<Run>;
   go: string;
   left?: Array<LeftAlone>;
   matching: number;
+  outdated?: Array<OutdatedOptions>;
   paused_by?: Array<PauseGroup>;
   refused?: string;
   schedules?: Array<string>;

@@ -18,7 +18,7 @@ func awaitsRetry(run *store.Run) bool { return run.State.Final() || run.FailureP
 // Check the retry against the command's Row.
 func (r *Service) retryCommand(ctx context.Context, run *store.Run) (store.RunCommand, error) {
 	if run.State.Final() {
-		return r.finishedRunCommand(ctx, run.ID)
+		return r.FinishedRunCommand(ctx, run.ID)
 	}
 	row := new(*run)
 	row.More = new(*run.More)

@@ -62,7 +62,7 @@ func (r *Service) proposeKeptResult(ctx context.Context, id store.RunID, kept *s
 func (r *Service) proposeWithRow(ctx context.Context, run *store.Run, c *store.LateResult) (err error) {
 	c.Run = store.RunCommand{ID: run.ID, Row: run}
 	if run.State.Final() {
-		c.Run, err = r.finishedRunCommand(ctx, run.ID)
+		c.Run, err = r.FinishedRunCommand(ctx, run.ID)
 	}
 	if errors.Is(err, store.ErrNotFound) { // it may have been retried since the read
 		return nodeerr.ErrOutdated

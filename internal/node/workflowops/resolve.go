@@ -64,7 +64,7 @@ func (r *Service) resolveCommand(ctx context.Context, id store.RunID) (c *store.
 		return nil, nil, err
 	}
 	c = new(store.Resolve)
-	c.Run, err = r.finishedRunCommand(ctx, id)
+	c.Run, err = r.FinishedRunCommand(ctx, id)
 	if errors.Is(err, store.ErrNotFound) || err == nil && !c.Run.Row.Resolvable() {
 		err = nodeerr.ErrOutdated // it changed after the read
 	}

@@ -32,6 +32,7 @@ func (r *Service) retry(ctx context.Context, id store.RunID) error {
 			return fmt.Errorf("%w: %w", err, store.ErrConflict)
 		}
 	}
+	r.runner.NoteRetry(run)
 	if handled, err := r.retryCleanup(ctx, run); handled {
 		return err
 	}
@@ -76,9 +77,9 @@ func (r *Service) proposeRetry(ctx context.Context, id store.RunID) error {
 	}
 }
 
-// finishedRunCommand returns a command for changing a finished run. The command includes
+// FinishedRunCommand returns a command for changing a finished run. The command includes
 // the run's stored record, because the state machine never reads the disk.
-func (r *Service) finishedRunCommand(ctx context.Context, id store.RunID) (store.RunCommand, error) {
+func (r *Service) FinishedRunCommand(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id, AsOf: r.replica.Meta().Index}
 	if err := r.replica.Raft().Flush(ctx); err != nil {
 		return c, nodeerr.CallError(err)

@@ -10,11 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Runner enqueues and awaits runs of any kind.
+// A Runner enqueues and awaits runs of any kind, and warns of a retry that cannot help.
 type Runner interface {
 	Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 	Await(ctx context.Context, id store.RunID) (*store.Run, error)
 	AwaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error)
+	NoteRetry(run *store.Run)
 }
 
 // A Leader lists the workers that match a broadcast.

@@ -20,7 +20,7 @@ func (r *Service) checkNotAtSite(run *store.Run, feature string) (err error) {
 // CopyRetry returns the command with which a site retries its finished copy of a hub's run.
 // Errors: [store.ErrConflict] if [Service.Retry] would refuse an ordinary run in that state.
 func (r *Service) CopyRetry(ctx context.Context, id store.RunID) (*store.RunCommand, error) {
-	c, err := r.finishedRunCommand(ctx, id)
+	c, err := r.FinishedRunCommand(ctx, id)
 	if err != nil {
 		return nil, err
 	}

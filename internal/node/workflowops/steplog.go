@@ -113,7 +113,7 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 			return nil, worker.ErrLeaseLost
 		}
 		// Attach the finished run's record: the state machine cannot read the disk.
-		late, err = s.finishedRunCommand(ctx, s.run)
+		late, err = s.FinishedRunCommand(ctx, s.run)
 	}
 	if errors.Is(err, store.ErrNotFound) { // retried, or dropped by retention
 		return nil, worker.ErrLeaseLost

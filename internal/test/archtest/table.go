@@ -38,7 +38,7 @@ var Escapement = ImportPolicy{
 	Rows: []ImportRule{
 		// The public API.
 		{Path: ".", May: []string{
-			"internal/backup", "internal/backup/crypt", "internal/erasure", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/backup", "internal/backup/crypt", "internal/erasure", "internal/runchange", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/jsonerr", "internal/trailer", "internal/runlog", "internal/runspec", "internal/site/sitestatus", "internal/chainid", "internal/typederr", "internal/workerbridge",
 			"internal/breakage", "internal/inputfields", "internal/workflowcheck", "internal/detach",
 		}},
@@ -67,6 +67,7 @@ var Escapement = ImportPolicy{
 			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/schedtable", "internal/storebridge", "internal/throttle",
 		}},
 
+		{Path: "internal/runchange", May: []string{"store", "internal/node", "internal/node/nodeerr", "internal/runspec", "internal/storebridge"}},
 		{Path: "internal/erasure", May: []string{"store", "internal/node", "internal/node/replica", "internal/runspec", "internal/schedule/reconcile"}},
 
 		// Gives other public packages access to the root's internals.
@@ -198,7 +199,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
-		{Path: "console", May: []string{"internal/dispatch", "internal/storebridge", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "console", May: []string{"internal/runchange", "internal/dispatch", "internal/storebridge", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{

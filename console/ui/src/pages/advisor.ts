@@ -22,7 +22,7 @@ type Proposal = {
   schedule?: string;
   queue?: string;
   version?: number;
-  action?: { do: string; runs?: string[]; filter?: Filter };
+  action?: { do: string; runs?: string[]; filter?: Filter; task?: string; options?: unknown };
   runs?: AffectedRun[];
   changes?: { field: string; from: string; to: string }[];
   effect: { next?: string[]; new?: string[]; gone?: string[]; retry?: string[]; before?: Outcome; after?: Outcome; count?: number; sample?: string[] };
@@ -100,6 +100,7 @@ function One({ proposal: p, own, reload }: { proposal: Proposal; own?: boolean; 
       'div.panel-body.stack',
       filter && selection(p, filter),
       p.action && !filter && h('p', h('b.id', p.action.do), !!p.action.runs && ` × ${num(p.action.runs.length)}`),
+      p.action?.task && h('p.break', link(to('runs', { task: p.action.task }), p.action.task, 'id'), ` · ${tn('{n} run', '{n} runs', p.effect.count ?? 0)} · `, h('span.id', JSON.stringify(p.action.options))),
       !!p.changes?.length && diff(p.changes),
       before &&
         after &&

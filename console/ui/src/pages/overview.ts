@@ -160,6 +160,7 @@ function need(x: Need, i: number) {
       h('h2', title),
       h('p.muted', say, ' ', x.since && h('span.faint.nowrap', t('Since {at}', { at: clock(ms(x.since)) }))),
       x.proof && h('p.id.small.c-ruby.clip.proof', { 'data-tip': displayError(x.proof) }, causeText(x.proof)),
+      x.values.remedy && h('p.small.break', sentence(x.values.remedy)),
     ),
     h(
       'div.row',

@@ -15,6 +15,7 @@ import { type Key, num, t, tn, tx, word } from '../words';
 import { SignalWaitLink, signalButtons } from './signal';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
+import { changeOptionsButton, offerCurrentOptions, outdatedNote } from './changeoptions';
 import { Command } from './command';
 import { Comparison } from './comparison';
 import { deleteButton } from './deletion';
@@ -60,7 +61,8 @@ export function Run({ id }: { id: string }) {
       h('div.row.wrap', acts(r, data)),
     ),
     h(Command, { of: `runs/${r.id}`, topic: `run:${r.id}` }),
-    r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r }) : ' '),
+    r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r, reason: why.outdated ? why.reason.replace(`; ${why.outdated.text}`, '') : why.reason }) : ' '),
+    why?.outdated && outdatedNote(why.outdated, data.reload),
     resolutionNote(r),
     lateResultNotes(r),
     error && h('div.stack.loose.run-error', error, h(Comparison, { id: r.id }), advice),
@@ -126,7 +128,7 @@ function Slow({ from, half, most }: { from: number; half: number; most: number }
 
 // retryButton returns the Retry or Run now button, if the run accepts a retry.
 export function retryButton(r: Answer, reload: () => unknown): Kids {
-  const retry = () => (r.steps ? retryWithPlan : retryRun)(r.id).then(reload);
+  const retry = () => offerCurrentOptions(r.id, () => (r.steps ? retryWithPlan : retryRun)(r.id).then(reload));
   const confirmRetry = () => ask(t('Retry this run?'), t('Its side effects may already have happened. Check them first.'), t('Retry'), retry, true);
   return (
     ['failed', 'retrying', 'scheduled', 'expired', 'canceled', 'paused_on_failure'].includes(kindOf(r)) &&
@@ -150,6 +152,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
     resolveButton(r, data.reload),
     startCleanupButton(r, data.reload),
     rescheduleButton(r, data.reload),
+    changeOptionsButton(r, data.reload),
     !isFinal(r) &&
       !r.paused_until &&
       can('cancel') &&

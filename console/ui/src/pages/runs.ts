@@ -21,7 +21,7 @@ import { minute, rangePicker } from '../timerange';
 import { Track } from '../track';
 import type { Cause, Causes, Count, Run, RunPage, Tally } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
-import { openBulk } from './bulk';
+import { openBulk, openBulkChange } from './bulk';
 import { taskCommand } from './command';
 import { deleteRun, deletionNotice } from './deletion';
 import { retryWithPlan } from './retryplan';
@@ -168,6 +168,7 @@ function head(query: URLSearchParams, list: List, causes: Cause[]) {
       ],
     ),
     bad && !noMatches && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+    (bad || live) && !noMatches && can('bulk') && can('retry') && button(t('Change all …'), () => openBulkChange(query, causes)),
     live && !noMatches && can('bulk') && can('cancel') && button(t('Cancel all …'), () => openBulk('cancel', query, causes), { icon: 'x' }),
     [...query.keys()].some(isKey) && !noMatches && can('bulk') && can('delete') && button(t('Delete all …'), () => openBulk('delete', query, causes), { icon: 'x' }),
     can('enqueue') && button(t('New run'), () => openEnqueue(task ?? ''), { icon: 'plus', kind: bad ? '' : 'primary' }),

@@ -93,6 +93,9 @@ var queries = map[string]query{
 	"Scheduler.StatsFor":       func(c ctx, n *qn) (any, error) { return n.s.StatsFor(c, "acme") },
 	"Scheduler.Tenant":         func(c ctx, n *qn) (any, error) { return n.s.Tenant(c, "acme") },
 	"Scheduler.PreviewErasure": func(c ctx, n *qn) (any, error) { return n.s.PreviewErasure(c, "acme") },
+	"Scheduler.PreviewRunChanges": func(c ctx, n *qn) (any, error) {
+		return n.s.PreviewRunChanges(c, scheduler.RunFilter{Tenants: []string{"acme"}}, scheduler.Timeout(7*time.Minute))
+	},
 
 	"Scheduler.Calendars": func(c ctx, n *qn) (any, error) { return n.s.Calendars(c) },
 	"Scheduler.Calendar":  func(c ctx, n *qn) (any, error) { return n.s.Calendar(c, "holidays") },

@@ -173,6 +173,15 @@ var writes = map[string]write{
 	"POST updates/{name}": {(*fx).revivedDesk, func(c ctx, f *fx) error {
 		return f.request(c, "POST updates/ask", "", fmt.Sprintf(`{"start": {"task": "desk", "id": "%v"}, "value": 1}`, f.run), nil)
 	}},
+	"POST runs/change": {(*fx).pendingRun, func(c ctx, f *fx) error {
+		var op console.Operation
+		err := f.request(c, "POST runs/change", "queue=NAME", `{"options": {"timeout": "7m"}}`, &op)
+		return wantOne(op.Expected, err)
+	}},
+	"Scheduler.ChangeRuns": {(*fx).revivedRun, func(c ctx, f *fx) error {
+		result, err := f.follower.ChangeRuns(c, f.filter(), scheduler.Timeout(7*time.Minute))
+		return wantOne(result.Changed, err)
+	}},
 	"POST runs/retry":       {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},
 	"POST runs/delete":      {(*fx).canceledRun, bulk("POST runs/delete", "queue=NAME")},
 	"POST runs/cancel":      {(*fx).pendingRun, bulk("POST runs/cancel", "queue=NAME")},
@@ -216,6 +225,7 @@ func allWrites() map[string]write {
 		"POST runs/{id}/resolve":        {(*fx).canceledRun, "{}"},
 		"POST runs/{id}/retry-steps":    {(*fx).failedWorkflow, `{"steps": ["STEP"]}`},
 		"POST runs/{id}/reschedule":     {(*fx).pendingRun, `{"in": "1h"}`},
+		"POST runs/{id}/change":         {(*fx).canceledRun, `{"timeout": "7m"}`},
 		"POST runs/{id}/cancel":         {(*fx).pendingRun, ""},
 		"POST runs/{id}/pause":          {(*fx).pendingRun, ""},
 		"POST runs/{id}/resume":         {(*fx).pendingRun, ""},
@@ -261,7 +271,7 @@ Scheduler.Count Scheduler.Demand Scheduler.DemandAhead Scheduler.Events Schedule
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LintSchedules Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
 Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
-Scheduler.Check Scheduler.FindSchedules Scheduler.PreviewErasure Scheduler.StatsFor Scheduler.Tenant
+Scheduler.Check Scheduler.FindSchedules Scheduler.PreviewErasure Scheduler.PreviewRunChanges Scheduler.StatsFor Scheduler.Tenant
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestLongWrites_AreClassified(t *testing.T) {

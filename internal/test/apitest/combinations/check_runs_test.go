@@ -15,7 +15,7 @@ func (w *world) checkIdentity() {
 	for _, x := range w.executions {
 		o, v := x.call.opts, x.view
 		moved := slices.ContainsFunc(x.run.changesOf(), func(c change) bool { return c.kind == "reschedule" }) || x.run.enqueue == nil && o.has("Debounce") ||
-			w.drawn["reschedule"] && w.drawn["ContinueAsNew"]
+			w.drawn["reschedule"] && w.drawn["ContinueAsNew"] || x.optionsChanged()
 		meta, _ := o["meta"].(map[string]string)
 		switch {
 		case v.Tenant != x.input.Tenant:
@@ -76,7 +76,7 @@ func (w *world) checkTimes() {
 // checkContexts checks when and why the contexts of handlers ended.
 func (w *world) checkContexts() {
 	for _, x := range w.executions {
-		timeout, lasted := x.call.opts.duration("timeout"), min(x.to, x.stopAt)-x.from
+		timeout, lasted := x.timeout(), min(x.to, x.stopAt)-x.from
 		w.checkHeartbeat(x)
 		total := false
 		for r := x.run; r != nil; r = r.parent {

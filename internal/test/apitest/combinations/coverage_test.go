@@ -63,6 +63,7 @@ var guarantees = map[string]guarantee{
 	"Unique":   checkedBy("unique"),
 	"WithID":   checkedBy("found"),
 	"Debounce": checkedBy("debounce"), "DebounceMaxDelay": checkedBy("debounce"),
+	"FromTask": notDrawn("it only selects the values for ChangeRuns, which is drawn with values of its own"),
 	"Requires": checkedBy("placement"), "Uses": checkedBy("placement"),
 	"Preemptible": checkedBy("contexts"),
 	"StartWithin": checkedBy("fairness"),

@@ -163,6 +163,7 @@ func newPlan(seed uint64) *plan {
 	p.drawResolutions()
 	p.drawOutages(seed)
 	p.drawSite(seed)
+	p.drawRunChanges(seed)
 	return p
 }
 

@@ -102,6 +102,12 @@ func shutdownCalls() map[string]shutdownCall {
 		"ScheduleClient.List": func(ctx context.Context, f shutdownTarget) error {
 			return errorIn(scheduler.SchedulesOf(f.s).List(ctx, scheduler.ScheduleFilter{}))
 		},
+		"ChangeRuns": func(ctx context.Context, f shutdownTarget) error {
+			return apitest.ErrOf(f.s.ChangeRuns(ctx, scheduler.RunFilter{UniqueKey: "key"}, scheduler.Timeout(time.Minute)))
+		},
+		"PreviewRunChanges": func(ctx context.Context, f shutdownTarget) error {
+			return apitest.ErrOf(f.s.PreviewRunChanges(ctx, scheduler.RunFilter{UniqueKey: "key"}, scheduler.Timeout(time.Minute)))
+		},
 		"Reschedule": func(ctx context.Context, f shutdownTarget) error {
 			return f.s.Reschedule(ctx, f.pending, scheduler.In(time.Minute))
 		},
