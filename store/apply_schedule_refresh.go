@@ -43,15 +43,24 @@ func (h *scheduleCommandHandler) refreshUnstarted(old, n *Schedule) {
 // adoptOptions gives next, a mutable copy of the pending run r, the options of schedule n.
 func (h *scheduleCommandHandler) adoptOptions(next, r *Run, n *Schedule) {
 	next.Spec, next.More.Meta = h.schedules.defaults.forRun(n.Spec, n.Meta)
-	if next.More.Overridden != 0 {
-		spec := next.Spec.withOptions(r.Spec, next.More.Overridden)
-		next.Spec = h.specs.internSpec(spec)
-	}
+	h.keepOverrides(next, r, next.More.Overridden)
 	h.keepTickZone(next, n, r.Spec.Zone)
 	next.Key = next.Spec.Key
 	next.More.Limit = h.defaultTimeout(r)
 	next.adoptDeadlines(r)
+	if r.overridden()&ownTotalTimeout != 0 { // it may count from the operator's change
+		next.More.EndBy = r.More.EndBy
+	}
 	h.keepPausedQueue(next, r)
+}
+
+// keepOverrides gives next, a mutable copy of r with a new spec, the options of r that an operator
+// has changed.
+func (h *scheduleCommandHandler) keepOverrides(next, r *Run, overridden uint64) {
+	if overridden != 0 {
+		next.Spec = h.specs.internSpec(next.Spec.withOptions(r.Spec, overridden))
+		next.More.Overridden = overridden
+	}
 }
 
 // adoptDeadlines sets the deadlines of r, a mutable copy of the pending run old with a new spec.
@@ -103,21 +112,17 @@ func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
 	if r.State != Scheduled || diff.otherJob {
 		return r
 	}
+	takesInput := diff.input && sc.inputDeclaredAfter(r.More.Version) && h.suitsInput(sc, r, diff)
 	if !r.More.Tracked { // an operator may have moved it
 		diff.options &^= rescheduledOptions
 	}
-
-	// Steps and a checkpoint are progress on the old input. The key, the metadata and the place
-	// of execution may each belong to one input.
-	keepsInput := r.hasSteps() || len(r.checkpoint()) > 0 || r.Key != diff.spec.Key || !slices.Equal(r.More.Meta, sc.Meta)
-	takesInput := diff.input && !keepsInput && sc.inputDeclaredAfter(r.More.Version)
 	if diff.input && !takesInput {
 		diff.options &^= ownQueue | ownRequires
 	}
 
 	// One refused option must not hold back the others.
 	next := r
-	for _, group := range [...]uint64{ownQueue, deadlineOptions, ^(ownQueue | deadlineOptions)} {
+	for _, group := range [...]uint64{^(ownQueue | deadlineOptions), ownQueue, deadlineOptions} {
 		if diff.options&group == 0 {
 			continue
 		}
@@ -141,5 +146,25 @@ func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
 	return next
 }
 
-// deadlineOptions are the total timeout and the expiry.
-const deadlineOptions uint64 = 1<<5 | 1<<6
+// suitsInput reports whether r could execute the input of sc as a new run would. Steps and a
+// checkpoint are progress on the old input. The key, the metadata, AtMostOnce and the place of
+// execution may each belong to one input.
+func (h *scheduleCommandHandler) suitsInput(sc *Schedule, r *Run, diff runDifference) bool {
+	switch {
+	case r.hasSteps(), len(r.checkpoint()) > 0:
+		return false
+	case r.Key != diff.spec.Key, !slices.Equal(r.More.Meta, sc.Meta), diff.spec.AtMostOnce && !r.Spec.AtMostOnce:
+		return false
+	case !r.More.Tracked && diff.options&ownQueue != 0:
+		return false
+	}
+	_, refusal := h.finalizer.withOptions(r, diff.spec, diff.options&^deadlineOptions)
+	return refusal == "" && h.finalizer.checkHolder(r, r) == "" // a site would resume its copy, with the old input
+}
+
+const (
+	ownTotalTimeout uint64 = 1 << 5
+	ownExpireAfter  uint64 = 1 << 6
+
+	deadlineOptions = ownTotalTimeout | ownExpireAfter
+)

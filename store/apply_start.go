@@ -130,7 +130,8 @@ func (s *scheduledRunCreator) startQueued(c *StartCommand) Result {
 
 // startRun starts the run w.Run, which had to wait for an earlier run of schedule n.
 // The schedule may have changed during that wait. A manually started run takes the
-// schedule's current input and options, but a retried run keeps its own.
+// schedule's current input and options, except those that an operator has changed.
+// A retried run keeps its own.
 func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.LiveRun(w.Run)
 	next := r.mutableCopy()
@@ -139,6 +140,7 @@ func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 		fresh := s.newRun(n, start)
 		fresh.More.Steps = r.Steps() // keep its pause and signals
 		next.Spec, next.Input, next.Key, next.More = fresh.Spec, fresh.Input, fresh.Key, fresh.More
+		s.scheduleHandler.keepOverrides(&next, r, r.overridden())
 	}
 	next.More.setStartDeadline(next.Spec, next.Due)
 	next.setDeadline(next.Due)
