@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -296,7 +297,11 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 			}
 		})
 	}
-	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
+	settings := set.with(opts)
+	if len(runspec.Differing(&set.spec, &settings.spec)) == 0 {
+		componentsOf(s).node.Runs.NoteRetry(ctx, r)
+	}
+	return s.Enqueue(ctx, Call{settings: settings, input: input})
 }
 
 func callFromStored(spec *store.Spec, n *store.NewRun) Call {

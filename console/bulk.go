@@ -172,7 +172,7 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 		}
 
 		if in.Action == "retry" {
-			outdated.add(&r)
+			outdated.add(q.ctx(), &r)
 		}
 		if r.Steps > 0 {
 			out.Workflows++

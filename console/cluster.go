@@ -77,7 +77,7 @@ func (h *clusterHTTPHandler) status(q *apiRequest, _ noContent) (out Status, err
 			return out, err
 		}
 	}
-	out.Alerts, out.Partial = withRemedies(h.sched, q.scope, evaluateAlerts(in)), q.partial
+	out.Alerts, out.Partial = withRemedies(q.ctx(), h.sched, q.scope, evaluateAlerts(in)), q.partial
 	return out, nil
 }
 

@@ -161,7 +161,14 @@ func (h *enqueueHTTPHandler) runAgain(q *apiRequest, in runPathParams) (Run, err
 		return Run{}, err
 	}
 	createdID, err := h.sched.RunAgain(q.ctx(), in.ID, scheduler.WithID(id))
-	return h.buildResponse(q, id, createdID, (&enqueueRequest{Task: in.run.Task, Input: in.run.Input}).matches, err)
+	run, err := h.buildResponse(q, id, createdID, (&enqueueRequest{Task: in.run.Task, Input: in.run.Input}).matches, err)
+	if err != nil {
+		return Run{}, err
+	}
+	if o := findOutdated(q.ctx(), h.sched, q.scope, in.run.ID, ""); o != nil { // the copy has them too
+		run.Warnings = []Warning{{outdatedWarning, maskText(o.ForTask().English)}}
+	}
+	return run, nil
 }
 
 func (req *enqueueRequest) toCall(scope Scope) (scheduler.Call, error) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -12,8 +13,8 @@ import (
 const outdatedWarning = "options_outdated"
 
 // findOutdated is [node.RunService.OutdatedOptionsOf] within a scope.
-func findOutdated(sched *scheduler.Scheduler, scope Scope, id scheduler.RunID, gate string) *node.OutdatedOptions {
-	o := internals.Node(sched).Runs.OutdatedOptionsOf(store.RunID(id), gate)
+func findOutdated(ctx context.Context, sched *scheduler.Scheduler, scope Scope, id scheduler.RunID, gate string) *node.OutdatedOptions {
+	o := internals.Node(sched).Runs.OutdatedOptionsOf(ctx, store.RunID(id), gate)
 	if o == nil || !scope.contains(o.Run.Spec.Tenant, o.Run.Spec.Queue) {
 		return nil
 	}
@@ -30,7 +31,7 @@ func explainOutdated(q *apiRequest, sched *scheduler.Scheduler, e *scheduler.Exp
 	if i := slices.IndexFunc(e.Gates, func(g scheduler.Gate) bool { return !g.Open }); i >= 0 {
 		gate = e.Gates[i].Name
 	}
-	o := findOutdated(sched, q.scope, e.Run.ID, gate)
+	o := findOutdated(q.ctx(), sched, q.scope, e.Run.ID, gate)
 	if o == nil {
 		return nil
 	}
@@ -39,7 +40,7 @@ func explainOutdated(q *apiRequest, sched *scheduler.Scheduler, e *scheduler.Exp
 
 // withRemedies adds the notice about outdated options to each alert whose run has one. Health
 // problems have it already, and the runs of a site are not stored here.
-func withRemedies(sched *scheduler.Scheduler, scope Scope, alerts []Need) []Need {
+func withRemedies(ctx context.Context, sched *scheduler.Scheduler, scope Scope, alerts []Need) []Need {
 	const maxLookups = 100 // each may read the disk
 	for i, lookups := 0, 0; i < len(alerts) && lookups < maxLookups; i++ {
 		n := &alerts[i]
@@ -47,7 +48,7 @@ func withRemedies(sched *scheduler.Scheduler, scope Scope, alerts []Need) []Need
 			continue
 		}
 		lookups++
-		if o := findOutdated(sched, scope, n.Values.Run, n.Values.Gate); o != nil {
+		if o := findOutdated(ctx, sched, scope, n.Values.Run, n.Values.Gate); o != nil {
 			n.Values.Remedy = maskText(o.ForTask().English)
 			n.Text += " Stored " + n.Values.Remedy + "."
 		}
@@ -64,7 +65,7 @@ type outdatedSampler struct {
 	found []outdatedOptions // one per task
 }
 
-func (s *outdatedSampler) add(r *scheduler.Run) {
+func (s *outdatedSampler) add(ctx context.Context, r *scheduler.Run) {
 	const maxGroups, perGroup = 200, 10
 	isOfTask := func(task string) func(outdatedOptions) bool {
 		return func(o outdatedOptions) bool { return o.Task == task }
@@ -78,7 +79,7 @@ func (s *outdatedSampler) add(r *scheduler.Run) {
 		return
 	}
 
-	o := findOutdated(s.sched, s.scope, r.ID, "")
+	o := findOutdated(ctx, s.sched, s.scope, r.ID, "")
 	if o != nil && !slices.ContainsFunc(s.found, isOfTask(o.Run.Spec.Task)) {
 		s.found = append(s.found, describeOutdated(o, o.ForTask().English))
 	}

@@ -54,7 +54,7 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 		out.Figures.LongestWait = out.Queues[0].Longest
 	}
 	s.proposals = h.openProposals(q)
-	out.Needs = slices.DeleteFunc(withRemedies(h.sched, q.scope, evaluateAlerts(s)), func(n Need) bool { return h.hasBanner && n.problem().Is(health.ConsoleOpen) })
+	out.Needs = slices.DeleteFunc(withRemedies(q.ctx(), h.sched, q.scope, evaluateAlerts(s)), func(n Need) bool { return h.hasBanner && n.problem().Is(health.ConsoleOpen) })
 
 	out.Next = s.next
 	if q.scope.unrestricted() {

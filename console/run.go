@@ -82,7 +82,7 @@ func reloadRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, er
 }
 
 func (h *runHTTPHandler) retry(q *apiRequest, in runPathParams) (Run, error) {
-	outdated := findOutdated(h.sched, q.scope, in.run.ID, "") // the retry resets some of the evidence
+	outdated := findOutdated(q.ctx(), h.sched, q.scope, in.run.ID, "") // the retry resets some of the evidence
 	run, err := reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
 	if outdated != nil {
 		run.Warnings = []Warning{{outdatedWarning, maskText(outdated.ForRun())}}

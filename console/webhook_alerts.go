@@ -118,7 +118,7 @@ func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (a
 	for _, a := range slices.Concat(alerts, siteAlerts(&alertRuleInput{sites: groups})) {
 		present[a.key()] = true
 	}
-	for _, a := range withRemedies(e.sched, Scope{}, withoutRedundant(alerts)) {
+	for _, a := range withRemedies(ctx, e.sched, Scope{}, withoutRedundant(alerts)) {
 		if !in.isOutdated(&a) {
 			active.Problems[a.key()] = a.forWebhook()
 		}

@@ -105,7 +105,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	if reason := moveReason(run); reason != "" {
 		e.Reason += "; " + reason
 	}
-	if o := r.OutdatedOptions(run, e.closedGate()); o != nil {
+	if o := r.OutdatedOptions(ctx, run, e.closedGate()); o != nil {
 		e.Reason += "; " + o.ForRun()
 	}
 	return e, err

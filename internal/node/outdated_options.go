@@ -2,6 +2,8 @@ package node
 
 import (
 	"cmp"
+	"context"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -19,7 +21,7 @@ import (
 // OutdatedOptions names the options because of which a run fails or waits, and which its task's
 // current definition would relieve. Explain, Health, alerts and retries all report these.
 type OutdatedOptions struct {
-	Run   *store.Run // the run in question, or the step that it waits for
+	Run   *store.Run // the run in question, or one of its steps
 	Names []string
 
 	ofStep  bool
@@ -34,33 +36,53 @@ func (r *RunService) Definition(task string) *store.TaskDefaults {
 	return r.replica.TaskDefaults(task)
 }
 
-// OutdatedOptions examines run, and then the first step that it waits for. It returns nil if neither
-// has any. gate names the condition that keeps run from starting, if the caller has asked the leader.
-func (r *RunService) OutdatedOptions(run *store.Run, gate string) *OutdatedOptions {
+// OutdatedOptions examines run, and then the step that it waits for or that made it fail. It returns
+// nil if neither has any. gate names the condition that keeps run from starting, if the caller has asked
+// the leader.
+func (r *RunService) OutdatedOptions(ctx context.Context, run *store.Run, gate string) *OutdatedOptions {
 	for at := run; at != nil; gate = "" {
 		if o := r.ownOutdatedOptions(at, gate); o != nil {
 			o.ofStep = at != run
 			return o
 		}
-		if at.Steps() == nil || at.State.Final() {
-			break
+
+		switch failed := at.State == store.Failed || at.FailurePause() != nil; {
+		case failed && at.Spec.Task == format.StepsTask:
+			at = r.lastFailedStep(ctx, at.ID)
+		case at.Steps() == nil || at.State.Final():
+			return nil
+		default:
+			r.replica.View(func(st *store.State) { at, _ = st.OpenSteps(at) })
 		}
-		r.replica.View(func(st *store.State) { at, _ = st.OpenSteps(at) })
 	}
 	return nil
 }
 
+// lastFailedStep returns the newest required step of a workflow that failed or expired, or nil.
+func (r *RunService) lastFailedStep(ctx context.Context, id store.RunID) (last *store.Run) {
+	for step, err := range r.AllSteps(ctx, id) {
+		if err != nil {
+			return nil
+		}
+		failed := step.State == store.Failed || step.State == store.Expired
+		if failed && !step.Step.Optional && (last == nil || step.Step.Number > last.Step.Number) {
+			last = step
+		}
+	}
+	return last
+}
+
 // OutdatedOptionsOf is [RunService.OutdatedOptions] by ID. It returns nil if the run is unreadable.
-func (r *RunService) OutdatedOptionsOf(id store.RunID, gate string) *OutdatedOptions {
+func (r *RunService) OutdatedOptionsOf(ctx context.Context, id store.RunID, gate string) *OutdatedOptions {
 	run, err := r.Find(id)
 	if err != nil {
 		return nil
 	}
-	return r.OutdatedOptions(run, gate)
+	return r.OutdatedOptions(ctx, run, gate)
 }
 
 func (r *RunService) ownOutdatedOptions(run *store.Run, gate string) *OutdatedOptions {
-	if run.State == store.Succeeded || retryRedeclares(run) {
+	if run.State == store.Succeeded {
 		return nil
 	}
 	task := r.Definition(run.Spec.Task)
@@ -69,7 +91,7 @@ func (r *RunService) ownOutdatedOptions(run *store.Run, gate string) *OutdatedOp
 	}
 	current := runspec.WithTaskOptions(run.Spec, task, runspec.Changeable...)
 	names := runspec.Differing(run.Spec, current)
-	if len(names) == 0 {
+	if len(names) == 0 || r.retryRedeclares(run) {
 		return nil
 	}
 
@@ -85,10 +107,21 @@ func (r *RunService) ownOutdatedOptions(run *store.Run, gate string) *OutdatedOp
 }
 
 // retryRedeclares reports whether run is a finished step that a retry of its workflow executes
-// with the options in the code.
-func retryRedeclares(run *store.Run) bool {
+// with current options, if at all.
+func (r *RunService) retryRedeclares(run *store.Run) bool {
 	plainStep := run.Step != nil && run.Step.When == store.StepNow && run.Steps() == nil
-	return plainStep && run.State.Final() && (run.More == nil || run.More.Overridden == 0)
+	if !plainStep || !run.State.Final() || run.More != nil && run.More.Overridden != 0 {
+		return false
+	}
+	parent, err := r.Find(run.Step.Parent)
+	return err != nil || parent.State == store.Succeeded || !storesStepOptions(parent)
+}
+
+// storesStepOptions reports whether the input of a workflow holds the complete options of its steps,
+// as for a declared schedule. Those of other schedules inherit from their tasks at each retry.
+func storesStepOptions(workflow *store.Run) bool {
+	var in struct{ Inherited json.RawMessage }
+	return workflow.Spec.Task == format.StepsTask && json.Unmarshal(workflow.Input, &in) == nil && in.Inherited == nil
 }
 
 // An optionJudge examines the options in which a run differs from its task, under the state's lock.
@@ -219,14 +252,14 @@ func (o *OutdatedOptions) describe(spec *store.Spec) string {
 }
 
 // withOutdatedOptions adds the notice to each of the problems whose run has one.
-func (r *RunService) withOutdatedOptions(problems []health.Problem) []health.Problem {
+func (r *RunService) withOutdatedOptions(ctx context.Context, problems []health.Problem) []health.Problem {
 	for i := range problems {
 		p := &problems[i]
 		id, err := store.ParseRunID(p.Run)
 		if err != nil {
 			continue
 		}
-		if o := r.OutdatedOptionsOf(id, ""); o != nil {
+		if o := r.OutdatedOptionsOf(ctx, id, ""); o != nil {
 			p.Text = health.Join(p.Text, o.ForTask())
 			p.Reason = p.Text.English
 		}
@@ -234,14 +267,14 @@ func (r *RunService) withOutdatedOptions(problems []health.Problem) []health.Pro
 	return problems
 }
 
-// NoteRetry logs a warning if run, which is being retried, has outdated options. It logs at most
-// one per task in each minute.
-func (r *RunService) NoteRetry(run *store.Run) {
+// NoteRetry logs a warning if run, which is being retried or repeated, has outdated options. It logs
+// at most one per task in each minute.
+func (r *RunService) NoteRetry(ctx context.Context, run *store.Run) {
 	minute := time.Now().Unix() / 60
 	if last, _ := r.retryWarnings.Load(run.Spec.Task); last == minute {
 		return
 	}
-	o := r.OutdatedOptions(run, "")
+	o := r.OutdatedOptions(ctx, run, "")
 	if o == nil {
 		return
 	}

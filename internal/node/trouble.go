@@ -48,9 +48,9 @@ func (d *troubleDetector) find(ctx context.Context) []health.Problem {
 	found := d.judgeSchedules()
 	return slices.Concat(
 		d.checkSlots(ctx),
-		d.runs.withOutdatedOptions(d.describeSchedules(ctx, found)),
+		d.runs.withOutdatedOptions(ctx, d.describeSchedules(ctx, found)),
 		health.Summarize(d.checkStarvation(&found.waiting), health.MoreStarvedSchedules),
-		d.runs.withOutdatedOptions(health.Summarize(d.describeTasks(found.stepTasks), health.MoreFailingTasks)),
+		d.runs.withOutdatedOptions(ctx, health.Summarize(d.describeTasks(found.stepTasks), health.MoreFailingTasks)),
 		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
 	)
 }

@@ -32,7 +32,7 @@ func (r *Service) retry(ctx context.Context, id store.RunID) error {
 			return fmt.Errorf("%w: %w", err, store.ErrConflict)
 		}
 	}
-	r.runner.NoteRetry(run)
+	r.runner.NoteRetry(ctx, run)
 	if handled, err := r.retryCleanup(ctx, run); handled {
 		return err
 	}

@@ -15,7 +15,7 @@ type Runner interface {
 	Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 	Await(ctx context.Context, id store.RunID) (*store.Run, error)
 	AwaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error)
-	NoteRetry(run *store.Run)
+	NoteRetry(ctx context.Context, run *store.Run)
 }
 
 // A Leader lists the workers that match a broadcast.

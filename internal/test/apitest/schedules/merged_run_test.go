@@ -143,6 +143,9 @@ func TestOlderRun_IsNamedUntilRemedied(t *testing.T) {
 		remedy func(*installation, scheduler.RunID) error
 	}{
 		"cancel": {settlement.With("soon"), func(in *installation, id scheduler.RunID) error { return in.Cancel(in.t.Context(), id) }},
+		"change": {settlement.With("1m", scheduler.Timeout(time.Second)), func(in *installation, _ scheduler.RunID) error {
+			return apitest.ErrOf(in.ChangeRuns(in.t.Context(), scheduler.RunFilter{Schedule: "settle"}, scheduler.Timeout(time.Hour)))
+		}},
 	} {
 		install(t, name, func(t *testing.T, in *installation) {
 			in.release()
