@@ -1,6 +1,7 @@
 package payload
 
 import (
+	"bytes"
 	"encoding/json"
 	"reflect"
 )
@@ -21,11 +22,28 @@ func marshalPaired(info *typeInfo, v reflect.Value) ([]byte, error) {
 	customDecodes := decodes(custom, fromCustom.Interface())
 	if plain, err := json.Marshal(v.Interface()); err == nil && decodes(plain, fromPlain.Interface()) {
 		a, b := fromPlain.Elem(), fromCustom.Elem()
-		if keepsMore(v, a, b) && (!customDecodes || !keepsMore(v, b, a)) {
+		if keepsMore(v, a, b) && (!customDecodes || !keepsMore(v, b, a) && keepsUnexported(info, custom, a, b)) {
 			return plain, nil
 		}
 	}
 	return custom, nil
+}
+
+// keepsUnexported reports whether plain has the unexported data that the marshaler delivers. A
+// comparison cannot follow such references, so it would take a default for the real value.
+func keepsUnexported(info *typeInfo, custom []byte, plain, fromCustom reflect.Value) bool {
+	if !info.skippedByValue.required {
+		return true
+	}
+	again := reencode(plain)
+	return again != nil && (bytes.Equal(again, custom) || bytes.Equal(again, reencode(fromCustom)))
+}
+
+// reencode returns the JSON of v, or nil. v may be incomplete, so its marshaler may panic.
+func reencode(v reflect.Value) (data []byte) {
+	defer func() { _ = recover() }()
+	data, _ = json.Marshal(addressable(v.Type(), v).Addr().Interface())
+	return data
 }
 
 // keepsMore reports whether some part of sent arrived in a, but not in b. An invalid value
@@ -36,8 +54,10 @@ func keepsMore(sent, a, b reflect.Value) bool {
 		return false
 	case arrived(sent, a) || !b.IsValid():
 		return true
-	case isPrivateReference(sent) || infoOf(sent.Type()).marshalsAt(sent):
+	case isPrivateReference(sent):
 		return false
+	case sent.Kind() == reflect.String || infoOf(sent.Type()).marshalsAt(sent): // normalized is better than missing
+		return !isEmpty(sent) && !isEmpty(a) && isEmpty(b)
 	}
 
 	found := false
@@ -62,6 +82,6 @@ func keepsMore(sent, a, b reflect.Value) bool {
 }
 
 func arrived(sent, got reflect.Value) bool {
-	c := comparison{bypassed: true, visited: make(map[visit]bool)}
+	c := comparison{bypassed: true, contents: true, visited: make(map[visit]bool)}
 	return got.IsValid() && c.compare(sent, got) == nil
 }

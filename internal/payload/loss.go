@@ -1,6 +1,7 @@
 package payload
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -52,6 +53,7 @@ func decodes(data []byte, target any) (ok bool) {
 type comparison struct {
 	exact    bool           // see Exact
 	bypassed bool           // marshalers that need a pointer were not called
+	contents bool           // also compare bytes, and the encodings of trusted values
 	visited  map[visit]bool // a custom marshaler may allow cycles
 
 	// shallow is set inside a value with a marshaler, which may take a lock that the type does
@@ -70,6 +72,8 @@ func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	switch {
 	case marshaled && info.hasLock: // only its marshaler can read it safely
 		return nil
+	case marshaled && info.opaque && c.contents && sent.CanInterface() && !c.shallow:
+		return differsUnless(bytes.Equal(reencode(sent), reencode(got)))
 	case marshaled && info.opaque: // an enclosing type's unmarshaler may still have dropped it
 		return differsUnless(!c.bypassed || !got.IsZero() || isEmpty(sent))
 	case marshaled && sent.Kind() != reflect.String && !c.shallow:
@@ -92,7 +96,7 @@ func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	case reflect.Slice, reflect.Array:
 		loss := differsUnless(sent.Len() == got.Len())
 		if sent.Type().Elem() == reflect.TypeFor[byte]() {
-			return loss
+			return cmp.Or(loss, differsUnless(!c.contents || sameBytes(sent, got)))
 		}
 		for i := 0; i < sent.Len() && loss == nil; i++ {
 			loss = c.compare(sent.Index(i), got.Index(i))
@@ -191,6 +195,13 @@ func (c *comparison) compareHeld(sent, got reflect.Value) *Loss {
 		return nil
 	}
 	return &Loss{format: message.LossRetyped, types: []any{sent.Type().String(), decodedType}}
+}
+
+func sameBytes(a, b reflect.Value) bool {
+	if a.Kind() == reflect.Array {
+		return a.Equal(b)
+	}
+	return bytes.Equal(a.Bytes(), b.Bytes())
 }
 
 // compareSizes compares two references without following them.

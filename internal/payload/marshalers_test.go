@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math/big"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -44,12 +45,50 @@ func (d *deadline) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, &struct{ Due *time.Time }{&d.At})
 }
 
+// A transfer's JSON has its unexported amount, which is never nil, but not its display text.
+type transfer struct {
+	Display string
+	amount  *big.Int
+}
+
+func (t *transfer) MarshalJSON() ([]byte, error) { return json.Marshal(object{"Amount": t.amount}) }
+
+func (t *transfer) UnmarshalJSON(data []byte) error {
+	t.amount = new(big.Int)
+	return json.Unmarshal(data, &struct {
+		Display *string
+		Amount  *big.Int
+	}{&t.Display, t.amount})
+}
+
+// A signup's JSON has a rounded time, a masked key and no email. Decoding normalizes the
+// email, and fills in the realm.
+type signup struct {
+	Realm, Email string
+	At           time.Time
+	Key          []byte
+}
+
+func (s *signup) MarshalJSON() ([]byte, error) {
+	masked := slices.Clone(s.Key)
+	clear(masked)
+	return json.Marshal(object{"Realm": s.Realm, "At": s.At.Truncate(time.Hour), "Key": masked})
+}
+
+func (s *signup) UnmarshalJSON(data []byte) error {
+	type plain signup
+	err := json.Unmarshal(data, (*plain)(s))
+	s.Realm, s.Email = cmp.Or(s.Realm, "main"), strings.ToLower(s.Email)
+	return err
+}
+
 func TestMarshal_ChoosesTheEncodingThatDeliversMore(t *testing.T) {
 	type order struct {
 		Card  card
 		Price price
 		Sum   big.Int
 	}
+	at := time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)
 	for name, tc := range map[string]struct{ sent, want any }{
 		"unchanged":          {sent: card{"USD", "1234"}},
 		"default":            {card{"", "1234"}, card{"EUR", "1234"}},
@@ -58,6 +97,10 @@ func TestMarshal_ChoosesTheEncodingThatDeliversMore(t *testing.T) {
 		"beside marshalers":  {sent: order{card{"USD", "1234"}, price{5}, *big.NewInt(7)}},
 		"unexported default": {sent: wallet{"gift", "EUR"}},
 		"unexported data":    {wallet{"gift", "USD"}, wallet{"", "USD"}},
+		"unexported pointer": {transfer{"$5", big.NewInt(500)}, transfer{"", big.NewInt(500)}},
+		"rounded time":       {signup{At: at}, signup{Realm: "main", At: at}},
+		"masked bytes":       {signup{Key: []byte("k")}, signup{Realm: "main", Key: []byte("k")}},
+		"normalized secret":  {signup{Realm: "eu", Email: "Ann@a.example"}, signup{Realm: "eu", Email: "ann@a.example"}},
 		"renamed time":       {sent: deadline{time.Date(2027, 1, 2, 0, 0, 0, 0, time.UTC)}},
 	} {
 		t.Run(name, func(t *testing.T) {
