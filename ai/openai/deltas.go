@@ -20,11 +20,14 @@ type callAssembler struct {
 // add appends a fragment to its call.
 func (a *callAssembler) add(fragment openai.ChatCompletionChunkChoiceDeltaToolCall) {
 	i, found := a.byIndex[fragment.Index]
-	if !found || startsAnother(a.calls[i], fragment) {
+	switch last := len(a.calls) - 1; {
+	case !found && last >= 0 && continues(a.calls[last], fragment):
+		i = last
+	case !found || startsAnother(a.calls[i], fragment):
 		i = len(a.calls)
 		a.calls = append(a.calls, ai.Call{})
-		a.byIndex[fragment.Index] = i
 	}
+	a.byIndex[fragment.Index] = i
 
 	c := &a.calls[i]
 	c.ID = cmp.Or(fragment.ID, c.ID)
@@ -33,6 +36,12 @@ func (a *callAssembler) add(fragment openai.ChatCompletionChunkChoiceDeltaToolCa
 	if extra := extrasOf(fragment.RawJSON()); extra != nil {
 		c.Extra = extrasOf(string(c.Extra), string(extra))
 	}
+}
+
+// continues reports whether a fragment with a new index has the arguments that c still lacks.
+// A server may omit the index from some fragments of a call.
+func continues(c ai.Call, fragment openai.ChatCompletionChunkChoiceDeltaToolCall) bool {
+	return fragment.ID == "" && fragment.Function.Name == "" && !json.Valid(c.Input)
 }
 
 // startsAnother reports whether a fragment with the index of c belongs to a new call. Some
