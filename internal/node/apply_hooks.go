@@ -27,6 +27,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.Workflows.Applied(b, results, events)
 	n.permits.notify(events)
 	n.Storage.Applied(events)
+	n.countScheduleEdits(events)
 	chansync.Notify(n.trouble.applied)
 	timeskip.Of(n.cfg.Clock).NoteChange()
 
@@ -36,6 +37,18 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	}
 	n.events.record(st, events)
 }
+
+func (n *Node) countScheduleEdits(events []store.Event) {
+	for i := range events {
+		if kind := events[i].Kind; kind == store.EventScheduleSet || kind == store.EventScheduleGone {
+			n.scheduleEdits.Add(1)
+			return
+		}
+	}
+}
+
+// ScheduleEdits returns a number that grows whenever a schedule may have been set or deleted.
+func (n *Node) ScheduleEdits() uint64 { return n.scheduleEdits.Load() }
 
 // An eventTelemetryReporter turns state machine events into metrics, alerts and warnings.
 type eventTelemetryReporter struct {

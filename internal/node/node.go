@@ -65,6 +65,7 @@ type Node struct {
 	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
+	scheduleEdits  atomic.Uint64
 	certificates   sync.Map // func() certs.Status by listener
 	healthChecks   sync.Map // of func() []health.Problem; see AddHealthCheck
 	live           *Node    // the live node, if this is a historical view

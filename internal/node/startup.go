@@ -149,6 +149,7 @@ func (n *Node) setup() cluster.Setup {
 		OnDrop:   n.dispatch.Dropped,
 		OnAsk:    server.serve,
 		OnReplace: func() {
+			n.scheduleEdits.Add(1)
 			n.waiters.recheck()
 			n.Workflows.WakeAll()
 			n.permits.wakeAll()

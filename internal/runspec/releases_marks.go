@@ -2,6 +2,7 @@ package runspec
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -43,6 +44,24 @@ func (r Releases) Stranded(t RunTemplate) []string {
 		shared := option == optionTenant && r.Pinned(t).Tenant == "" && slices.Contains(r.Disputed(t), option)
 		return !shared
 	})
+}
+
+// PlacementKey is equal for releases of a task whose [Releases.Stranded] gives the same results.
+// Restarts, and deploys that change other options, do not affect it.
+func (r Releases) PlacementKey() string {
+	var parts []string
+	for _, v := range r.Versions.All {
+		for _, option := range r.Versions.Varying {
+			parts = append(parts, fmt.Sprintf("%q %q", option, TemplateOf(&v.Defaults).describePlacement(option)))
+		}
+	}
+	if marks := r.Versions.Marks; marks != nil {
+		for _, m := range marks.All {
+			parts = append(parts, fmt.Sprintf("%q %d %d", m.Option, m.Number, len(m.Regions)))
+		}
+	}
+	slices.Sort(parts)
+	return strings.Join(slices.Compact(parts), ",")
 }
 
 // A Move is a change of a schedule's tenant or of one label. An empty value means none.

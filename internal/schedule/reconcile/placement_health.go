@@ -21,24 +21,27 @@ const (
 	restartGrace = time.Minute
 
 	// rescanRate, in schedules per second, limits the average cost of a [placementMonitor]
-	// while the tasks stay the same.
+	// while schedules are being edited.
 	rescanRate = 100
 )
 
 // A placementMonitor finds the schedules that keep an undeclared tenant or label. It reads none
-// unless a task varies by process, and more than one page only in the background.
+// unless a task varies by process, and more than one page only in the background. It reads them
+// again only after a schedule, or the declared tenants and labels, have changed.
 type placementMonitor struct {
 	mu       sync.Mutex
 	scanning bool
-	scanned  string // the [placementScan.key] of the last scan
-	expires  int64  // elapsed ns
-	problems []health.Problem
+	last     *placementScan  // the latest finished one, or nil
+	reported map[string]bool // by task
 }
 
 // A placementScan is one pass over the schedules of the tasks that vary.
 type placementScan struct {
 	byTask map[string]*taskPlacement
 	cursor followerCursor
+	key    string // describes what the result depends on, other than the schedules
+	edits  uint64 // [node.Node.ScheduleEdits] before it began
+	began  int64  // elapsed ns
 }
 
 type taskPlacement struct {
@@ -54,50 +57,57 @@ func (r *Reconciler) placementProblems() []health.Problem {
 	}
 	_, now := r.node.Replica.LeaderNow()
 	scan, m := r.newPlacementScan(now), &r.placements
-	if m.begin(scan.key(), now) {
+	if m.begin(scan) {
 		more := len(scan.byTask) > 0 && scan.cursor.next(scan.check)
 		continues := more && r.node.TryGo(func(ctx context.Context) {
 			_ = scan.cursor.rest(ctx, scan.check) // it fails only at shutdown
-			m.finish(scan, now)
+			m.finish(scan)
 		})
 		if !continues {
-			m.finish(scan, now)
+			m.finish(scan)
 		}
 	}
-
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(m.problems), func(p health.Problem) bool { return scan.byTask[p.Subject] == nil })
+	return m.problems(scan)
 }
 
-// begin reports whether a scan is due. If so, the caller must call finish.
-func (m *placementMonitor) begin(key string, now int64) bool {
+// begin reports whether scan is due. If so, the caller must call finish.
+func (m *placementMonitor) begin(scan *placementScan) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.scanning || key == m.scanned && now < m.expires {
+	if m.scanning || m.last != nil && !scan.outdates(m.last) {
 		return false
 	}
-	m.scanning, m.scanned = true, key
+	m.scanning = true
 	return true
 }
 
-func (m *placementMonitor) finish(scan *placementScan, began int64) {
+func (m *placementMonitor) finish(scan *placementScan) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.scanning, m.last = false, scan
+}
 
-	var found []health.Problem
-	for _, name := range slices.Sorted(maps.Keys(scan.byTask)) {
-		task := scan.byTask[name]
-		reported := slices.ContainsFunc(m.problems, func(p health.Problem) bool { return p.Subject == name })
-		if task.settling && !reported {
+// problems returns the last findings for the tasks of current, which need not have run.
+func (m *placementMonitor) problems(current *placementScan) (found []health.Problem) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.last == nil {
+		return nil
+	}
+
+	reported := make(map[string]bool)
+	for _, name := range slices.Sorted(maps.Keys(m.last.byTask)) {
+		g, task := m.last.byTask[name].stranded, current.byTask[name]
+		if g.schedules == 0 || task == nil {
 			continue
 		}
-		if g := task.stranded; g.schedules > 0 {
+		if m.reported[name] || !task.settling && current.key == m.last.key {
+			reported[name] = true
 			found = append(found, health.SchedulesStranded.New(name, name, listOptions(g.options), g.schedules, g.example, name))
 		}
 	}
-	m.scanning, m.problems = false, found
-	m.expires = began + int64(scan.cursor.read/rescanRate)*int64(time.Second)
+	m.reported = reported
+	return found
 }
 
 func (r *Reconciler) newPlacementScan(now int64) *placementScan {
@@ -108,27 +118,24 @@ func (r *Reconciler) newPlacementScan(now int64) *placementScan {
 		}
 	}
 
-	scan := &placementScan{byTask: make(map[string]*taskPlacement), cursor: r.followersOf(tasks...)}
+	scan := &placementScan{byTask: make(map[string]*taskPlacement), cursor: r.followersOf(tasks...), edits: r.node.ScheduleEdits(), began: now}
+	var key strings.Builder
+	slices.Sort(tasks)
 	for _, task := range tasks {
 		releases := r.releases(task)
 		marks := releases.Versions.Marks
 		justLeft := marks != nil && marks.LeftAt != 0 && now < marks.LeftAt+int64(restartGrace)
 		scan.byTask[task] = &taskPlacement{releases: releases, settling: justLeft || len(releases.Versions.Unconfirmed) > 0}
+		fmt.Fprintln(&key, task, releases.PlacementKey())
 	}
+	scan.key = key.String()
 	return scan
 }
 
-// key describes what the result depends on, other than the schedules.
-func (s *placementScan) key() string {
-	var key strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(s.byTask)) {
-		task := s.byTask[name]
-		fmt.Fprintln(&key, name, task.settling, task.releases.Versions.Varying, task.releases.LastMark())
-		for _, v := range task.releases.Versions.All {
-			fmt.Fprintln(&key, v.ID)
-		}
-	}
-	return key.String()
+// outdates reports whether s should replace the finished scan last.
+func (s *placementScan) outdates(last *placementScan) bool {
+	pause := time.Duration(last.cursor.read/rescanRate) * time.Second
+	return s.key != last.key || s.edits != last.edits && s.began >= last.began+int64(pause)
 }
 
 func (s *placementScan) check(id string, own runspec.RunTemplate) {

@@ -207,6 +207,32 @@ func TestFollowTask_LeavesRegionsAlone(t *testing.T) {
 	})
 }
 
+func TestHealth_NoticesChangesOfStrandedSchedules(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		start := workerPools(t, s)
+		start(handlerIn("old"))()
+		setOutcome(t, s, "a", callIn("old"))
+		start(handlerIn("eu"))
+		start(handlerIn("us"))
+		time.Sleep(2 * time.Minute)
+		wantPlacementProblems(t, s)
+
+		start(handlerIn("old"))() // between two checks
+		time.Sleep(3 * time.Minute)
+		wantPlacementProblems(t, s, "schedules_stranded")
+
+		stop := start(handlerIn("old"))
+		wantPlacementProblems(t, s)
+		stop()
+		time.Sleep(3 * time.Minute)
+		wantPlacementProblems(t, s, "schedules_stranded")
+
+		setOutcome(t, s, "a", callIn("eu"))
+		wantPlacementProblems(t, s)
+	})
+}
+
 func TestLongHealth_CountsManyStrandedSchedules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
