@@ -177,8 +177,13 @@ func callHandler(ctx context.Context, x *worker.Execution, watcher *workflow.Wat
 		}
 	}()
 	err = workflow.CallHandler(ctx, f)
-	if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
-		err = steps.JoinBranches(ctx, err)
+	switch flow := x.Flow(nil).(type) {
+	case *workflowAttempt:
+		err = flow.JoinBranches(ctx, err)
+	case *workflow.RefusedBranch:
+		if err == nil {
+			err = flow.Unread()
+		}
 	}
 	returned = true
 	return err

@@ -59,6 +59,7 @@ func startBranch(ctx context.Context, name string, call workflow.BranchFunc) fut
 		err = opError(err, "branch %q", name)
 		if x := worker.Current(ctx); x != nil { // it may never read the future
 			x.Logger().ErrorContext(ctx, "workflow branch is invalid and will not run", keyError, err)
+			err = workflow.RefuseBranch(x, err)
 		}
 		return futureRef{err: err}
 	}

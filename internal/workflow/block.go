@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -77,6 +78,7 @@ func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resum
 	waiting, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: timeskip.From(ctx).Now().Add(t.inMemoryTimeout(runs)), cancel: cancel}
+	w.dismissible = resumable && t.isDismissible(runs)
 	t.goroutines.begin(w)
 	defer t.goroutines.end(ctx, w)
 
@@ -84,6 +86,9 @@ func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resum
 	resume = t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
 	if err = t.awaitAny(waiting, runs, 0); t.goroutines.stopped.Load() {
 		return nil, errSuspended
+	}
+	if errors.Is(context.Cause(waiting), errDismissed) {
+		runtime.Goexit()
 	}
 	return resume, err
 }

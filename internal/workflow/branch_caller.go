@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // This file tells branches from other callers, and refuses the calls that a replay
@@ -117,7 +119,12 @@ func (t *StepTracker) admitStep(ctx context.Context, step *store.Step) error {
 	if recorded, err := t.Recorded(ctx, step.Name, retryplan.PolicyOf(step)); recorded || err != nil {
 		return err
 	}
-	return context.Cause(ctx)
+
+	// If a later call could use the name, a replay would find that step here.
+	t.mu.Lock()
+	_, err = t.claimNameLocked(step.Name)
+	t.mu.Unlock()
+	return cmp.Or(t.Check(ctx, err), context.Cause(ctx))
 }
 
 // IsBranch reports whether id came from [StepTracker.Go].
@@ -151,4 +158,23 @@ func (t *StepTracker) unreadBranchError() error {
 		}
 	}
 	return nil
+}
+
+// A RefusedBranch takes the place of the tracker in an attempt that has called Go, although
+// it cannot be a workflow.
+type RefusedBranch struct{ err undeclaredError }
+
+// RefuseBranch is [StepTracker.NoteUnstarted] for an attempt that cannot have a tracker.
+func RefuseBranch(x *worker.Execution, err error) error {
+	r := &RefusedBranch{undeclaredError{error: err}}
+	x.Flow(func() any { return r })
+	return &r.err
+}
+
+// Unread returns an error unless the handler has read that of its first branch.
+func (r *RefusedBranch) Unread() error {
+	if r.err.read.Load() {
+		return nil
+	}
+	return fmt.Errorf("the handler ignored an error: %w", r.err.error)
 }

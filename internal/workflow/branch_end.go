@@ -98,6 +98,7 @@ func (s *branchSet) exit() {
 	}
 
 	s.drain() // before deferred calls cancel the contexts of inline steps
+	defer s.watchCurrent()
 	switch ctx := t.attempt.Context(); {
 	case t.attempt.Left():
 		runtime.Goexit()
@@ -146,11 +147,21 @@ func (s *branchSet) nextToDrain() *branchWait {
 		case collected || len(s.draining) > 0:
 		case s.calls.executing == 0:
 			return nil
-		default:
-			<-s.calls.wake
+		case !s.sleep(context.WithoutCancel(s.tracker.attempt.Context()), suspendAfter):
+			s.tracker.goroutines.dismiss()
 		}
 	}
 	return nil
+}
+
+// errDismissed makes an inline step exit at its wait, as it does in a suspended handler.
+var errDismissed = errors.New("the attempt is ending")
+
+// isDismissible reports whether the caller is the inline step of a branch, and waits only for
+// signals and timers. Those could delay the end of a failed attempt indefinitely.
+func (t *StepTracker) isDismissible(runs []*store.Run) bool {
+	isWork := func(r *store.Run) bool { return r.Step.Kind == store.StepTask }
+	return t.branches.Load() != nil && !slices.ContainsFunc(runs, isWork) && calledFrom((*StepTracker).callBeside)
 }
 
 // takeDrained returns a wait from s.draining, or nil.

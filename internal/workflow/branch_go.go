@@ -41,20 +41,13 @@ func (t *StepTracker) Go(ctx context.Context, name string, f BranchFunc) (store.
 
 // reserveBranch gives a branch the name under which a race records it as the winner.
 func (t *StepTracker) reserveBranch(name string) (store.RunID, error) {
-	name = retryplan.InternalName("branch", name)
-	id := t.history.id(name)
-
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch {
-	case t.declared[id] != "":
-		return id, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
-	case len(t.declared) >= store.MaxSteps:
-		return id, t.rejectExcessStepLocked()
+	id, err := t.claimNameLocked(retryplan.InternalName("branch", name))
+	if err == nil {
+		t.branchIDs.add(id)
 	}
-	t.declared[id] = name
-	t.branchIDs.add(id)
-	return id, nil
+	return id, err
 }
 
 // enterBranch makes a single call, whose site is the [branchRoot].

@@ -88,7 +88,7 @@ func (s *branchSet) advance() {
 
 	// No workflow code has run since the last check for wakeups.
 	if s.exclusive == nil && !s.stopping() {
-		if w, err := s.wakeups.next(); (w != nil || err != nil) && !s.stopping() {
+		if w, err := s.nextWakeup(); (w != nil || err != nil) && !s.stopping() {
 			s.fail(cmp.Or(err, error(errOutsideChange)))
 		}
 	}

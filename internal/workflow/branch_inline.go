@@ -95,7 +95,10 @@ func (s *branchSet) startInlineLocked(ctx context.Context, c *inlineCall) {
 	})
 }
 
-// callBeside calls the function of c, and encodes its result.
+// callBeside calls the function of c, and encodes its result. It must not be inlined,
+// because the stack is searched for it.
+//
+//go:noinline
 func (t *StepTracker) callBeside(ctx context.Context, c *inlineCall, fn InlineStepFunc) (err error) {
 	c.value, c.err = t.callInline(ctx, c.step.Step.Name, c.scope, func(ctx context.Context) ([]byte, error) {
 		defer timeskip.From(ctx).NoteChange() // the clock must wait for the branch's turn
@@ -194,6 +197,33 @@ func (s *branchSet) receiveFailure(ctx context.Context, c *inlineCall) (InlineSt
 		return s.recordLocked(c.wait)
 	})
 	return t.failInline(ctx, c.scope, c.step, c.value, c.err)
+}
+
+// holdFailureLocked keeps the failed step n out of the buffer if it ran inside the inline step
+// of a branch, until the enclosing step moves on or has its outcome buffered. Any write for
+// another branch would otherwise store the failure, and no attempt could repeat the step.
+func (t *StepTracker) holdFailureLocked(scope *inlineStepScope, n store.NewStep) (held bool) {
+	outer := scope.parent
+	if outer == nil || outer.exited || t.branches.Load() == nil {
+		return false
+	}
+	outer.held, scope.held = append(append(outer.held, scope.held...), n), nil
+	t.heldFailures++
+	t.batch.dropped.add(n.Run.ID) // unless it is released
+	return true
+}
+
+// releaseFailuresLocked buffers the failures that scope holds. scope may be nil.
+func (t *StepTracker) releaseFailuresLocked(scope *inlineStepScope) {
+	if scope == nil {
+		return
+	}
+	for i := range scope.held {
+		delete(t.batch.dropped, scope.held[i].Run.ID)
+		t.addLocked(scope.held[i], t.host.ValueSpec())
+	}
+	t.heldFailures -= len(scope.held)
+	scope.held = nil
 }
 
 // awaitVerdictLocked delays a call from an inline step while a branch has a provisional

@@ -141,6 +141,7 @@ func (t *StepTracker) useBranches(ctx context.Context, feature string) (*branchS
 	}
 	s.watchdog = startBranchWatchdog(ctx, t)
 	s.watchdog.identify(s.handler)
+	s.watchdog.identify(s.watchdog.conditions)
 	s.admit()
 	return s, nil
 }
@@ -220,13 +221,13 @@ func (s *branchSet) park(w *branchWait) {
 	}
 
 	s.watchdog.enter(nil)
+	defer s.watchCurrent() // if the handler exits here, its deferred calls may block
 	for next := s.next(); next != w; next = s.next() {
 		if next == nil {
 			s.exit()
 		}
 		s.run(next.branch)
 	}
-	s.watchCurrent()
 }
 
 // run executes b until it parks or exits.
@@ -266,7 +267,7 @@ func (s *branchSet) choose() *branchWait {
 	if w := s.exclusive; w != nil {
 		return s.holdFor(w)
 	}
-	w, err := s.wakeups.next()
+	w, err := s.nextWakeup()
 	if w != nil || err != nil {
 		s.fail(err)
 		return w
@@ -283,6 +284,15 @@ func (s *branchSet) choose() *branchWait {
 		s.advance()
 	}
 	return w
+}
+
+// nextWakeup is [wakeupQueue.next] under the watchdog, since a condition may block on a lock.
+func (s *branchSet) nextWakeup() (*branchWait, error) {
+	if len(s.wakeups.conditions) > 0 {
+		s.watchdog.enter(s.watchdog.conditions)
+		defer s.watchdog.enter(nil)
+	}
+	return s.wakeups.next()
 }
 
 // chooseRecorded is choose while the recorded order lasts.

@@ -27,6 +27,8 @@ type branchWatchdog struct {
 	monitor   *BranchMonitor // nil outside of tests
 	reporting sync.WaitGroup
 
+	conditions *branch // stands for the handler's goroutine while it calls them
+
 	mu      sync.Mutex
 	timer   *time.Timer
 	running *branch // nil between turns
@@ -36,7 +38,7 @@ type branchWatchdog struct {
 }
 
 func startBranchWatchdog(ctx context.Context, t *StepTracker) *branchWatchdog {
-	w := &branchWatchdog{tracker: t}
+	w := &branchWatchdog{tracker: t, conditions: &branch{name: "a WaitUntil condition"}}
 	w.monitor, _ = ctx.Value(branchMonitorKey{}).(*BranchMonitor)
 	if w.monitor != nil {
 		w.monitor.attempts.Store(w, nil)

@@ -76,6 +76,8 @@ type goroutineWait struct {
 	pinned bool      // it cannot be resumed, so the handler must stay in memory
 	until  time.Time // until then, it may finish too soon for suspending to pay off
 	cancel context.CancelCauseFunc
+
+	dismissible bool // see [StepTracker.isDismissible]
 }
 
 // An otherWaits summarizes the waits of the other goroutines at one moment.
@@ -196,6 +198,17 @@ func (s *goroutineSet) stop(asOf *otherWaits) bool {
 		w.cancel(errSuspended)
 	}
 	return true
+}
+
+// dismiss ends the dismissible waits.
+func (s *goroutineSet) dismiss() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for w := range s.waits {
+		if w.dismissible {
+			w.cancel(errDismissed)
+		}
+	}
 }
 
 // WatchGoroutines connects the tracker to the group that [Watcher.Watch] put in ctx.

@@ -179,6 +179,10 @@ func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
 		n.Step.More.Positions = slices.Clone(scope.positions)
 	}
 	t.signals.withdrawScope(scope)
+	if n.Error != "" && t.holdFailureLocked(scope, n) {
+		return
+	}
+	t.releaseFailuresLocked(scope)
 	t.addLocked(n, t.host.ValueSpec())
 }
 

@@ -21,6 +21,7 @@ type inlineStepScope struct {
 	name   string // of the step
 	parent *inlineStepScope
 	exited bool
+	held   []store.NewStep // see [StepTracker.holdFailureLocked]
 	// positions counts the waits made during the call. A replay skips the call,
 	// so it adds these counts to [workflowWaitSequencer] to number later waits.
 	positions []store.Position

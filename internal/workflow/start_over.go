@@ -63,8 +63,8 @@ func (t *StepTracker) leaveAbandoned(ctx context.Context) error {
 	return t.finishAbandoned()
 }
 
-// finishAbandoned cancels an abandoned replay. On the handler's goroutine it does not
-// return. The others get the error of a suspension.
+// finishAbandoned cancels an abandoned replay. In the handler or a branch it does not
+// return. Other goroutines get the error of a suspension.
 func (t *StepTracker) finishAbandoned() error {
 	t.cancelAbandoned()
 	if t.callerBranches() != nil || t.attempt.OnOwnGoroutine() {

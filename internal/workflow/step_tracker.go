@@ -78,6 +78,7 @@ type StepTracker struct {
 	executing        int   // inline steps whose outcome is not recorded yet
 	draining         bool  // the branches of a failed attempt may declare only cleanup
 	holdsInlineCalls bool  // see [StepTracker.awaitVerdictLocked]
+	heldFailures     int   // see [StepTracker.holdFailureLocked]
 	inlineReturned   sync.Cond
 	replay           *determinismCheckState // nil outside of tests
 	inputs           inputCheckState
@@ -224,14 +225,10 @@ func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order 
 
 // reserveStepLocked is reserveNameLocked for a step that may have a policy.
 func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order stepNumberingMode, policy retryplan.Policy) (stepLookupResult, error) {
-	id := t.history.id(name)
-	if _, duplicate := t.declared[id]; duplicate {
-		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
+	id, err := t.claimNameLocked(name)
+	if err != nil {
+		return stepLookupResult{}, err
 	}
-	if len(t.declared) >= store.MaxSteps {
-		return stepLookupResult{}, t.rejectExcessStepLocked()
-	}
-	t.declared[id] = name
 	t.noteDeclaredLocked(name)
 
 	found, err := t.history.find(ctx, id, name, order, policy)
@@ -247,6 +244,19 @@ func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order 
 	t.order.noteDeclared(found.record)
 	t.inputs.noteDeclared(id, found.record)
 	return found, err
+}
+
+// claimNameLocked marks a step name as used by this attempt, and returns its ID.
+func (t *StepTracker) claimNameLocked(name string) (store.RunID, error) {
+	id := t.history.id(name)
+	if _, duplicate := t.declared[id]; duplicate {
+		return id, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
+	}
+	if len(t.declared) >= store.MaxSteps {
+		return id, t.rejectExcessStepLocked()
+	}
+	t.declared[id] = name
+	return id, nil
 }
 
 // Recorded reports whether declaring the named step would find an existing one.
@@ -343,6 +353,9 @@ func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.awaitVerdictLocked(ctx)
+		if t.isAbandoned() && t.callerBranches() != nil { // it exits, like the handler
+			return errAbandoned
+		}
 		if t.goroutines.stopped.Load() && !t.attempt.OnOwnGoroutine() {
 			return errSuspended
 		}
@@ -351,6 +364,9 @@ func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context
 		}
 		if t.isAbandoned() {
 			return errAbandoned
+		}
+		if t.heldFailures > 0 {
+			t.releaseFailuresLocked(t.scopes.current(ctx))
 		}
 		return do(t.logContext(ctx))
 	}())

@@ -155,3 +155,18 @@ func TestCancel_ListenerTakesNoSignalFromWaitingBranch(t *testing.T) {
 		f.wantResult("a")
 	})
 }
+
+// Otherwise a replay would find the later step in the first call.
+func TestCancel_UnstartedStepUsesItsName(t *testing.T) {
+	run(t, func(ctx context.Context, f *fixture) (string, error) {
+		spawn(ctx, "b", nothing)
+		canceled, cancel := context.WithCancel(ctx)
+		cancel()
+		apitest.WantErr(f.t, "first call", perform(canceled, "pay"), context.Canceled)
+		return fmt.Sprint(errors.Is(perform(ctx, "pay"), scheduler.ErrDuplicate)), scheduler.Sleep(ctx, "replay", 5*time.Minute)
+	}, func(f *fixture) {
+		f.start(time.Hour)
+		f.wantResult("true")
+		f.wantEffects()
+	})
+}

@@ -147,3 +147,27 @@ func TestGo_ReplayWithTradedInputsStartsOver(t *testing.T) {
 		f.wantEffects("ann", "bob", "report")
 	})
 }
+
+func TestGo_AbandonedReplayReturnsNoErrorToBranch(t *testing.T) {
+	run(t, func(ctx context.Context, f *fixture) (string, error) {
+		first, second := "ann", "bob"
+		if f.attempts.Load() == 2 {
+			first, second = second, first
+		}
+		report := spawn(ctx, "report", func(ctx context.Context) error {
+			err := errors.Join(scheduler.Sleep(ctx, "due", 5*time.Minute), f.inline(ctx, "report", 50*time.Second), perform(ctx, "mail"))
+			if err != nil {
+				f.t.Errorf("the branch continued with an error: %v", err)
+			}
+			return err
+		})
+		effect.Step(ctx, "pay 1", first)
+		err := scheduler.Sleep(ctx, "pause", 310*time.Second)
+		effect.Step(ctx, "pay 2", second)
+		return "", errors.Join(err, join(ctx, report))
+	}, func(f *fixture) {
+		f.start(time.Hour)
+		f.wantResult("")
+		f.wantEffects("ann", "bob", "mail", "report")
+	})
+}

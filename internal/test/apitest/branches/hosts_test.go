@@ -134,3 +134,42 @@ func TestWait_OnAnotherHandlersGoroutine(t *testing.T) {
 		apitest.WantState(f.t, f.Scheduler.Scheduler, other.ID(), scheduler.Succeeded)
 	}, scheduler.WithHandler(executor, func(context.Context, int) (int, error) { (<-work())(); return 0, nil }))
 }
+
+func TestGo_ReportsBlockingBetweenTurns(t *testing.T) {
+	for name, handler := range map[string]func(ctx context.Context, block func()) error{
+		"the handler": func(ctx context.Context, block func()) error {
+			defer block() // runs at the suspension
+			return join(ctx, sleeper(ctx, "b", 5*time.Minute))
+		},
+		"a WaitUntil condition": func(ctx context.Context, block func()) error {
+			done := false
+			spawn(ctx, "b", func(ctx context.Context) error {
+				defer func() { done = true }()
+				return perform(ctx, "b")
+			})
+			return scheduler.WaitUntil(ctx, func() bool {
+				if done {
+					block()
+				}
+				return done
+			})
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log apitest.LogBuffer
+			release := make(chan struct{})
+			s := apitest.Start(t, append(new(fixture).handlers(func(ctx context.Context, _ *fixture) (string, error) {
+				return "", handler(ctx, func() { <-release })
+			}), log.Capture(slog.LevelError))...)
+			started := apitest.Enqueue(t, s, subject, 0)
+			time.Sleep(time.Minute)
+			kinds := problemKinds(t, s)
+			close(release)
+			time.Sleep(5 * time.Minute)
+			apitest.Wait(t, started)
+
+			apitest.WantLines(t, "problems", kinds, "workflow_branch_blocked")
+			apitest.WantEqual(t, "log lines about "+name, log.CountLines(name), 1)
+		})
+	}
+}

@@ -172,3 +172,13 @@ func TestLongGo_RefusesUnrecordedWaits(t *testing.T) {
 		f.wantError("ContinueAsNew")
 	})
 }
+
+func TestGo_FailsRunThatCannotBeWorkflow(t *testing.T) {
+	run(t, func(ctx context.Context, _ *fixture) (string, error) {
+		spawn(ctx, "b", nothing)
+		return "", nil
+	}, func(f *fixture) {
+		f.start(time.Minute, scheduler.AtMostOnce())
+		f.wantError(`branch "b"`)
+	})
+}

@@ -206,3 +206,104 @@ func TestRetryNow_RestartedChildKeepsWinningBranch(t *testing.T) {
 		return winner, errors.Join(err, join(ctx, a, b))
 	}))
 }
+
+func TestInlineError_InsideInlineStepIsRetried(t *testing.T) {
+	run(t, func(ctx context.Context, f *fixture) (string, error) {
+		return "", each(ctx, func(ctx context.Context, name string) error {
+			return apitest.ErrOf(scheduler.Step(ctx, "around "+name, func(ctx context.Context) (int, error) {
+				return 0, f.inline(ctx, name, time.Second)
+			}))
+		}, "a", "b", "c")
+	}, func(f *fixture) {
+		f.failTimes("a", 1)
+		f.failTimes("b", 1)
+		f.start(time.Hour)
+		f.wantResult("")
+		f.wantEffects("a", "a!", "b", "b!", "c")
+	})
+}
+
+func TestInlineError_HandledInsideInlineStepIsKept(t *testing.T) {
+	run(t, func(ctx context.Context, f *fixture) (string, error) {
+		spawn(ctx, "b", nothing)
+		return "", inStep(ctx, func(ctx context.Context) error {
+			if f.inline(ctx, "card", 0) == nil {
+				return nil
+			}
+			return f.inline(ctx, "wallet", 0)
+		})
+	}, func(f *fixture) {
+		f.failTimes("card", 1)
+		f.failTimes("wallet", 1)
+		f.start(time.Hour)
+		f.wantResult("")
+		f.wantEffects("card!", "wallet", "wallet!")
+	})
+}
+
+func TestRetryNow_ContinuesBranchesThatFailureCanceled(t *testing.T) {
+	for _, opts := range [][]scheduler.RunOption{nil, {scheduler.PauseOnFailure(24 * time.Hour)}, {scheduler.StrictRetry()}} {
+		run(t, func(ctx context.Context, _ *fixture) (string, error) {
+			group, cancel := context.WithCancel(ctx)
+			defer cancel()
+			task := spawn(group, "task", func(ctx context.Context) error { return perform(ctx, "slow", scheduler.In(10*time.Minute)) })
+			timer := sleeper(group, "timer", 10*time.Minute)
+			signal := spawn(group, "signal", func(ctx context.Context) error { return apitest.ErrOf(message.Next(ctx).Wait(ctx)) })
+			err := perform(ctx, "check")
+			if err != nil {
+				cancel()
+			}
+			return "", errors.Join(err, join(ctx, task), join(ctx, timer), join(ctx, signal))
+		}, func(f *fixture) {
+			f.failTimes("check", 1)
+			f.start(time.Hour, opts...)
+			f.retry()
+			f.send("a")
+			f.Advance(time.Hour)
+			f.wantResult("")
+			f.wantEffects("check", "check!", "slow")
+		})
+	}
+}
+
+func TestInlineError_IsRetriedWhileInlineStepWaitsForSignal(t *testing.T) {
+	for _, handlerAsks := range []bool{false, true} {
+		run(t, func(ctx context.Context, f *fixture) (string, error) {
+			answer := scheduler.Go(ctx, "answer", func(ctx context.Context) (string, error) {
+				return scheduler.Step(ctx, "read", func(ctx context.Context) (string, error) {
+					value, _ := message.Receive(ctx, "answer").Wait(ctx)
+					return value, nil
+				})
+			})
+			ask := func(ctx context.Context) error { return f.inline(ctx, "ask", time.Second) }
+			if !handlerAsks {
+				spawn(ctx, "ask", ask)
+			} else if err := ask(ctx); err != nil {
+				return "", err
+			}
+			return answer.Wait(ctx)
+		}, func(f *fixture) {
+			f.failTimes("ask", 1)
+			f.start(5 * time.Minute)
+			f.wantEffects("ask", "ask!")
+			f.send("yes")
+			f.Advance(time.Minute)
+			f.wantResult("yes")
+		})
+	}
+}
+
+func TestRetryNow_RepeatsFailureInsideInlineStep(t *testing.T) {
+	run(t, func(ctx context.Context, f *fixture) (string, error) {
+		return "", join(ctx, spawn(ctx, "b", func(ctx context.Context) error {
+			return inStep(ctx, func(ctx context.Context) error { return f.inline(ctx, "pay", 0) })
+		}))
+	}, func(f *fixture) {
+		f.failTimes("pay", 2)
+		f.start(time.Hour, apitest.ExactBackoff(time.Second, 2))
+		f.wantError("refused")
+		f.retry()
+		f.wantResult("")
+		f.wantEffects("pay", "pay!", "pay!")
+	})
+}
