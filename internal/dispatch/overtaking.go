@@ -2,12 +2,17 @@ package dispatch
 
 import (
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/store"
 )
 
 // overtakingDivisor limits overtaking to a quarter of the slots, permits or starts.
 const overtakingDivisor = 4
+
+// maxOvertakenSeconds limits how long the next run of the regular order is overtaken. Otherwise
+// it would starve while runs that do not end hold the other three quarters.
+const maxOvertakenSeconds = 5 * 60
 
 // The overtakingRule keeps urgent work from waiting behind a backlog.
 //
@@ -16,7 +21,7 @@ const overtakingDivisor = 4
 // a later run of the same tenant: the first run of the line ([lineKey]) with the highest
 // priority, and among those with the best [standing]. Such runs hold at most a quarter of the
 // tenant's slots, rounded down. The rule only ever replaces one start with another, so it
-// leaves no slot empty, and the other three quarters keep every run from starving.
+// leaves no slot empty, and the other three quarters and [maxOvertakenSeconds] prevent starvation.
 //
 // A tenant's slots are those that it holds, and the one being assigned. Other free slots do
 // not count: they may go to other tenants, and one with a single slot would always overtake.
@@ -93,7 +98,9 @@ func (o *overtakingRule) choose(first *leaseCandidate) *leaseCandidate {
 		return first
 	}
 	takesSlot := len(first.prefetching) == 0 && l.left() <= 0 && !l.group.locks && !l.group.class.needsTrial()
-	if !takesSlot || l.startsBeforeQuarter() > 0 {
+	seconds := uint32(l.elapsed / int64(time.Second))
+	overdue := first.heap.turnAt != 0 && seconds >= first.heap.turnAt
+	if !takesSlot || overdue || l.startsBeforeQuarter() > 0 {
 		return first
 	}
 
@@ -104,6 +111,9 @@ func (o *overtakingRule) choose(first *leaseCandidate) *leaseCandidate {
 			o.best = o.candidate
 			chosen, bound = &o.best, b.claim(l.elapsed)
 		}
+	}
+	if chosen != first && first.heap.turnAt == 0 {
+		first.heap.turnAt = seconds + maxOvertakenSeconds
 	}
 	return chosen
 }

@@ -121,6 +121,35 @@ func TestOvertaking_TakesAQuarter(t *testing.T) {
 	}
 }
 
+func TestOvertaking_DoesNotStarveBacklogBesideLongRuns(t *testing.T) {
+	for name, c := range map[string]struct {
+		slots    int
+		settings []store.Queue
+		flood    func(*store.Spec)
+	}{
+		"priority": {4, nil, classed(store.High)},
+		"queue":    {4, nil, queuedIn("other")},
+		"limit":    {16, []store.Queue{{Name: "default", Limit: 4}}, classed(store.High)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newBacklogFixture(t, c.slots, c.settings)
+			flood := w.add(20, c.flood)
+			for round := range 2 {
+				w.finish(1) // the other three slots stay occupied
+				for range 5 {
+					w.pass(61 * time.Second)
+					w.complete(w.others[len(w.others)-1], store.OutcomeSucceeded)
+					w.collect()
+				}
+				w.wantOthers(flood[:5*(round+1)]...)
+				if len(w.running) != 4 {
+					t.Fatalf("round %d: the backlog's next run has not started after five minutes", round)
+				}
+			}
+		})
+	}
+}
+
 func TestOvertaking_Off(t *testing.T) {
 	w := newBacklogFixture(t, 8, nil, withoutOvertaking)
 	urgent := w.add(1, classed(store.High))

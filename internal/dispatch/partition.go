@@ -66,6 +66,7 @@ type runHeap struct {
 	heapPosition
 	class     store.Priority
 	kind      lineKind
+	turnAt    uint32 // elapsed seconds from which nothing overtakes its first run; 0 until something has
 	entries   []queuedRun
 	partition *pendingRunPartition
 	next      *runHeap            // of the same partition

@@ -222,6 +222,7 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 // keys, pop also returns the usage record of the run's key, so that the caller can check
 // its limits. Otherwise the second result is nil.
 func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
+	w.turnAt = 0
 	e = w.pop()
 	if w.class == store.Critical && len(w.entries) == 0 {
 		delete(b.critical.heaps, w)
