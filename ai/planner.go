@@ -167,7 +167,7 @@ const stepsTask = "schedule.steps"
 // taskChoices names the tasks that a tenant can see, for an error message.
 func (pl *proposalPlanner) taskChoices(ctx context.Context, tenant string) string {
 	var list console.Tasks
-	_ = pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: tenant}}, "tasks?schedules=1", &list) // the names are optional
+	_ = pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: tenant}}, "tasks?schedules=1&omit_queues=true", &list) // the names are optional
 	var names []string
 	for _, t := range list.Tasks[:min(len(list.Tasks), 50)] {
 		if t.Task != stepsTask {

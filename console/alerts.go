@@ -40,6 +40,7 @@ type alertRuleInput struct {
 	tripped    map[string][]TrippedKey                    // by queue
 	causeGates map[string]string                          // by cause; see [overviewHTTPHandler.breakerOfCause]
 
+	brief           bool // see [alertsQuery]
 	sitesGrouped    bool // sites replaces the health problems of single sites
 	ticksIncomplete bool // more schedules may have ticks that did not run
 }

@@ -44,6 +44,11 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 	if err != nil {
 		return err
 	}
+	if !in.brief {
+		if err := reader.loadAllWaiting(); err != nil {
+			return err
+		}
+	}
 	in.backlog = reader.waiting.backlog
 	for _, r := range reader.waiting.unschedulable {
 		in.unschedulable = append(in.unschedulable, q.runSummary(*r))
@@ -52,8 +57,12 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 	var tripped []listingRank
 	for queue := range queuesInScope(q, h.sched) {
 		if queue.Shut.Pause > 0 || queue.TrippedKeys > 0 {
-			tripped = insertRank(tripped, listingRank{name: queue.Name, waiting: reader.counts[queue.Name].waiting()}, maxListedQueues)
+			tripped = append(tripped, listingRank{name: queue.Name, waiting: reader.counts[queue.Name].waiting()})
 		}
+	}
+	if in.brief || in.backlog.Omitted > 0 {
+		slices.SortFunc(tripped, listingRank.compare)
+		tripped = tripped[:min(len(tripped), maxListedQueues)]
 	}
 	names := slices.Collect(maps.Keys(in.backlog.Queues))
 	for _, queue := range tripped {
@@ -132,7 +141,7 @@ func queueAlerts(in *alertRuleInput) (alerts []Need) {
 	return alerts
 }
 
-// omittedQueueAlerts raises one alert for the queues beyond maxListedQueues.
+// omittedQueueAlerts raises one alert for the queues that in.backlog omits.
 func omittedQueueAlerts(in *alertRuleInput) []Need {
 	n, wait := in.backlog.Omitted, in.backlog.OmittedWait.Round(time.Second)
 	if in.backlog.OmittedWait < backlogAlertAge {

@@ -6,6 +6,10 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
+type alertsQuery struct {
+	Brief *bool `query:"brief"` // cover only the 1000 queues, and tasks without a worker, that have waited longest
+}
+
 // An Overview summarizes the scheduler's health and activity.
 type Overview struct {
 	Needs   []Need         `json:"needs"` // alerts, most severe first
@@ -13,7 +17,7 @@ type Overview struct {
 	Next    []NextTick     `json:"next"`            // upcoming ticks across all schedules
 	Longest []Run          `json:"longest"`         // longest-running runs
 	Nodes   []Node         `json:"nodes,omitempty"` // omitted for users with a restricted scope
-	Queues  []Queue        `json:"queues"`          // queues with a backlog, longest wait first; at most 1000
+	Queues  []Queue        `json:"queues"`          // queues with a backlog, longest wait first
 	States  map[string]int `json:"states"`          // runs enqueued in the last hour, by state
 
 	Counting bool `json:"counting,omitempty"` // the response is partial because history is still loading; retry shortly

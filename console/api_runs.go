@@ -182,6 +182,8 @@ type Tasks struct {
 
 type tasksQuery struct {
 	Schedules int `query:"schedules"` // the most schedule IDs to list for each task; default all
+
+	OmitQueues *bool `query:"omit_queues"` // leave out the queues of each task's runs, which may be very many
 }
 
 // A Task summarizes a task's runs over the last day.

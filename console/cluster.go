@@ -60,11 +60,11 @@ func (h *clusterHTTPHandler) get(q *apiRequest, in clusterQuery) (out Cluster, e
 	return out, nil
 }
 
-func (h *clusterHTTPHandler) status(q *apiRequest, _ noContent) (out Status, err error) {
+func (h *clusterHTTPHandler) status(q *apiRequest, query alertsQuery) (out Status, err error) {
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
-	in := &alertRuleInput{now: h.overview.now()}
+	in := &alertRuleInput{now: h.overview.now(), brief: isTrue(query.Brief)}
 	in.loadHealth(q.ctx(), h.sched)
 	if out.Nodes, err = clusterMembers(q, h.sched, in.health); err != nil {
 		return out, err

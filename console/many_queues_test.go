@@ -3,6 +3,8 @@ package console_test
 import (
 	"fmt"
 	"net/http"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -84,7 +86,7 @@ func TestLongManyQueues_AreSummarizedOnEveryNode(t *testing.T) {
 		for _, s := range []*scheduler.Scheduler{leader, c.Nodes[c.Followers()[0]]} {
 			w := &fixture{T: t, s: s, h: console.New(s, console.Config{})}
 			var o console.Overview
-			w.mustDo(&o, "GET overview", "")
+			w.mustDo(&o, "GET overview?brief=true", "")
 			isNewer := func(q console.Queue) bool { return q.Name >= customerName(listed) }
 			if len(o.Queues) != listed || slices.ContainsFunc(o.Queues, isNewer) {
 				t.Errorf("the overview has %d queues, want the %d with the longest waits", len(o.Queues), listed)
@@ -113,6 +115,48 @@ func TestLongManyQueues_AreSummarizedOnEveryNode(t *testing.T) {
 					t.Errorf("scope %+v: got %+v, want only the alert of its own run", scope, own.Needs)
 				}
 			}
+		}
+	})
+}
+
+func TestLongManyQueues_AreCompleteUnlessBriefOrOutOfMemory(t *testing.T) {
+	const listed, all = 1000, 6000
+	withConsole(t, console.Config{}, func(w *fixture) {
+		enqueueStranded(w.T, w.s, 0, all)
+		time.Sleep(time.Minute)
+		check := func(query string, queues, summaries int) {
+			w.Helper()
+			var o console.Overview
+			var status console.Status
+			w.mustDo(&o, "GET overview"+query, "")
+			w.mustDo(&status, "GET status"+query, "")
+			apitest.WantEqual(w.T, "queues", len(o.Queues), queues)
+			for _, alerts := range [][]console.Need{o.Needs, status.Alerts} {
+				got := []int{len(alertsOfKind(alerts, "no_worker")), len(alertsOfKind(alerts, "queue")), len(alertsOfKind(alerts, "more_queues"))}
+				apitest.WantEqual(w.T, "alerts by kind", got, []int{1, queues - 1, summaries})
+			}
+		}
+		check("?brief=true", listed, 1)
+		check("", all, 0)
+
+		var heap runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&heap)
+		defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(heap.HeapAlloc + 30e6)))
+		check("", listed, 1)
+	})
+}
+
+func TestTasks_ListsBusiestQueuesFirstUnlessOmitted(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		enqueueStranded(w.T, w.s, 0, 3)
+		enqueueStranded(w.T, w.s, 1, 2)
+		for query, want := range map[string]string{"": "4 [c00001 c00000 c00002]", "?omit_queues=true": "4 []"} {
+			var list console.Tasks
+			w.mustDo(&list, "GET tasks"+query, "")
+			task := list.Tasks[slices.IndexFunc(list.Tasks, func(task console.Task) bool { return task.Task == greet.Name() })]
+			apitest.WantEqual(w.T, "runs and queues of tasks"+query, fmt.Sprint(task.N, task.Queues), want)
 		}
 	})
 }

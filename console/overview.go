@@ -37,9 +37,9 @@ const overviewWindow = 15 * time.Minute
 // overviewPeerTimeout keeps a dead node from delaying the overview.
 const overviewPeerTimeout = 300 * time.Millisecond
 
-func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) {
+func (h *overviewHTTPHandler) get(q *apiRequest, in alertsQuery) (Overview, error) {
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
-	s := &alertRuleInput{now: h.now()}
+	s := &alertRuleInput{now: h.now(), brief: isTrue(in.Brief)}
 	if q.scope.unrestricted() { // problems may name out-of-scope tasks and schedules
 		ctx, cancel := context.WithTimeout(q.ctx(), overviewPeerTimeout)
 		s.loadHealth(ctx, h.sched)
@@ -132,7 +132,7 @@ type stepAwaitingSignal struct {
 func backloggedQueues(queues []Queue) []Queue {
 	backlogged := slices.DeleteFunc(slices.Clone(queues), func(q Queue) bool { return q.Oldest == nil })
 	slices.SortFunc(backlogged, func(a, b Queue) int { return a.Oldest.Due.Compare(b.Oldest.Due) })
-	return backlogged[:min(len(backlogged), maxListedQueues)]
+	return backlogged
 }
 
 func (h *overviewHTTPHandler) longestRunning(q *apiRequest) ([]Run, error) {

@@ -3,20 +3,25 @@ package console
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/store"
 )
 
 const (
-	// maxListedQueues limits the queues of the overview, of alerts, and of a page.
+	// maxListedQueues limits the queues of a page, and of a brief overview or status.
 	maxListedQueues = 1000
 
 	// queuesPerQuery is large, since the leader visits every waiting queue for each query.
 	queuesPerQuery = 10 * maxListedQueues
+
+	// bytesPerListedQueue estimates the memory of a queue's row, oldest run and alert, and their JSON.
+	bytesPerListedQueue = 10_000
 )
 
 // A queueReader builds the rows of queues for one request, within its scope.
@@ -27,8 +32,7 @@ type queueReader struct {
 	counts  map[string]queueStateCounts // by queue
 }
 
-// waitingRuns describes the maxListedQueues queues with the longest waits in a scope. Its
-// runs have no inputs.
+// waitingRuns describes the queues with the longest waits in a scope. Its runs have no inputs.
 type waitingRuns struct {
 	backlog       dispatch.Backlog
 	oldest        map[string]*scheduler.Run // by queue; nil if none is ready and in scope
@@ -46,12 +50,30 @@ func (h *queueHTTPHandler) newReader(q *apiRequest) (_ *queueReader, err error) 
 	}
 
 	r, scope := &queueReader{h: h, q: q}, q.scope
-	r.waiting, err = cachedIfUnrestricted(q, &h.longestWaits, shortTTL, func(ctx context.Context) (waitingRuns, error) { return h.loadWaiting(ctx, scope) })
+	r.waiting, err = cachedIfUnrestricted(q, &h.longestWaits, shortTTL, func(ctx context.Context) (waitingRuns, error) {
+		return h.loadWaiting(ctx, scope, maxListedQueues)
+	})
 	if err := q.allowPartial(err); err != nil {
 		return nil, err
 	}
 	r.counts, err = cachedIfUnrestricted(q, &h.stateCounts, shortTTL, func(ctx context.Context) (map[string]queueStateCounts, error) { return h.countStates(ctx, scope) })
 	return r, q.allowPartial(err)
+}
+
+// loadAllWaiting extends r.waiting to every queue and task, unless their rows would exceed the
+// memory limit of the process. The result is too large to cache.
+func (r *queueReader) loadAllWaiting() error {
+	b := &r.waiting.backlog
+	complete := b.Omitted == 0 && len(b.Unschedulable) < maxListedQueues
+	if complete || b.Omitted > 0 && memlimit.UsageWith(uint64(b.Omitted)*bytesPerListedQueue) > 1 {
+		return nil
+	}
+	const noLimit = math.MaxInt32 / 2 // with 0, no alert would name what holds the slots
+	all, err := r.h.loadWaiting(scheduler.Relaxed(r.q.ctx()), r.q.scope, noLimit)
+	if err == nil {
+		r.waiting = all
+	}
+	return r.q.allowPartial(err)
 }
 
 func awaitReadable(ctx context.Context, sched *scheduler.Scheduler) error {
@@ -65,8 +87,8 @@ func statsOf(sched *scheduler.Scheduler, queues, tenants []string) scheduler.Sta
 }
 
 // loadWaiting queries the leader. The result is empty if there is none.
-func (h *queueHTTPHandler) loadWaiting(ctx context.Context, scope Scope) (w waitingRuns, err error) {
-	w.backlog, err = h.queryBacklog(ctx, dispatch.BacklogQuery{Tenants: scope.Tenants, Queues: scope.Queues, Limit: maxListedQueues})
+func (h *queueHTTPHandler) loadWaiting(ctx context.Context, scope Scope, limit int) (w waitingRuns, err error) {
+	w.backlog, err = h.queryBacklog(ctx, dispatch.BacklogQuery{Tenants: scope.Tenants, Queues: scope.Queues, Limit: limit})
 	if err != nil {
 		return w, err
 	}

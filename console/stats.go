@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -20,7 +21,7 @@ type statsHTTPHandler struct {
 
 	causeCache cacheMap[string, []Cause] // by filter
 	taskCounts cachedValue[[]Count]
-	taskQueues cachedValue[[]Count]
+	taskQueues cachedValue[map[string][]string]
 	forecast   cachedValue[[]scheduler.Count]
 }
 
@@ -97,9 +98,7 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, in tasksQuery) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f := q.scopeMatcher()
 	f.From = h.now().AddDate(0, 0, -1)
-	queues, err := cachedIfUnrestricted(q, &h.taskQueues, shortTTL, func(ctx context.Context) ([]Count, error) {
-		return countRuns(ctx, h.sched, f, "task", "queue")
-	})
+	queues, err := h.queuesByTask(q, f.RunFilter, in)
 	if err != nil {
 		return out, err
 	}
@@ -122,8 +121,8 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, in tasksQuery) (Tasks, error) {
 		return byName[name]
 	}
 
-	for _, c := range queues {
-		task(c.Task).Queues = append(task(c.Task).Queues, c.Queue)
+	for name, list := range queues {
+		task(name).Queues = list
 	}
 	for _, c := range counts {
 		t := task(c.Task)
@@ -171,6 +170,41 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, in tasksQuery) (Tasks, error) {
 		out.Tasks = append(out.Tasks, *t)
 	}
 	return out, nil
+}
+
+// queuesByTask returns the queues of the runs that match f, busiest first, unless in omits them.
+// It avoids [countRuns], whose rows take several times the memory and are slow to sort.
+func (h *statsHTTPHandler) queuesByTask(q *apiRequest, f scheduler.RunFilter, in tasksQuery) (map[string][]string, error) {
+	if isTrue(in.OmitQueues) {
+		return map[string][]string{}, nil
+	}
+	return cachedIfUnrestricted(q, &h.taskQueues, shortTTL, func(ctx context.Context) (map[string][]string, error) {
+		if err := awaitReadable(ctx, h.sched); err != nil {
+			return nil, err
+		}
+		groups, err := internals.Node(h.sched).Runs.Count(ctx, internals.Query(h.sched, &f), store.ByTask|store.ByQueue)
+		if err != nil {
+			return nil, internals.Error(err, "count runs")
+		}
+
+		type use struct {
+			task, queue string
+			runs        int64
+		}
+		uses := make([]use, 0, len(groups))
+		for g, runs := range groups {
+			if runs.N > 0 {
+				uses = append(uses, use{g.Task, g.Queue, runs.N})
+			}
+		}
+		slices.SortFunc(uses, func(a, b use) int { return cmp.Or(cmp.Compare(b.runs, a.runs), cmp.Compare(a.queue, b.queue)) })
+
+		queues := make(map[string][]string)
+		for _, u := range uses {
+			queues[u.task] = append(queues[u.task], u.queue)
+		}
+		return queues, nil
+	})
 }
 
 // setDefaults describes d in t, if the task's queue and tenant are in scope.

@@ -67,7 +67,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		}
 
 		fmt.Printf("%d waiting runs, each with its own %s: %d MB resident\n", n, *each, settledMemory()/1e6)
-		for _, path := range []string{"overview", "status", "queues?omit_tenants=true&busiest=true&limit=500", "queues", "demand?queue=c7"} {
+		for _, path := range []string{"overview?brief=true", "status?brief=true", "tasks", "queues?omit_tenants=true&busiest=true&limit=500", "queues", "demand?queue=c7"} {
 			err = errors.Join(err, measure(ctx, s, path, console.Scope{}))
 		}
 		fmt.Println("With a scope:")

@@ -12,9 +12,13 @@ func (a *app) reportCommands() []*cobra.Command {
 	return []*cobra.Command{
 		a.buildCommand(apiCommand{
 			use: "overview", route: "GET overview", short: "Show the alerts, and the throughput and latency of the last 15 minutes",
+			hidden: []string{"brief"},
 			run: func(ctx context.Context, r *apiRequest, _ []string) error {
-				alerts := a.alertTable("needs", a.siteAccess(ctx))
-				return a.callAndPrint(ctx, r, sections(alerts, details("needs", "next", "longest", "nodes", "queues")))
+				doc, err := a.fetchAlerts(ctx, r)
+				if err != nil {
+					return err
+				}
+				return a.print(doc, a.alertTable("needs", a.siteAccess(ctx)), details("needs", "next", "longest", "nodes", "queues"))
 			},
 		}),
 		a.buildCommand(apiCommand{

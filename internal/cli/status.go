@@ -25,13 +25,13 @@ import (
 func (a *app) statusCommand() *cobra.Command {
 	var strict bool
 	cmd := a.buildCommand(apiCommand{
-		use: "status", route: "GET status", short: "Show the nodes, backups, clocks and alerts of the whole cluster", hidden: []string{"as_of"},
+		use: "status", route: "GET status", short: "Show the nodes, backups, clocks and alerts of the whole cluster", hidden: []string{"as_of", "brief"},
 		run: func(ctx context.Context, r *apiRequest, _ []string) error {
-			var doc json.RawMessage
-			var status console.Status
-			if err := a.client.call(ctx, r, &doc); err != nil {
+			doc, err := a.fetchAlerts(ctx, r)
+			if err != nil {
 				return err
 			}
+			var status console.Status
 			if err := json.Unmarshal(doc, &status); err != nil {
 				return err
 			}
@@ -51,6 +51,19 @@ func (a *app) statusCommand() *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&strict, "strict", false, "fail if a node is not ok, or on any alert other than a pending approval")
 	return cmd
+}
+
+// fetchAlerts requests the overview or the status: in full for --json, and otherwise in brief.
+func (a *app) fetchAlerts(ctx context.Context, r *apiRequest) (doc json.RawMessage, err error) {
+	if !a.json {
+		r.query.Set("brief", "true")
+		if err = a.client.call(ctx, r, &doc); exit.Code(err) != exit.Usage {
+			return doc, err
+		}
+		r.query.Del("brief") // a node before 0.10.0 rejects it
+	}
+	err = a.client.call(ctx, r, &doc)
+	return doc, err
 }
 
 func needsAttention(s *console.Status) bool {

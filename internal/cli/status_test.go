@@ -36,6 +36,30 @@ func TestStatus_SaysWhatFailsAndWhy(t *testing.T) {
 	})
 }
 
+func TestStatus_IsBriefOnlyInTablesOfNewerNodes(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		var queries []string
+		server, older := sh.handler, false
+		sh.handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			queries = append(queries, "?"+r.URL.RawQuery)
+			if older {
+				r.URL.RawQuery = strings.ReplaceAll(r.URL.RawQuery, "brief", "unknown")
+			}
+			server.ServeHTTP(w, r)
+		})
+		for _, command := range []string{"status", "overview"} {
+			queries, older = nil, false
+			sh.run(command+" --json", 0)
+			sh.run(command, 0, `No alerts`)
+			older = true
+			sh.run(command, 0, `No alerts`)
+			if got, want := strings.Join(queries, " "), "? ?brief=true ?brief=true ?"; got != want {
+				sh.Errorf("%s: got the queries %q, want %q", command, got, want)
+			}
+		}
+	})
+}
+
 func TestHealth_StrictFailsOnWarnings(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		time.Sleep(time.Second)

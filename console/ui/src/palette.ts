@@ -11,7 +11,7 @@ import { openBulk } from './pages/bulk';
 import { short } from './parts';
 import { places } from './places';
 import { toggleTheme } from './prefs';
-import { isPartial, queuesPath } from './queuelist';
+import { isPartial, queuesPath, tasksPath } from './queuelist';
 import { go, namesQuery, seenAt, to } from './router';
 import { can, has } from './session';
 import { atWall, date, local, minuteOf, now, zone } from './time';
@@ -50,7 +50,7 @@ function Palette({ close }: { close: () => void }) {
   const list = useRef<HTMLUListElement>(null);
   const schedules = useSchedules(query.value);
   const queues = useQueues(query.value);
-  const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
+  const tasks = useData<Tasks>(tasksPath(), '').value?.tasks ?? [];
 
   const q = query.value.trim().toLowerCase();
   const pool: Found[] = [

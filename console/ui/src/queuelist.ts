@@ -9,5 +9,11 @@ export function queuesPath(prefix = ''): string {
   return `queues?${new URLSearchParams({ omit_tenants: 'true', ...filter }).toString()}`;
 }
 
+/** Returns the path of the overview, which is brief unless a site may be too old for that. */
+export const overviewPath = (): string => (site ? 'overview' : 'overview?brief=true');
+
+/** Returns the path of the tasks, likewise without their queues. */
+export const tasksPath = (): string => (site ? 'tasks?schedules=1' : 'tasks?schedules=1&omit_queues=true');
+
 /** Reports whether a response to queuesPath may lack some queues. */
 export const isPartial = (queues: unknown[]): boolean => !site && queues.length >= maxQueues;

@@ -7,6 +7,7 @@ import { useData } from '../live';
 import { mark } from '../marks';
 import { link, note, snippet } from '../parts';
 import { complaint, sentence } from '../reasons';
+import { tasksPath } from '../queuelist';
 import { go, mount, to } from '../router';
 import { usualZones } from '../shell';
 import { date, goDuration, hm, hms, ms, relative, span, weekday, zone as reader } from '../time';
@@ -61,7 +62,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
   const kind = useSignal<string>(kinds.find(k => before[k]) ?? '');
   const refused = useSignal<{ field?: string; text: string } | null>(null);
   const preview = usePreview(form.value, kind.value, read?.id);
-  const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
+  const tasks = useData<Tasks>(tasksPath(), '').value?.tasks ?? [];
   const inSteps = useSignal(!!before.steps);
   const stepsField = useRef<HTMLTextAreaElement>(null);
   const f = meant(form.value, kind.value, inSteps.value);

@@ -6,6 +6,7 @@ import { h } from '../h';
 import { useData } from '../live';
 import { button, input, note, snippet } from '../parts';
 import { complaint } from '../reasons';
+import { tasksPath } from '../queuelist';
 import { go, mount, to } from '../router';
 import { inGo } from '../time';
 import type { Run, Tasks } from '../types';
@@ -17,7 +18,7 @@ import { useInputTemplate } from './inputtemplate';
 export const openEnqueue = (task = '') => dialog(t('New run'), close => h(Enqueue, { first: task, close }));
 
 function Enqueue({ first, close }: { first: string; close: () => void }) {
-  const tasks = useData<Tasks>('tasks?schedules=1', '').value?.tasks ?? [];
+  const tasks = useData<Tasks>(tasksPath(), '').value?.tasks ?? [];
   const task = useSignal(first);
   const text = useSignal('');
   const delay = useSignal('');

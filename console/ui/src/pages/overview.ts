@@ -5,6 +5,7 @@ import { type Kids, h } from '../h';
 import { useData } from '../live';
 import { mark, spark } from '../marks';
 import { button, copy, link, Since, waiting, when } from '../parts';
+import { overviewPath } from '../queuelist';
 import { RangeChart } from '../rangechart';
 import { gateWord, problemSentence, sentence } from '../reasons';
 import { asOf, route, to } from '../router';
@@ -19,7 +20,7 @@ import { place, safety, silent } from './cluster';
 
 // Is everything all right? First a sentence, then what needs a person, worst first, each with the next step beside it.
 export function Overview() {
-  const data = useData<Answer>('overview', 'health', 3000);
+  const data = useData<Answer>(overviewPath(), 'health', 3000);
   const pulse = usePulse();
   const o = data.value && { ...data.value, needs: data.value.needs.filter(x => !isSymptom(x)) };
   const query = filterOf(route.value.query);
