@@ -92,10 +92,15 @@ func (h *statsHTTPHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, 
 	return out, nil
 }
 
+// taskCountsWait replaces [maxCacheWait] for the list of tasks, which needs several scans and
+// has no partial form.
+const taskCountsWait = 10 * time.Second
+
 // tasks lists every task that had a run in the last day, has a schedule, or has
 // been registered by a worker.
 func (h *statsHTTPHandler) tasks(q *apiRequest, in tasksQuery) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
+	q = q.waitingAtMost(taskCountsWait)
 	f := q.scopeMatcher()
 	f.From = h.now().AddDate(0, 0, -1)
 	queues, err := h.queuesByTask(q, f.RunFilter, in)
