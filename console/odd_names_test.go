@@ -69,6 +69,7 @@ func withNames(t *testing.T, name string, f func(w *fixture)) {
 // A filterProbe counts the runs or schedules that a route selects.
 type filterProbe struct {
 	query string // further parameters
+	body  string
 	setup string // a bulk request that makes everything eligible
 	list  string // the field of the response whose items are counted
 	field string // the number to add up; without one, each item counts as 1
@@ -85,6 +86,7 @@ var filterProbes = map[string]filterProbe{
 	"GET runs/preview":           {query: "action=retry", field: "will"},
 	"POST runs/retry":            {field: "expected"},
 	"POST runs/cancel":           {setup: "pending", field: "expected"},
+	"POST runs/change":           {body: `{"options": {"timeout": "1m"}}`, field: "expected"},
 	"POST runs/delete":           {field: "expected"},
 	"GET schedules":              {list: "schedules"},
 	"GET schedules/bulk/preview": {query: "action=pause", field: "will"},
@@ -92,6 +94,7 @@ var filterProbes = map[string]filterProbe{
 	"POST schedules/resume":      {setup: "paused", field: "expected"},
 	"POST schedules/delete":      {field: "expected"},
 	"POST schedules/undo":        {setup: "paused", query: "operation=" + bulkPause.String(), field: "expected"},
+	"GET queues":                 {list: "queues"},
 	"GET tenants":                {list: "tenants"},
 	"GET demand":                 {list: "queues"},
 }
@@ -108,7 +111,7 @@ func (p filterProbe) count(w *fixture, route string, params url.Values) (n int) 
 	}
 
 	var response map[string]any
-	w.mustDo(&response, route+"?"+params.Encode()+"&"+p.query, "")
+	w.mustDo(&response, route+"?"+params.Encode()+"&"+p.query, p.body)
 	items := []any{response}
 	if p.list != "" {
 		items, _ = response[p.list].([]any)
