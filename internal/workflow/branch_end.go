@@ -322,6 +322,45 @@ func (s *branchSet) blameBranches() {
 	t.outcomes.ofCanceled = t.outcomes.wrappedBy(errors.Join(canceled...))
 }
 
+// storeCauses precedes a suspension. If the run is then canceled, no attempt blames the
+// branches whose failure nothing has received, so they are blamed in advance. The first
+// write of the next attempt withdraws that.
+//
+// An error that came straight from an inline function is ambiguous, as in [StepTracker.Finish].
+// Only a replay can attribute it.
+func (s *branchSet) storeCauses() (ambiguous bool) {
+	if s.outcomes.replaying() { // a later turn may have received them
+		return false
+	}
+	var failed []error
+	for _, b := range s.started {
+		if b.failedUnobserved() {
+			failed = append(failed, b.err)
+		}
+	}
+
+	t := s.tracker
+	s.write(func(ctx context.Context) error {
+		var causes []store.RunID
+		for _, i := range t.outcomes.wrappedBy(errors.Join(failed...)) {
+			ambiguous = ambiguous || t.outcomes.failures[i].original
+			for _, step := range t.outcomes.failures[i].steps {
+				causes = append(causes, step.id)
+			}
+		}
+		causes = causes[:min(len(causes), maxCauses)]
+		if ambiguous || slices.Equal(causes, t.outcomes.savedCauses) {
+			return nil
+		}
+
+		ctx, cancel := FinalContext(ctx)
+		defer cancel()
+		t.outcomes.causes, t.outcomes.dirty = causes, true
+		return t.flushLocked(ctx)
+	})
+	return ambiguous
+}
+
 // CloseBranches must be called on the handler's goroutine before [StepTracker.Exit].
 // It returns when the goroutines of the branches have exited.
 func (t *StepTracker) CloseBranches() {

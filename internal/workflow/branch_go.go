@@ -28,7 +28,7 @@ func (t *StepTracker) Go(ctx context.Context, name string, f BranchFunc) (store.
 	}
 
 	b := &branch{name: fmt.Sprintf("branch %q", name), index: len(s.started) + 1, id: id, resume: make(chan struct{}), parked: make(chan struct{})}
-	b.scope, b.cancel = s.wakeups.newScope(ctx)
+	b.scope, b.cancel = s.wakeups.newScope(context.WithValue(ctx, branchContextKey{}, b))
 	s.started, s.byID[id] = append(s.started, b), b
 	s.live++
 
@@ -37,6 +37,14 @@ func (t *StepTracker) Go(ctx context.Context, name string, f BranchFunc) (store.
 	s.watchCurrent()
 	s.admit()
 	return id, nil
+}
+
+type branchContextKey struct{}
+
+// branchOf returns the branch from whose context ctx derives, or nil for the handler's.
+func branchOf(ctx context.Context) *branch {
+	b, _ := ctx.Value(branchContextKey{}).(*branch)
+	return b
 }
 
 // reserveBranch gives a branch the name under which a race records it as the winner.
@@ -87,6 +95,7 @@ func (s *branchSet) complete(b *branch, result any, err error) {
 		return
 	}
 	s.commitFailure()
+	s.partial.noteWait()
 
 	b.rank, b.after, b.declared = len(s.started)-s.live+1, s.outcomes.latest, s.tracker.countDeclared()
 	b.result, b.err = result, err

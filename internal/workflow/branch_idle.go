@@ -209,7 +209,8 @@ func (s *branchSet) suspendIfIdle() {
 	if s.calls.unrecorded+len(s.calls.external) > 0 || open == 0 || open > store.MaxNeeds {
 		return
 	}
-	if s.steps.stale { // a step has just finished
+	ambiguous := s.storeCauses()
+	if ambiguous || s.steps.stale { // the latter if a step has just finished
 		s.suspend(s.tracker.replayAtOnce())
 	}
 	s.suspend(runIDs(s.steps.records()))

@@ -21,6 +21,7 @@ import (
 type inlineCall struct {
 	wait  *branchWait
 	step  store.NewStep
+	from  *branch // [branchOf] its context
 	scope *inlineStepScope
 	call  func() error // sets value and err; its own error ends the attempt
 
@@ -32,7 +33,7 @@ type inlineCall struct {
 // inline is [StepTracker.Inline] for a branch.
 func (s *branchSet) inline(ctx context.Context, name string, fn InlineStepFunc) (InlineStepResult, error) {
 	t, canceled := s.tracker, s.isCanceled(ctx)
-	c := &inlineCall{step: store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}}
+	c := &inlineCall{from: branchOf(ctx), step: store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}}
 	var record *store.Run
 	err := t.locked(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
@@ -77,6 +78,7 @@ func (s *branchSet) inline(ctx context.Context, name string, fn InlineStepFunc) 
 func (s *branchSet) startInlineLocked(ctx context.Context, c *inlineCall) {
 	t := s.tracker
 	c.scope = t.scopes.enterWithin(nil, c.step.Step.Name)
+	c.scope.origin = c.from
 	t.executing++
 	s.calls.executing++
 	s.calls.unrecorded++
@@ -170,7 +172,7 @@ func (s *branchSet) receiveInline(ctx context.Context, c *inlineCall, record *st
 
 	t.mu.Lock()
 	if w.listed || !s.stopped || !s.outcomes.replaying() { // a last turn must not displace recorded ones
-		s.fail(s.recordLocked(w))
+		s.fail(s.recordInlineLocked(w))
 	}
 	if record == nil && !isUnstored(w.outcome) {
 		t.notePassedLocked(w.outcome.Step.Number)

@@ -40,6 +40,7 @@ type branchSet struct {
 	exclusive   *branchWait // no other wait returns before it
 	provisional store.RunID // the failed inline step that the current branch has just received
 	progressed  bool        // a new step has succeeded, which resets the run's failure count
+	partial     partialTurn
 
 	stopped bool  // no wait returns any more, except for the inline steps in progress
 	failure error // why, unless the handler has ended or its context is done
@@ -183,6 +184,7 @@ func (s *branchSet) admit() {
 
 // admitWait is admit for a wait that ctx can end.
 func (s *branchSet) admitWait(ctx context.Context) {
+	s.partial.noteWait()
 	s.admit()
 	if s.tracker.attempt.Bounded(ctx) {
 		s.refuse(errWaitDeadline)
@@ -210,6 +212,7 @@ func (s *branchSet) newWait(scope *cancelScope) *branchWait {
 // park lets the other branches run until w is over. If the attempt ends first, it
 // exits the caller.
 func (s *branchSet) park(w *branchWait) {
+	s.partial.noteWait()
 	s.commitFailure()
 	if b := w.branch; b != s.handler {
 		b.parked <- struct{}{}
@@ -335,6 +338,7 @@ func (s *branchSet) holdFor(w *branchWait) *branchWait {
 
 // recordLocked adds the outcome of w to the order, before workflow code sees it.
 func (s *branchSet) recordLocked(w *branchWait) error {
+	s.partial = partialTurn{}
 	if r := w.outcome; r.State == store.Succeeded && !w.race && !isUnstored(r) {
 		s.progressed = s.progressed || r.Step.Number > s.tracker.history.total && !r.Step.Marker
 	}

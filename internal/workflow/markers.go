@@ -163,11 +163,10 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 		}
 
 		if r == nil {
-			if !t.history.mayHavePassed() {
+			if !t.mayHavePassedLocked() {
 				version = latest
 			}
-			t.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))
-			err = t.flushLocked(logCtx)
+			err = t.storeVersionLocked(logCtx, name, strconv.AppendInt(nil, int64(version), 10))
 		} else if r.More == nil || json.Unmarshal(r.More.Result, &version) != nil || version > latest {
 			return mismatchErrorf("the run recorded version %d of code change %q, but the current code supports at most %d", version, change, latest)
 		}

@@ -307,3 +307,25 @@ func TestRetryNow_RepeatsFailureInsideInlineStep(t *testing.T) {
 		f.wantEffects("pay", "pay!", "pay!")
 	})
 }
+
+func TestInlineError_NestedWithBranchContextIsRetried(t *testing.T) {
+	for _, flaky := range []string{"1", "2", "3"} {
+		run(t, func(ctx context.Context, f *fixture) (string, error) {
+			work := func(ctx context.Context, name string) error {
+				return apitest.ErrOf(scheduler.Step(ctx, "around "+name, func(context.Context) (int, error) {
+					time.Sleep(minutes(name) / 60)
+					return 0, f.inline(ctx, name, 5*time.Second)
+				}))
+			}
+			others := spawn(ctx, "others", func(ctx context.Context) error { return each(ctx, work, "1", "2") })
+			if err := work(ctx, "3"); err != nil {
+				return "", err
+			}
+			return "", join(ctx, others)
+		}, func(f *fixture) {
+			f.failTimes(flaky, 1)
+			f.start(time.Hour)
+			f.wantResult("")
+		})
+	}
+}
