@@ -61,12 +61,12 @@ func (s *rateShare) first(g *perQueueReadyRuns) *runHeap {
 	return best.heaps[0]
 }
 
-// precedes reports whether a should be leased before b, which may be no run.
-func (a *leaseCandidate) precedes(b *leaseCandidate) bool {
-	if q := a.input.queue; b.heap != nil && q == b.input.queue && q.rateShare.active(a.input.elapsed) {
-		if x, y := q.rateShare.turn(a.input.tenant), q.rateShare.turn(b.input.tenant); x != y {
+// precedes reports whether c should be leased before b, which may be no run.
+func (c *leaseCandidate) precedes(b *leaseCandidate) bool {
+	if q := c.input.queue; b.heap != nil && q == b.input.queue && q.rateShare.active(c.input.elapsed) {
+		if x, y := q.rateShare.turn(c.input.tenant), q.rateShare.turn(b.input.tenant); x != y {
 			return x < y
 		}
 	}
-	return a.before(&b.runSortKey)
+	return c.before(&b.runSortKey)
 }

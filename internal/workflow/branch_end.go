@@ -63,6 +63,8 @@ func (s *branchSet) abort(err error) {
 
 // write calls do with the tracker's lock. An error fails the attempt, but unlike with
 // [StepTracker.locked], the caller does not exit: it may have an inline step in progress.
+//
+//nolint:contextcheck // writes use the attempt's context, since a branch's may be canceled
 func (s *branchSet) write(do func(logCtx context.Context) error) {
 	t := s.tracker
 	t.order.beginCall()
@@ -191,6 +193,8 @@ func (s *branchSet) leavesNoTrace() bool {
 
 // keepWork drops the buffered steps other than inline results and cleanup. If flush is
 // true, it stores those.
+//
+//nolint:contextcheck // writes use the attempt's context, since a branch's may be canceled
 func (s *branchSet) keepWork(flush bool) {
 	t := s.tracker
 	t.mu.Lock()
@@ -297,7 +301,7 @@ func (s *branchSet) liveNames() (names []string) {
 // logIgnoredErrors reports the canceled branches that failed for another reason.
 func (s *branchSet) logIgnoredErrors(ctx context.Context) {
 	for _, b := range s.started {
-		if b.err != nil && !b.observed && !errors.Is(b.err, context.Canceled) && !errors.Is(b.err, context.Cause(b.scope.ctx)) {
+		if b.err != nil && !b.observed && !errors.Is(b.err, context.Canceled) && !errors.Is(b.err, context.Cause(b.scope.ctx)) { //nolint:contextcheck // only reads the branch's cause
 			s.tracker.attempt.Logger().WarnContext(ctx, "ignoring the error of a canceled branch", keyBranch, b.name, keyError, b.err)
 		}
 	}

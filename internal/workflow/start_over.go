@@ -54,10 +54,12 @@ func (t *StepTracker) leaveAbandoned(ctx context.Context) error {
 			s.watchdog.enter(nil) // the branch is not at fault for this wait
 		}
 		resume := workerbridge.PauseHeartbeat(t.attempt)
+		timeout := time.NewTimer(inlineDrainTimeout)
 		select {
 		case <-t.attempt.Context().Done():
-		case <-time.After(inlineDrainTimeout):
+		case <-timeout.C:
 		}
+		timeout.Stop()
 		resume()
 	}
 	return t.finishAbandoned()
