@@ -135,6 +135,11 @@ func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 		if f == nil {
 			return
 		}
+		for _, row := range f.Ticks {
+			if w := row.Tick; isWithdrawal(&w) {
+				ticks[w.Schedule] = slices.DeleteFunc(ticks[w.Schedule], func(old store.Tick) bool { return old.To == w.To && old.Index <= w.Index })
+			}
+		}
 		if err := kept.Commit(f, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -189,6 +194,10 @@ func TestLongFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 	}
 }
 
+// isWithdrawal reports whether the undo of a deletion wrote row, to erase the outcome that the
+// deletion had recorded. Readers skip such a row, and it has no event.
+func isWithdrawal(row *store.Tick) bool { return row.Outcome == 0 }
+
 // checkLedger checks that a schedule's rows are disjoint and cover every decided tick.
 func checkLedger(t *testing.T, kept *memstore.Store, schedule uint64, decided []store.Tick) {
 	t.Helper()
@@ -198,7 +207,7 @@ func checkLedger(t *testing.T, kept *memstore.Store, schedule uint64, decided []
 		if err != nil {
 			t.Fatal(err)
 		}
-		if row.Backfill {
+		if row.Backfill || isWithdrawal(row) {
 			continue // may overlap other rows
 		}
 		if row.From <= end {

@@ -47,8 +47,10 @@ func TestCommit_SealsBurstsWhileMaintained(t *testing.T) {
 
 func TestLongCommit_SealedBurstsMatchUnsealedHistory(t *testing.T) {
 	shrinkThresholds(t)
-	sealed := 0 // over all seeds, since some generate no commit that is large enough
-	for seed := range uint64(thorough.Rounds(t, 1, 10)) {
+	// Some seeds generate no commit that is large enough, so continue until one has.
+	const maxSeeds = 10
+	sealed, rounds := 0, uint64(thorough.Rounds(t, 1, maxSeeds))
+	for seed := uint64(0); seed < rounds || sealed == 0 && seed < maxSeeds; seed++ {
 		m := newMirror(t, t.TempDir(), 38+seed)
 		m.s.SealBursts()
 		for round := range 6 {
