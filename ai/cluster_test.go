@@ -118,10 +118,11 @@ func TestApprove_RacesWithMonitor(t *testing.T) {
 	})
 }
 
-// One rule needs the leader and fails on a partitioned node.
+// The rule for queues with a limit needs the leader, and fails on a partitioned node.
 func TestFindings_ArePartialIfRuleFails(t *testing.T) {
 	odd := func(string) []scheduler.Option {
-		return append(new(testApp).options(), scheduler.WithSchedule("odd", scheduler.Cron("* 9 * * *"), Pay.With(1)))
+		return append(new(testApp).options(), scheduler.WithSchedule("odd", scheduler.Cron("* 9 * * *"), Pay.With(1)),
+			scheduler.WithQueue("limited", scheduler.Queue{Limit: 1}))
 	}
 	apitest.RunSimCluster(t, odd, func(w *apitest.SimCluster) {
 		t := w.T
