@@ -65,6 +65,10 @@ var siteOptions = map[string]func(f *hubFixture, site *scheduler.Scheduler){
 		f.want(undelivered, scheduler.Expired)
 		f.wantStarts(undelivered, 0)
 	},
+	"FromTask": func(f *hubFixture, _ *scheduler.Scheduler) { // only ChangeRuns takes it
+		_, err := ship.Enqueue(f.Context(), f.hub, 0, atBerlin, scheduler.FromTask("timeout"))
+		apitest.WantErr(f.T, "Enqueue", err, scheduler.ErrInvalid)
+	},
 	"Requires": func(f *hubFixture, _ *scheduler.Scheduler) {
 		f.want(f.ship(0, scheduler.Requires("site", "berlin", "paris")), scheduler.Succeeded)
 		f.want(f.ship(0, scheduler.Requires("arch")), scheduler.Ready)

@@ -93,7 +93,7 @@ var mutants = []struct {
 		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
 	{"rescheduled run gets no timer", "TestLongSim_Reschedule", []patch{
-		{"internal/dispatch/applied.go", `old != nil && old.Debouncing() && old.Spec == r.Spec && old.Due == r.Due`, `old != nil && old.Spec == r.Spec && (old.Due == r.Due || !old.Debouncing())`},
+		{"internal/dispatch/applied.go", `!old.Debouncing() || old.Due != r.Due`, `old.Debouncing() && old.Due != r.Due`},
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
 		{"store/table_queue.go", `t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority)`, `t.hasCapacity(queue, priority)`},
