@@ -185,6 +185,13 @@ linters:
       - linters: [thelper]
         path: '_test\.go$'
         text: 'should start from t.Helper'
+      # Switching and draining branches writes for the whole workflow. That uses the attempt's
+      # context, because the calling branch's may be canceled.
+      - linters: [contextcheck]
+        path: '^internal/workflow/branch_'
+        text: should pass the context parameter
+      - linters: [contextcheck]
+        text: '->drain->nextToDrain'
       # An interface dictates the signatures of these methods.
       - linters: [unparam]
         path: '^console/'

@@ -63,8 +63,6 @@ func (s *branchSet) abort(err error) {
 
 // write calls do with the tracker's lock. An error fails the attempt, but unlike with
 // [StepTracker.locked], the caller does not exit: it may have an inline step in progress.
-//
-//nolint:contextcheck // writes use the attempt's context, since a branch's may be canceled
 func (s *branchSet) write(do func(logCtx context.Context) error) {
 	t := s.tracker
 	t.order.beginCall()
@@ -193,8 +191,6 @@ func (s *branchSet) leavesNoTrace() bool {
 
 // keepWork drops the buffered steps other than inline results and cleanup. If flush is
 // true, it stores those.
-//
-//nolint:contextcheck // writes use the attempt's context, since a branch's may be canceled
 func (s *branchSet) keepWork(flush bool) {
 	t := s.tracker
 	t.mu.Lock()

@@ -228,6 +228,7 @@ func (s *branchSet) park(w *branchWait) {
 	for next := s.next(); next != w; next = s.next() {
 		if next == nil {
 			s.exit()
+			return // not reached
 		}
 		s.run(next.branch)
 	}
