@@ -197,9 +197,10 @@ func TestLongOrder_BacklogKeepsThreeQuartersOfBottleneck(t *testing.T) {
 
 func TestLongOrder_BacklogKeepsThreeQuartersInFlood(t *testing.T) {
 	runCases(t, map[string]func(*shop){
-		"endless jobs": func(s *shop) { s.add(notify, 20, endlessJob, high) },
-		"batches":      func(s *shop) { s.add(batched, 200, endlessJob, high) },
-		"retries":      func(s *shop) { s.add(notify, 20, job{Takes: time.Hour, RetryIn: time.Second}, high) },
+		"endless jobs":                      func(s *shop) { s.add(notify, 20, endlessJob, high) },
+		"batches":                           func(s *shop) { s.add(batched, 200, endlessJob, high) },
+		"handlers that resume after a wait": func(s *shop) { s.add(flow, 20, endlessJob, high) },
+		"retries":                           func(s *shop) { s.add(notify, 20, job{Takes: time.Hour, RetryIn: time.Second}, high) },
 		"queues": func(s *shop) {
 			for i := range 20 {
 				s.add(notify, 1, endlessJob, scheduler.InQueue(fmt.Sprint("customer-", i)))
@@ -214,7 +215,13 @@ func TestLongOrder_BacklogKeepsThreeQuartersInFlood(t *testing.T) {
 			apitest.NoError(s.t, s.Schedule(s.t.Context(), "poll", scheduler.Every(5*time.Second), notify.With(endlessJob), scheduler.Overlap(scheduler.OverlapAllow)))
 		},
 	}, func(_ *testing.T, s *shop, flood func(*shop)) {
-		wantBacklogOnTime(s, bottleneck{slots, nil, nodeWith(slots, s.batchesOf(5), scheduler.WithLabel("zone", "a"))}, func() { flood(s) })
+		resume := scheduler.WithFunc(flow, func(ctx context.Context, j job) error {
+			if err := scheduler.Sleep(ctx, "settle", 15*time.Second); err != nil {
+				return err
+			}
+			return s.perform(ctx, j)
+		})
+		wantBacklogOnTime(s, bottleneck{slots, nil, nodeWith(slots, resume, s.batchesOf(5), scheduler.WithLabel("zone", "a"))}, func() { flood(s) })
 	})
 }
 
