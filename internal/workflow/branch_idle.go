@@ -157,7 +157,7 @@ func (s *branchSet) idle(ctx context.Context) {
 		return
 	}
 
-	resume := t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	resume := t.attempt.Yield()
 	if !s.sleepBriefly(ctx) {
 		s.suspendIfIdle()
 		s.sleep(ctx, 0)
