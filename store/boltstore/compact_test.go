@@ -86,10 +86,34 @@ func (m *mirror) advance(entries int) {
 	m.state.Flushed(f)
 }
 
+// read is like readAll, but orders finished runs with the same ID by their log index. The
+// generator can reuse the ID of a finished run, and the order of the two in a listing depends on
+// which is sealed.
+func (m *mirror) read(s *boltstore.Store) content {
+	m.t.Helper()
+	var runs []*store.Run
+	for r, err := range s.Runs(m.t.Context(), &store.Query{States: store.Final}) {
+		noError(m.t, err)
+		runs = append(runs, r)
+		for i := len(runs) - 1; i > 0 && runs[i-1].ID == r.ID && runs[i-1].Index > r.Index; i-- {
+			runs[i-1], runs[i] = runs[i], runs[i-1]
+		}
+	}
+
+	c := readAll(m.t, s, m.ids)
+	c.part(m.t, "final", func(add func(string)) error {
+		for _, r := range runs {
+			add(encoded(m.t, r))
+		}
+		return nil
+	})
+	return c
+}
+
 // check fails the test unless s is intact and equals the reference.
 func (m *mirror) check(s *boltstore.Store) {
 	m.t.Helper()
-	if diff := cmp.Diff(readAll(m.t, m.ref, m.ids), readAll(m.t, s, m.ids)); diff != "" {
+	if diff := cmp.Diff(m.read(m.ref), m.read(s)); diff != "" {
 		m.t.Fatalf("at index %d (-want +got):\n%s", m.index, diff)
 	}
 	if got, want := s.Stats().FinalRuns, m.ref.Stats().FinalRuns; got != want {
