@@ -10,6 +10,7 @@ import (
 	"math"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -21,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
@@ -274,4 +276,143 @@ func withOverrides(p bridge.TestOverrides) Option {
 			c.Load = p.Load
 		}
 	})
+}
+
+// withCommands makes the commands of "escapement serve" known to the console, and
+// records each in the log of its attempts.
+func withCommands(commands *taskinfo.Catalog) Option {
+	record := WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
+		x := worker.Current(ctx)
+		if c, ok := commands.All()[x.Run().Spec.Task]; ok {
+			x.Say(taskinfo.SourceCommand, c.CommandLine)
+			if c.Description != "" {
+				x.Say(taskinfo.SourceDescription, c.Description)
+			}
+		}
+		return next(ctx)
+	})
+	return optionFunc(func(c *schedulerConfig) {
+		c.Commands = commands
+		record.applyScheduler(c)
+	})
+}
+
+// describeCommand returns an option that applies handler, and then lets describe complete
+// the description of its task.
+func describeCommand(handler Option, task string, describe func(*store.CommandInfo)) Option {
+	return declaration(func(c *schedulerConfig) {
+		handler.applyScheduler(c)
+		in := c.inputs[task]
+		in.command = new(*cmp.Or(in.command, new(store.CommandInfo)))
+		describe(in.command)
+		c.inputs[task] = in
+	})
+}
+
+// settings describes the options for display in the console, omitting secrets.
+func (c *schedulerConfig) settings() []bridge.Setting {
+	defaults, _ := newSchedulerConfig(nil) // the defaults are valid
+	all := c.describe()
+	for i, s := range defaults.describe() {
+		all[i].Usual = all[i].Value == s.Value
+	}
+	return all
+}
+
+func (c *schedulerConfig) describe() []bridge.Setting {
+	formatIf := func(set bool, format string, args ...any) string {
+		if !set {
+			return ""
+		}
+		return fmt.Sprintf(format, args...)
+	}
+
+	nodes := ""
+	if m := c.Cluster; m != nil {
+		nodes = fmt.Sprintf("at %s, %d peers", cmp.Or(m.Advertise, m.Bind), len(m.Peers)) + formatIf(m.TLS != nil, ", TLS")
+	}
+	var labels, resources []string
+	for _, l := range c.Labels {
+		labels = append(labels, l.Key+" = "+l.Value)
+	}
+	for _, r := range c.Resources {
+		resources = append(resources, fmt.Sprintf("%d %s", r.N, r.Name))
+	}
+	retention := c.Retention
+	return []bridge.Setting{
+		{Name: "WithApp", Value: formatIf(c.App != "", "%s, generation %d", c.App, c.Generation)},
+		{Name: "WithDataDir", Value: c.Dir},
+		{Name: "WithNodeID", Value: c.ID},
+		{Name: "WithCluster", Value: nodes},
+		{Name: "WithConcurrency", Value: fmt.Sprint(c.Slots)},
+		{Name: "WithLabel", Value: strings.Join(labels, ", ")},
+		{Name: "WithResource", Value: strings.Join(resources, ", ")},
+		{Name: "WithHandler", Value: formatIf(len(c.Handlers) > 0, "%d tasks", len(c.Handlers))},
+		{Name: "WithTasks", Value: strings.Join(c.Tasks, ", ")},
+		{Name: "WithQueue", Value: strings.Join(slices.Sorted(maps.Keys(c.Queues)), ", ")},
+		{Name: "WithTenant", Value: formatIf(len(c.Tenants) > 0, "%d tenants", len(c.Tenants))},
+		{Name: "WithoutOvertaking", Value: formatIf(c.NoOvertaking, "on")},
+		{Name: "WithSchedule", Value: formatIf(len(c.schedules) > 0, "%d schedules", len(c.schedules))},
+		{Name: "WithScheduleFile", Value: c.scheduleFile},
+		{Name: "WithScheduleSource", Value: formatIf(len(c.sources) > 0, "%d functions", len(c.sources))},
+		{Name: "WithCalendar", Value: strings.Join(slices.Sorted(maps.Keys(c.calendars)), ", ")},
+		{Name: "WithTrigger", Value: strings.Join(slices.Sorted(maps.Keys(c.Triggers)), ", ")},
+		{Name: "WithPrune", Value: formatIf(c.prune, "on")},
+		{Name: "WithZone", Value: cmp.Or(c.zone, "UTC")},
+		{Name: "WithMaxPayload", Value: fmt.Sprintf("%d KiB", c.MaxPayload>>10)},
+		{Name: "WithRunCache", Value: fmt.Sprintf("%d KiB", cmp.Or(c.RunCache, store.DefaultCacheBytes)>>10)},
+		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", retention.MaxAge.Hours(), retention.MaxRuns, retention.MaxTicks, retention.MaxBytes>>20) +
+			formatIf(retention.FailedMaxAge > 0, ", %v h if unsuccessful", retention.FailedMaxAge.Hours())},
+		{Name: "WithBackups", Value: formatIf(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
+		{Name: "WithSelfContainedBackups", Value: formatIf(c.Backups.SelfContained, "on")},
+		{Name: "offsite.WithBackups", Value: formatIf(c.Offsite != nil, "%v", c.Offsite)},
+		{Name: "encryption.WithBackupKeys", Value: formatIf(c.BackupKeys.ID() != "", "key %s", c.BackupKeys.ID())},
+		{Name: "WithAutoRestore", Value: formatIf(c.AutoRestore, "on")},
+		{Name: "WithCodec", Value: formatIf(c.codec != nil, "on")},
+		{Name: "WithDrainTimeout", Value: c.drainTimeout.String()},
+		{Name: "WithMiddleware", Value: formatIf(len(c.Middleware) > 0, "%d functions", len(c.Middleware))},
+		{Name: "WithBackground", Value: formatIf(len(c.background) > 0, "%d functions", len(c.background))},
+		{Name: "WithOnFailed", Value: formatIf(c.Failed != nil, "on")},
+		{Name: "WithOnRecovered", Value: formatIf(c.Recovered != nil, "on")},
+		{Name: "WithOnMissed", Value: formatIf(c.Missed != nil, "on")},
+		{Name: "WithMeterProvider", Value: formatIf(c.Meters != nil || c.ScrapedMeters != nil, "on")},
+		{Name: "WithTracerProvider", Value: formatIf(c.Tracers != nil, "on")},
+	}
+}
+
+// newHandlerSet validates options that register handlers, as [New] would.
+func newHandlerSet(handlers []Option) (*node.HandlerSet, error) {
+	c, err := newSchedulerConfig(handlers)
+	if err != nil {
+		return nil, err
+	}
+	return &node.HandlerSet{Registry: c.nodeConfig(nil).Registry, Source: c}, nil
+}
+
+// withHandlerFeed makes a node or remote worker take handlers from feed. It must precede
+// those registered in code, which replace the feed's handlers for the same tasks.
+func withHandlerFeed(feed *node.HandlerFeed) Option {
+	return optionFunc(func(c *schedulerConfig) {
+		c.Feed = feed
+		c.FeedTasks = make(map[string]bool)
+		initial := feed.Installed().Source.(*schedulerConfig)
+		for task, h := range initial.Handlers {
+			c.FeedTasks[task] = true
+			c.Handlers[task], c.taskDefaults[task], c.inputs[task] = h, initial.taskDefaults[task], initial.inputs[task]
+		}
+	})
+}
+
+// hasAuthoritativeFiles reports whether files define all jobs; see reconcile.Config.
+func (c *schedulerConfig) hasAuthoritativeFiles() bool {
+	return c.Feed != nil && !c.Feed.Supplemental && len(c.schedules) == 0
+}
+
+// handlerSource returns the configuration that holds the current handler of task.
+func (c *schedulerConfig) handlerSource(task string) *schedulerConfig {
+	inCode := c.taskDefaults[task] != nil && !c.FeedTasks[task] // a dry run has no Handlers
+	if inCode || !c.FromFeed(task) {
+		return c
+	}
+	return c.Feed.Installed().Source.(*schedulerConfig)
 }

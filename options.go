@@ -1,11 +1,19 @@
 package scheduler
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
+	"reflect"
+	"strings"
 
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/trace"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/payload"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // An Option configures a [Scheduler].
@@ -61,4 +69,78 @@ func WithMeterProvider(p metric.MeterProvider) Option {
 
 func withScrapedMeters(p metric.MeterProvider) Option {
 	return optionFunc(func(c *schedulerConfig) { c.ScrapedMeters = p })
+}
+
+// WithStrictInputs makes the Go handlers of this node or remote worker treat an input as
+// undecodable if it has a field, at any depth, that their type lacks. By default such a field
+// is ignored, so the handler of a release that renamed it gets a zero value.
+//
+// The handler is not called, and the run waits for a compatible worker without using its
+// attempts. Like any undecodable run, it fails if there is none for some hours. A type with
+// its own UnmarshalJSON method decides for itself. The option may differ between processes.
+func WithStrictInputs() Option {
+	mark := WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
+		return next(context.WithValue(ctx, strictInputsKey{}, true))
+	})
+	return optionFunc(func(c *schedulerConfig) {
+		c.strictInputs = true
+		mark.applyScheduler(c)
+	})
+}
+
+type strictInputsKey struct{}
+
+func hasStrictInputs(ctx context.Context) bool { return ctx.Value(strictInputsKey{}) != nil }
+
+// unknownFieldsError returns the error of attempt x, whose input has fields that the type in lacks.
+func unknownFieldsError(x *worker.Execution, in reflect.Type, names []string) error {
+	if workerbridge.HasCodec(x) { // the names may be the keys of a former map
+		names = []string{"redacted"}
+	}
+	return worker.Unreadable(fmt.Errorf("decode input: %v lacks the fields %.200s (did the input type change?)", in, strings.Join(names, ", ")))
+}
+
+// WithStrictValues rejects a value that would not be decoded as it was, such as a struct with
+// data in an unexported field or a large integer in an interface. By default the value is
+// stored, and the log and [Scheduler.Lint] report the losses found in a sample.
+//
+// It covers the inputs, results, steps, signals, updates, checkpoints and stream items that
+// this node or remote worker and its handlers store. A call returns [ErrInvalid]. For the result
+// of a handler or a [Step] the error is [Permanent], since a retry would repeat the work.
+// Recorded steps still replay.
+//
+// The option may differ between processes. Once it is created, the process decodes each value
+// of a type that can lose data, instead of a sample. Other types cost nothing extra.
+func WithStrictValues() Option {
+	payload.CompareAll()
+	return optionFunc(func(c *schedulerConfig) { c.strictValues = true })
+}
+
+// acceptValue returns the JSON of a value that is stored through c, or by the handler of ctx
+// if c is nil. format and name describe the value if it has a loss.
+func acceptValue(ctx context.Context, c Client, format, name string, e payload.Encoded) ([]byte, error) {
+	if e.Loss == nil {
+		return e.JSON, e.Err
+	}
+	return reporterOf(ctx, c).Accept(format, name, e)
+}
+
+func acceptStepResult(ctx context.Context, e payload.Encoded) ([]byte, error) {
+	return acceptResult(ctx, message.LintStepChanged, e)
+}
+
+func acceptGraphResult(ctx context.Context, e payload.Encoded) ([]byte, error) {
+	return acceptResult(ctx, message.LintResultChanged, e)
+}
+
+// acceptResult is [acceptValue] for the result of work that a retry would repeat.
+func acceptResult(ctx context.Context, format string, e payload.Encoded) ([]byte, error) {
+	if e.Loss == nil {
+		return e.JSON, e.Err
+	}
+	value, err := acceptValue(ctx, nil, format, worker.Current(ctx).Task(), e)
+	if err != nil {
+		return nil, Permanent(err)
+	}
+	return value, nil
 }

@@ -81,25 +81,6 @@ func WithRetention(r Retention) Option {
 	})
 }
 
-// Retain keeps the run in the history for d after it finishes, in place of the ages
-// in [Retention]. It is usually set on a task. d is rounded up to whole hours, or beyond
-// two days to whole days. A workflow's steps are kept with it, whatever their own options.
-func Retain(d time.Duration) RunOption {
-	return runOption(func(s *runSettings) {
-		s.check(runspec.CheckPositive("retention", d))
-		s.spec.Retain = int64(d)
-	})
-}
-
-// RetainFailed is like [Retain], and takes precedence over it, for a run that fails,
-// is canceled or expires.
-func RetainFailed(d time.Duration) RunOption {
-	return runOption(func(s *runSettings) {
-		s.check(runspec.CheckPositive("retention", d))
-		s.spec.RetainFailed = int64(d)
-	})
-}
-
 // WithMaxPayload limits the encoded size, in bytes, of each input, result and
 // checkpoint, and of a run's combined [Meta]. Oversized calls return
 // [ErrPayloadTooLarge]. An oversized result fails the run permanently, since a

@@ -3,13 +3,17 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/quota"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -196,3 +200,137 @@ func (l *Lock) Fence() uint64 { return l.held.Fence }
 // Unlock releases the lock. It is idempotent, and must be called even if the lock's
 // context is done.
 func (l *Lock) Unlock() { l.held.Unlock() }
+
+// Resources holds an amount for each of some worker resources ([WithResource]). Unlike
+// a map, it is comparable. Create it with [NewResources]; the zero value is empty. Its
+// text and its JSON form are an object such as {"gpu":2}.
+type Resources string
+
+// NewResources returns the given amounts, by resource name.
+func NewResources(amounts map[string]int) Resources {
+	if len(amounts) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(amounts) // it cannot fail, and sorts the names
+	return Resources(text)
+}
+
+// Map returns the amounts by resource name, or nil if r is malformed.
+func (r Resources) Map() map[string]int {
+	amounts, _ := r.parse() // SetTenant and WithTenant report the error
+	return amounts
+}
+
+// MarshalJSON implements [json.Marshaler].
+func (r Resources) MarshalJSON() ([]byte, error) { return []byte(cmp.Or(r, "{}")), nil }
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (r *Resources) UnmarshalJSON(data []byte) error {
+	amounts, err := Resources(data).parse()
+	if err == nil {
+		*r = NewResources(amounts)
+	}
+	return err
+}
+
+func (r Resources) parse() (map[string]int, error) {
+	var decoded map[string]*int // null must not become a quota of 0
+	err := json.Unmarshal([]byte(cmp.Or(r, "{}")), &decoded)
+	if err != nil || slices.Contains(slices.Collect(maps.Values(decoded)), nil) {
+		return nil, fmt.Errorf(`resources must be whole numbers by name, such as {"gpu": 2}, got %.80q: %w`, string(r), ErrInvalid)
+	}
+
+	amounts := make(map[string]int, len(decoded))
+	for resource, n := range decoded {
+		amounts[resource] = *n
+	}
+	return amounts, nil
+}
+
+// maxQuotaResources limits the size of a quota, which is searched for every lease.
+const maxQuotaResources = 64
+
+func (r Resources) toStored(field string) (string, error) {
+	amounts, err := r.parse()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", field, err)
+	}
+	if len(amounts) > maxQuotaResources {
+		return "", fmt.Errorf("%s must have at most %d resources, got %d: %w", field, maxQuotaResources, len(amounts), ErrInvalid)
+	}
+	for _, resource := range slices.Sorted(maps.Keys(amounts)) {
+		if err := runspec.CheckName("resource", resource); err != nil {
+			return "", fmt.Errorf("%s: %w", field, err)
+		}
+		if n := amounts[resource]; n < 0 || n > Unlimited {
+			return "", fmt.Errorf("%s of resource %q must be between 0 and Unlimited, got %d: %w", field, resource, n, ErrInvalid)
+		}
+	}
+	return quota.Encode(amounts), nil
+}
+
+func publicQuota(stored string) Resources { return NewResources(quota.Effective(stored)) }
+
+// A Router scores the workers that can execute a task; see [WithRouter]. It returns
+// one score per candidate, in the same order, and higher is better. Returning no
+// scores selects [LeastLoaded] routing for the task.
+type Router func(ctx context.Context, task string, candidates []RouteCandidate) ([]float64, error)
+
+// A RouteCandidate is a connected worker that has a handler for the task being scored.
+type RouteCandidate struct {
+	Worker Worker // its maps and slices are read-only
+
+	// The remaining fields cover the task's attempts that the worker has reported
+	// since the [Router] was last called.
+	Succeeded, Failed int
+	MeanDuration      time.Duration // of the successful attempts; 0 if there are none
+}
+
+// WithRouter lets function r choose workers for runs by giving each worker a score.
+// It applies to queues that use the default routing strategy, [LeastLoaded]. A run
+// goes to the highest-scoring worker that has a free slot. If scores are equal or all
+// workers are busy, it goes to the least-loaded one. Scores never delay a run, and do
+// not override [Requires], [Uses], [Scheduler.SetCanary] or poor [Worker].Health.
+//
+// Once a second, the leader calls r for each task with more than one worker. The
+// calls are sequential and hold no locks, so r may query the scheduler. If r returns
+// an error or invalid scores, or panics, that task falls back to LeastLoaded until
+// the next round. If a round exceeds one second, its context is canceled and all
+// tasks fall back. The log and [Scheduler.Explain] report failures.
+//
+// Only the leader's router is used, so set it on every node. A leader without one
+// uses LeastLoaded. Repeating the option is an [*OptionConflictError].
+func WithRouter(r Router) Option {
+	return optionFunc(func(c *schedulerConfig) {
+		switch {
+		case r == nil:
+			c.addError(fmt.Errorf("WithRouter: nil function: %w", ErrInvalid))
+		case c.router != nil:
+			c.addError(&OptionConflictError{Option: "WithRouter", Other: "WithRouter", Reason: "a node has only one router"})
+		default:
+			c.router = r
+		}
+	})
+}
+
+// forNode converts r to a [node.WorkerScoreFunc]. The result caches worker details across
+// tasks, so create a new one each time the leader rescores the workers.
+func (r Router) forNode(s *Scheduler) node.WorkerScoreFunc {
+	views := make(map[*node.WorkerInfo]Worker)
+	return func(ctx context.Context, task string, workers []node.CandidateWorker) ([]float64, error) {
+		if isBuiltinTask(task) {
+			return nil, nil
+		}
+		candidates := make([]RouteCandidate, len(workers))
+		for i, w := range workers {
+			if _, ok := views[w.WorkerInfo]; !ok {
+				views[w.WorkerInfo] = s.publicWorker(w.WorkerInfo)
+			}
+			candidates[i] = RouteCandidate{
+				Worker: views[w.WorkerInfo], Succeeded: w.Succeeded, Failed: w.Failed,
+				MeanDuration: w.Duration / time.Duration(max(w.Succeeded, 1)),
+			}
+		}
+		return r(ctx, task, candidates)
+	}
+}

@@ -279,22 +279,6 @@ func (q Queue) checkLimits() error {
 	return nil
 }
 
-// Cost makes each start of the run consume n units, such as LLM tokens, of its queue's
-// Rate and KeyRate limits. The default is 1. A tenant's Rate ignores the cost.
-//
-// The run starts once n units are available, and cheaper runs cannot starve it. If
-// n exceeds the rate's Burst, the run waits for only Burst units and the excess delays
-// later runs. Retries and resumed workflows consume n units again, so set Cost on a
-// step rather than on its workflow.
-func Cost(n int) RunOption {
-	return runOption(func(s *runSettings) {
-		if n < 1 || n > math.MaxInt32 {
-			s.check(fmt.Errorf("cost must be between 1 and 2147483647, got %d: %w", n, ErrInvalid))
-		}
-		s.spec.Cost = uint32(n)
-	})
-}
-
 // SetQueue replaces a queue's configuration. It does not resume a paused queue or
 // stop runs that exceed a new limit. Unconfigured queues have no limits. Setting
 // Queue{} removes the limits, but the queue remains listed.

@@ -2,12 +2,15 @@ package scheduler
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // A RunOption configures one run, or all runs of a task or schedule.
@@ -383,4 +386,252 @@ func WithID(id RunID) RunOption {
 			s.check(fmt.Errorf("run ID %v is not a version 7 UUID: %w", id, ErrInvalid))
 		}
 	})
+}
+
+// ErrInterrupted means that an [AtMostOnce] run has an unknown outcome: its side
+// effects may or may not have happened.
+var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
+
+// AtMostOnce prevents automatic retries of a run whose side effects cannot be made
+// idempotent. Any error fails the run. If the handler gives no answer, because of a
+// crash, shutdown, timeout, cancellation or panic, [Run].OutcomeUnknown is set, and the
+// run's error matches [ErrInterrupted] as well as its cause, such as [ErrCanceled].
+//
+// The handler is called again only after a [Snooze], a manual retry of the run or its
+// workflow, or a restore of a backup taken before the run started. To retry a workflow
+// step that succeeded or whose outcome is unknown, pass its ID to [Scheduler.RetrySteps].
+// If the side effects did happen, record the result with [Scheduler.Resolve] instead.
+//
+// AtMostOnce overrides a task's default [Retry]. It requires format level 2; see
+// [ErrFormatLevel]. Combining it with [Preemptible], [Broadcast] or a Retry of several
+// attempts is an [*OptionConflictError]. Calling a workflow function in the handler
+// gives the same error, because workflows are replayed. Set the option on a step instead.
+func AtMostOnce() RunOption {
+	return runOption(func(s *runSettings) { s.spec.AtMostOnce = true })
+}
+
+// An unknownOutcomeError is the cause of an [AtMostOnce] run's end that also matches
+// [ErrInterrupted].
+type unknownOutcomeError struct{ error }
+
+func (e unknownOutcomeError) Unwrap() error      { return e.error }
+func (unknownOutcomeError) Is(target error) bool { return target == ErrInterrupted }
+
+// ErrHeartbeatTimeout means that an attempt reported no progress for its
+// [HeartbeatTimeout]. It matches the cause of the handler's context, which also matches
+// [ErrTimeout], and the [RunError] of a run whose last attempt failed that way.
+var ErrHeartbeatTimeout = worker.ErrHeartbeatTimeout
+
+// HeartbeatTimeout fails an attempt that goes for d without calling [Execution.Progress]
+// or [Execution.Checkpoint]. The failure uses one attempt, and the next one resumes from
+// the last checkpoint. The default, 0, is no limit.
+//
+// Every workflow call, such as declaring a step, and [Stream.Append] count as progress
+// too. The clock stops while the handler is in [Future.Wait], [WaitAny] or
+// [Scheduler.Lock], so a workflow does not time out waiting for its steps. Steps do not
+// inherit the option.
+//
+// The handler's context is canceled with [ErrHeartbeatTimeout]. If the handler does not
+// return within d or 10 seconds, whichever is shorter, the worker abandons it: the run is
+// retried while that goroutine may still be executing, and its result is discarded. An
+// [Exclusive] run is never abandoned. An [AtMostOnce] run fails with an unknown outcome.
+//
+// The option requires format level 3; see [ErrFormatLevel]. Workers of earlier releases
+// do not enforce it, and the node that they connect to logs a warning.
+func HeartbeatTimeout(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		if d < 0 {
+			s.check(fmt.Errorf("HeartbeatTimeout must not be negative, got %v: %w", d, ErrInvalid))
+		}
+		s.spec.HeartbeatTimeout, s.own = int64(d), s.own|runspec.OwnHeartbeatTimeout
+	})
+}
+
+// A heartbeatTimeoutError is the cause of a run's end that also matches [ErrHeartbeatTimeout].
+type heartbeatTimeoutError struct{ error }
+
+func (e heartbeatTimeoutError) Unwrap() []error { return []error{e.error, ErrHeartbeatTimeout} }
+
+// PauseOnFailure makes a failing workflow wait up to d before its cleanup, so that an
+// operator can deploy a fix and call [Scheduler.RetryNow]. No [Undo] or [Finally] step
+// has run by then, and no step was canceled: the retry repeats the failure, and the
+// unfinished steps continue. The default, 0, starts the cleanup at once.
+//
+// During the pause the run is [Running], with its error and [Run].PausedUntil set, and
+// [Scheduler.Health] reports it. [Future.Wait] keeps waiting, and the run keeps its
+// unique and ordered keys and its place in its schedule. No step starts, but running
+// handlers and timers continue, and signals are delivered.
+//
+// The pause ends after d, at the run's [TotalTimeout], on [Scheduler.Cancel], or when a
+// parent workflow fails or is canceled. The cleanup then runs, and the run ends as
+// [Failed] with its original error. [Scheduler.PauseRun] extends the pause.
+//
+// A run does not pause if it is canceled, reaches its TotalTimeout or has declared no
+// step. Child workflows do not inherit the option, because their parent may handle their
+// failure; set it on each one that has cleanup of its own. It requires format level 3;
+// see [ErrFormatLevel].
+func PauseOnFailure(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		if d < 0 {
+			s.check(fmt.Errorf("PauseOnFailure must not be negative, got %v: %w", d, ErrInvalid))
+		}
+		s.spec.PauseOnFailure, s.own = int64(d), s.own|runspec.OwnPauseOnFailure
+	})
+}
+
+// SharedTrace puts a run's attempts, and those of its steps and child workflows, in the
+// OpenTelemetry trace of the caller that enqueues it. By default, each attempt starts a
+// trace of its own; see [WithTracerProvider]. An inline [Step] gets a span when its
+// function is called, and none when it is replayed.
+//
+// The caller's baggage reaches the handlers too. It is stored with the run and each step,
+// is not encoded by [WithCodec], and is limited to 1 KiB: the longest members are dropped.
+//
+// A run without a calling span, such as a schedule's, has one trace of its own. So does
+// each run after [Task.ContinueAsNew], which keeps the baggage and links to the caller.
+//
+// Every node must support format level 3; see [ErrFormatLevel].
+func SharedTrace() RunOption {
+	return runOption(func(s *runSettings) { s.spec.SharedTrace = true })
+}
+
+// Debounce merges a burst of enqueue calls with the same key into one run, for
+// example to reindex a document once after many edits. The run gets the last call's
+// input and is due delay after that call; [DebounceMaxDelay] limits the total wait.
+// The key, of at most 255 bytes, is scoped to the task, queue and tenant.
+//
+// Runs with the same key execute in order, and the last input is never lost:
+//   - Until the run is assigned to a worker, each call returns the run's ID and
+//     replaces the run's input and all options except [Key].
+//   - Later calls merge into one follow-up run, which waits for the first run. If
+//     the first run then returns an error, it is canceled instead of retried, unless
+//     it has declared workflow steps.
+//   - With a zero delay, the first call runs immediately and later ones cause
+//     exactly one more run.
+//
+// After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID]
+// makes the repeat idempotent, until the cluster has accepted 250,000 more runs and
+// merged calls. If the original call was merged into an existing run:
+//   - The repeat returns the key's newest unfinished run.
+//   - If there is none, it returns [ErrConflict]. [Scheduler.EnqueueEach] instead
+//     reports a duplicate, with the ID of that existing run.
+//
+// Debounce requires format level 2; see [ErrFormatLevel]. Using it with [Unique],
+// [In], [At] or an [ExpireAfter] within the delay returns an [*OptionConflictError].
+// So does using it for a step, a schedule or [Signal.SendOrStart].
+func Debounce(key string, delay time.Duration) RunOption {
+	return &debounceOption{Key: key, Delay: int64(delay)}
+}
+
+// DebounceMaxDelay makes a debounced run due at most d after its first call, even if
+// calls keep arriving. d must be at least the delay of [Debounce]. By default there
+// is no limit. As a task default, it applies only to debounced calls.
+func DebounceMaxDelay(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		s.check(runspec.CheckPositive("DebounceMaxDelay", d))
+		s.debounceMax = d
+	})
+}
+
+// debounceOption is a distinct type so that [callOptions.with] can recognize [Debounce].
+type debounceOption store.Debounce
+
+func (o *debounceOption) applyRun(s *runSettings)          { s.debounce = (*store.Debounce)(o) }
+func (o *debounceOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, o) }
+func (o *debounceOption) applyStep(s *stepSettings)        { s.run = append(s.run, o) }
+
+func (s *runSettings) checkDebounce(d *store.Debounce) error {
+	switch {
+	case d == nil:
+		return nil
+	case d.Delay < 0:
+		return fmt.Errorf("debounce delay must not be negative, got %v: %w", time.Duration(d.Delay), ErrInvalid)
+	case s.unique != "":
+		return debounceConflict("Unique", "Debounce merges duplicate runs, but Unique rejects them")
+	case s.delay != 0:
+		return debounceConflict("In", "both options set when the run starts")
+	case !s.at.IsZero():
+		return debounceConflict("At", "both options set when the run starts")
+	case s.spec.ExpireAfter > 0 && s.spec.ExpireAfter <= d.Delay:
+		return debounceConflict("ExpireAfter", "the run would expire before the delay ends")
+	case s.debounceMax > 0 && int64(s.debounceMax) < d.Delay:
+		return debounceConflict("DebounceMaxDelay", fmt.Sprintf("the delay %v exceeds the maximum %v", time.Duration(d.Delay), s.debounceMax))
+	}
+	return runspec.CheckName("debounce key", d.Key)
+}
+
+func debounceConflict(other, reason string) error {
+	return &OptionConflictError{Option: "Debounce", Other: other, Reason: reason}
+}
+
+func (c *Call) storedDebounce() *store.Debounce {
+	d := cmp.Or(c.own.debounce, c.settings.debounce)
+	if d != nil && c.settings.debounceMax > 0 {
+		d = new(*d)
+		d.MaxDelay = int64(c.settings.debounceMax)
+	}
+	if d != nil && !d.Relayed && !c.settings.id.IsZero() {
+		d = new(*d)
+		d.Redelivered = true
+	}
+	return d
+}
+
+// Cost makes each start of the run consume n units, such as LLM tokens, of its queue's
+// Rate and KeyRate limits. The default is 1. A tenant's Rate ignores the cost.
+//
+// The run starts once n units are available, and cheaper runs cannot starve it. If
+// n exceeds the rate's Burst, the run waits for only Burst units and the excess delays
+// later runs. Retries and resumed workflows consume n units again, so set Cost on a
+// step rather than on its workflow.
+func Cost(n int) RunOption {
+	return runOption(func(s *runSettings) {
+		if n < 1 || n > math.MaxInt32 {
+			s.check(fmt.Errorf("cost must be between 1 and 2147483647, got %d: %w", n, ErrInvalid))
+		}
+		s.spec.Cost = uint32(n)
+	})
+}
+
+// Retain keeps the run in the history for d after it finishes, in place of the ages
+// in [Retention]. It is usually set on a task. d is rounded up to whole hours, or beyond
+// two days to whole days. A workflow's steps are kept with it, whatever their own options.
+func Retain(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		s.check(runspec.CheckPositive("retention", d))
+		s.spec.Retain = int64(d)
+	})
+}
+
+// RetainFailed is like [Retain], and takes precedence over it, for a run that fails,
+// is canceled or expires.
+func RetainFailed(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		s.check(runspec.CheckPositive("retention", d))
+		s.spec.RetainFailed = int64(d)
+	})
+}
+
+// StrictRetry makes a manual retry of a workflow ([Scheduler.RetryNow]) follow three rules:
+//
+//  1. A step that succeeded never runs again.
+//  2. Every other step continues as it was, with its idempotency key, checkpoint,
+//     signal address and deadlines, except that those of the step that failed the workflow
+//     start over. A race is reopened if its winner continues.
+//  3. If anything ran after the failure, RetryNow returns [ErrConflict] and names it.
+//     That is an [Undo] step, a [Finally] step, or a step that the handler declared after it
+//     had received the error. [Scheduler.RetrySteps] and [Scheduler.RunAgain] remain.
+//
+// A failure that the handler recovered from, as with a fallback, is an outcome like a
+// result and is kept. Any other deadline that passed before the retry takes effect at
+// once. The workflow's own [TotalTimeout] starts over.
+// [KeepDependents] and [RepeatWithNeeds] have no effect.
+//
+// Child workflows inherit the option. A retry of a parent that lacks it keeps or resumes
+// a child that has it, and is rejected if the child would have to start over.
+//
+// StrictRetry requires format level 3 (see [ErrFormatLevel]), and workers of a release
+// that supports it.
+func StrictRetry() RunOption {
+	return runOption(func(s *runSettings) { s.spec.StrictRetry = true })
 }
