@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"log/slog"
 	"os"
 	"time"
 
@@ -63,4 +64,94 @@ func ExampleScheduler_Check() {
 	}
 	fmt.Println("examined:", result.Examined, "skipped:", result.Skipped)
 	// Output: examined: map[runs:1] skipped: map[runs:2 workflows:1]
+}
+
+// A release has renamed the field Cents. Its handler does not charge 0 for an older run,
+// which waits for a worker that can read it.
+func ExampleWithStrictInputs() {
+	type oldBill struct{ Cents int }
+	type bill struct{ AmountCents int }
+
+	ctx := context.Background()
+	s, err := scheduler.New(
+		scheduler.WithStrictInputs(),
+		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+		scheduler.WithFunc(scheduler.NewJob[bill]("bill"), func(_ context.Context, b bill) error {
+			fmt.Println("charged", b.AmountCents)
+			return nil
+		}),
+	)
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Start(ctx); err != nil {
+		log.Fatal(err)
+	}
+	defer func() { _ = s.Shutdown(ctx) }()
+
+	old, err := scheduler.NewJob[oldBill]("bill").Enqueue(ctx, s, oldBill{900})
+	var run scheduler.Run
+	for err == nil && run.Error == "" {
+		time.Sleep(time.Millisecond)
+		run, err = s.Get(ctx, old.ID())
+	}
+	fmt.Println(run.Error, err)
+	// Output: decode input: scheduler_test.bill lacks the fields Cents (did the input type change?) <nil>
+}
+
+// JSON would drop the unexported amount, so the handler would refund nothing.
+func ExampleWithStrictValues() {
+	type refund struct {
+		Order string
+		cents int
+	}
+
+	ctx := context.Background()
+	s, err := scheduler.New(scheduler.WithStrictValues(), scheduler.WithTasks("refund"), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Start(ctx); err != nil {
+		log.Fatal(err)
+	}
+	defer func() { _ = s.Shutdown(ctx) }()
+
+	_, err = scheduler.NewJob[refund]("refund").Enqueue(ctx, s, refund{Order: "A-17", cents: 900})
+	fmt.Println(err)
+	// Output: scheduler: enqueue "refund": WithStrictValues: field scheduler_test.refund.cents is unexported, so it is dropped: export it, or tag it json:"-" if it is not needed
+}
+
+func ExampleScheduler_Lint_file() {
+	// Lint works without starting the scheduler, so it can run in a unit test.
+	s, err := scheduler.New(scheduler.WithHandler(SendEmail, send))
+	if err != nil {
+		log.Fatal(err)
+	}
+	found, err := s.Lint(context.Background(), scheduler.WithScheduleFile("testdata/schedules.yaml"))
+	if err != nil {
+		log.Fatal(err) // includes line and column
+	}
+	for _, f := range found {
+		fmt.Println(f)
+	}
+	// Output:
+	// testdata/schedules.yaml:7:9: report: fault: never: never fires: the date does not exist
+	// testdata/schedules.yaml:2:9: digest: warning: either-day: fires on the 1st of the month and also on Mondays because the day fields are ORed; use +MON to require both
+}
+
+func ExampleScheduler_Lint() {
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("unlucky", scheduler.Cron("0 0 13 * FRI"), SendEmail.With(Email{To: "a@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	found, err := s.Lint(ctx)
+	for _, f := range found {
+		fmt.Println(f.Schedule, f.Rule)
+	}
+	fmt.Println(err)
+	// Output:
+	// unlucky either-day
+	// <nil>
 }

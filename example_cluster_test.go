@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"net/http"
+	"net/http/httptest"
 	"os"
 
 	"github.com/escapement-go/scheduler"
@@ -88,4 +90,23 @@ func ExampleRelaxed() {
 	failed, err := s.Count(scheduler.Relaxed(ctx), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}})
 	fmt.Println(failed, err)
 	// Output: [] <nil>
+}
+
+func ExampleScheduler_ReadinessHandler() {
+	s, err := scheduler.New()
+	if err != nil {
+		log.Fatal(err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET /readyz", s.ReadinessHandler())
+	mux.Handle("GET /livez", s.LivenessHandler())
+
+	for _, path := range []string{"/readyz", "/livez"} {
+		res := httptest.NewRecorder()
+		mux.ServeHTTP(res, httptest.NewRequest(http.MethodGet, path, nil))
+		fmt.Printf("%s: %d %s", path, res.Code, res.Body)
+	}
+	// Output:
+	// /readyz: 503 node has not been started
+	// /livez: 200 ok
 }

@@ -239,3 +239,95 @@ func ExampleScheduler_CompareWithLastSuccess() {
 	fmt.Println(c.NewLines, err)
 	// Output: [no such table: ordres] <nil>
 }
+
+func ExampleNewError() {
+	type Bounce struct{ Code int }
+	bounced := scheduler.NewError[Bounce]("email.bounced")
+
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, func(context.Context, Email) (string, error) {
+		return "", scheduler.Permanent(bounced.With(Bounce{Code: 550}))
+	}))
+	run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	_, err = run.Wait(ctx)
+	if bounce, ok := bounced.Match(err); ok {
+		fmt.Println("bounced with code", bounce.Code)
+	}
+	if err := s.Shutdown(ctx); err != nil {
+		log.Fatal(err)
+	}
+	// Output: bounced with code 550
+}
+
+// An order whose shipping fails is retried after a fix, instead of being refunded.
+func ExamplePauseOnFailure() {
+	var fixed atomic.Bool
+	do := scheduler.NewJob[string]("do")
+	order := scheduler.NewJob[string]("order", scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithFunc(do, func(_ context.Context, work string) error {
+			if work == "ship" && !fixed.Load() {
+				return scheduler.Permanent(errors.New("no courier"))
+			}
+			fmt.Println(work)
+			return nil
+		}),
+		scheduler.WithFunc(order, func(ctx context.Context, _ string) error {
+			paid := scheduler.Needs(do.Step(ctx, "pay", "pay"))
+			do.Step(ctx, "refund", "refund", paid, scheduler.Undo())
+			_, err := do.Step(ctx, "ship", "ship", paid).Wait(ctx)
+			return err
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	id, err := s.Enqueue(ctx, order.With("shoes"))
+	for run := (scheduler.Run{}); err == nil && run.PausedUntil.IsZero(); time.Sleep(10 * time.Millisecond) {
+		run, err = s.Get(ctx, id) // in production, an alert reports the pause
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	fixed.Store(true)
+	if err := s.RetryNow(ctx, id); err != nil {
+		log.Fatal(err)
+	}
+	run, err := s.Await(ctx, id)
+	fmt.Println(run.State, err)
+	// Output:
+	// pay
+	// ship
+	// succeeded <nil>
+}
+
+// The bank confirms a transfer whose handler failed, so an operator records its result.
+func ExampleScheduler_Resolve() {
+	ctx := context.Background()
+	transfer := scheduler.NewTask[int, string]("transfer", scheduler.AtMostOnce())
+	s, err := scheduler.New(scheduler.WithHandler(transfer, func(context.Context, int) (string, error) {
+		return "", errors.New("no answer from the bank")
+	}))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Start(ctx); err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown(ctx)
+
+	run, _ := transfer.Enqueue(ctx, s, 100)
+	if _, err := run.Wait(ctx); err != nil {
+		_, err = s.Resolve(scheduler.By(ctx, "mei", "confirmed by phone"), run.ID(), "TX-4711")
+		fmt.Println("resolve:", err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output:
+	// resolve: <nil>
+	// TX-4711 <nil>
+}

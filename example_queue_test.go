@@ -153,3 +153,34 @@ func ExampleScheduler_UpdateTenant() {
 	// own: pro 0 1000
 	// effective limit: 50
 }
+
+func ExampleWithBatch() {
+	ctx := context.Background()
+	index := scheduler.NewJob[string]("search.index")
+	s := begin(scheduler.WithBatch(index, 3, time.Minute, func(_ context.Context, pages []string) ([]scheduler.None, error) {
+		fmt.Println(len(pages), "pages in one call")
+		failed := make(scheduler.BatchError, len(pages)) // a plain error would fail every run
+		for i, page := range pages {
+			if page == "" {
+				failed[i] = scheduler.Permanent(errors.New("a page needs a name"))
+			}
+		}
+		return nil, failed
+	}))
+	runs, err := index.EnqueueMany(ctx, s, []string{"home", "", "news"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, run := range runs {
+		_, err := run.Wait(ctx)
+		fmt.Println(errors.Unwrap(err))
+	}
+	if err := s.Shutdown(ctx); err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// 3 pages in one call
+	// <nil>
+	// a page needs a name
+	// <nil>
+}

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"log/slog"
 	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -388,4 +391,383 @@ func ExampleExecution_TickTime() {
 	}
 	fmt.Println(<-zones)
 	// Output: Australia/Sydney
+}
+
+func ExampleSchedulesOf() {
+	ctx := context.Background()
+	reminder := scheduler.NewJob[string]("reminder")
+	s, err := scheduler.New(scheduler.WithTasks(reminder.Name()), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	if err == nil {
+		err = s.Start(ctx)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown(ctx)
+
+	schedules := scheduler.SchedulesOf(s) // or a remote client
+	for _, zone := range []string{"Asia/Tokyo", "Asia/Tokyo", "Europe/Paris", "Mars/Base"} {
+		spec := scheduler.ScheduleSpec{ID: "reminder-42", When: scheduler.Cron("0 8 * * *", scheduler.Zone(zone)), Call: reminder.With("42")}
+		results, err := schedules.SetEach(ctx, []scheduler.ScheduleSpec{spec})
+		if err != nil {
+			log.Print(err)
+			return
+		}
+		fmt.Println(zone, results[0].Outcome)
+	}
+	// Output:
+	// Asia/Tokyo created
+	// Asia/Tokyo unchanged
+	// Europe/Paris updated
+	// Mars/Base failed
+}
+
+func ExampleScheduler_FindSchedules() {
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+	for _, tenant := range []string{"acme", "globex"} {
+		call := SendEmail.With(Email{To: "team@example.com"}, scheduler.ForTenant(tenant))
+		if err := s.Schedule(ctx, "digest/"+tenant, scheduler.Cron("@yearly"), call); err != nil {
+			log.Fatal(err)
+		}
+	}
+
+	page := scheduler.ScheduleFilter{Tenants: []string{"acme"}, Limit: 100}
+	for sc, err := range s.FindSchedules(ctx, page) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(sc.ID)
+		page.After = sc.ID // the next page continues here
+	}
+
+	counts, err := s.PauseSchedules(ctx, scheduler.ScheduleFilter{Prefix: "digest/"})
+	fmt.Println(counts.Changed, err)
+	// Output:
+	// digest/acme
+	// 2 <nil>
+}
+
+func ExampleScheduler_UndoSchedules() {
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+	call := SendEmail.With(Email{To: "team@example.com"})
+	if err := s.Schedule(ctx, "digest/acme", scheduler.Cron("@yearly"), call); err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Schedule(ctx, "digest/globex", scheduler.Cron("@yearly"), call, scheduler.Paused()); err != nil {
+		log.Fatal(err)
+	}
+
+	incident := scheduler.NewRunID()
+	_, err := s.PauseSchedules(scheduler.AsOperation(ctx, incident), scheduler.ScheduleFilter{Prefix: "digest/"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	counts, err := s.UndoSchedules(ctx, incident) // a customer who had opted out stays paused
+	fmt.Println(counts.Changed, err)
+	// Output: 1 <nil>
+}
+
+func ExampleWithCron() {
+	ctx := context.Background()
+	cleaned := make(chan bool)
+	s := begin(
+		scheduler.WithCron("clean-up", "0 3 * * *", func(context.Context) error {
+			close(cleaned)
+			return nil
+		}, scheduler.Timeout(time.Minute)),
+	)
+	defer s.Shutdown(ctx)
+	_, err := s.RunNow(ctx, "clean-up") // instead of waiting until 03:00
+	<-cleaned
+	fmt.Println("cleaned,", err)
+	// Output: cleaned, <nil>
+}
+
+func ExampleScheduler_At() {
+	dir, err := os.MkdirTemp("", "example")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithDataDir(filepath.Join(dir, "data")), scheduler.WithBackups(filepath.Join(dir, "backups"), time.Hour, 48),
+		scheduler.WithHandler(SendEmail, send),
+	)
+	defer s.Shutdown(ctx)
+	for s.Health(ctx).Backup.Since.IsZero() { // wait for archiving to begin
+		time.Sleep(time.Millisecond)
+	}
+	if err := s.Schedule(ctx, "digest", scheduler.Cron("0 9 * * MON-FRI"), SendEmail.With(Email{To: "team@example.com"})); err != nil {
+		log.Fatal(err)
+	}
+
+	time.Sleep(100 * time.Millisecond) // some clocks cannot tell closer events apart
+	before := time.Now().Add(-50 * time.Millisecond)
+	if err := s.DeleteSchedule(ctx, "digest"); err != nil { // an accidental deletion
+		log.Fatal(err)
+	}
+	then, err := s.At(ctx, before)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for sc, err := range then.Schedules(ctx, "digest") {
+		if err != nil {
+			log.Fatal(err)
+		}
+		err = s.DefineSchedule(ctx, sc.ID, 0, sc.Definition())
+		fmt.Println(sc.ID, "restored,", err)
+	}
+	// Output: digest restored, <nil>
+}
+
+func ExampleWithZone() {
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithZone("Europe/Berlin"),
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * *"), SendEmail.With(Email{To: "team@example.com"})),
+		scheduler.WithSchedule("london", scheduler.Cron("0 9 * * *", scheduler.Zone("Europe/London")), SendEmail.With(Email{To: "uk@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	for sc, err := range s.Schedules(ctx) {
+		fmt.Println(sc.ID, sc.Trigger.Describe(), err)
+	}
+	// Output:
+	// digest at 09:00 every day (Europe/Berlin) <nil>
+	// london at 09:00 every day (Europe/London) <nil>
+}
+
+func ExampleOverlapQueue() {
+	_, err := scheduler.New(
+		scheduler.WithHandler(SendEmail, send),
+		// Queue up to two ticks behind the active run, and skip any more.
+		scheduler.WithSchedule("digest", scheduler.Cron("*/5 * * * *"), SendEmail.With(Email{To: "team@example.com"}),
+			scheduler.Overlap(scheduler.OverlapQueue(2))),
+	)
+	fmt.Println(scheduler.OverlapQueue(2), err)
+	// Output: queue(2) <nil>
+}
+
+func ExampleCatchUp() {
+	_, err := scheduler.New(
+		scheduler.WithHandler(SendEmail, send),
+		// After an outage, send up to 24 hours of missed reports, one per minute.
+		scheduler.WithSchedule("report", scheduler.Cron("@hourly"), SendEmail.With(Email{To: "team@example.com"}),
+			scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxAge: 24 * time.Hour, Pace: time.Minute}),
+	)
+	fmt.Println(err)
+	// Output: <nil>
+}
+
+func ExampleScheduler_RunNow() {
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("digest", scheduler.Cron("@yearly"), SendEmail.With(Email{To: "team@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	id, err := s.RunNow(ctx, "digest")
+	if err != nil {
+		log.Fatal(err)
+	}
+	run, err := s.Await(ctx, id)
+	fmt.Println(run.State, run.Schedule, err)
+	// Output: succeeded digest <nil>
+}
+
+func ExampleScheduler_Backfill() {
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("report", scheduler.Cron("0 0 1 1 *"), SendEmail.With(Email{To: "team@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	n, err := s.Backfill(ctx, "report", time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2023, 1, 1, 0, 0, 0, 0, time.UTC), 0)
+	fmt.Println(n, "ticks,", err)
+	// Output: 3 ticks, <nil>
+}
+
+func ExampleScheduler_ExplainTick() {
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("report", scheduler.Cron("0 2 * * *", scheduler.Except(scheduler.Days("2099-12-25"))),
+			SendEmail.With(Email{To: "team@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	e, err := s.ExplainTick(ctx, "report", time.Date(2099, 12, 25, 2, 0, 0, 0, time.UTC))
+	reason, _, _ := strings.Cut(e.Reason, ";") // the rest names who added the exclusion, and when
+	fmt.Println(reason, err)
+	// Output: this time is excluded by a calendar until 2099-12-26 00:00:00 UTC <nil>
+}
+
+func ExampleExcept() {
+	show(scheduler.Cron("0 9 * * *", scheduler.Except(
+		scheduler.Days("2026-01-02"), scheduler.BlackoutWindow("0 0 * * SAT", 48*time.Hour))), 3)
+	// Output:
+	// Thu Jan  1 09:00:00 UTC 2026
+	// Mon Jan  5 09:00:00 UTC 2026
+	// Tue Jan  6 09:00:00 UTC 2026
+}
+
+func ExampleScheduler_SetCalendar() {
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+	if err := s.SetCalendar(ctx, "holidays", scheduler.Days("2099-12-25", "2099-12-26")); err != nil {
+		log.Fatal(err)
+	}
+	err := s.Schedule(ctx, "report", scheduler.Cron("0 9 25 12 *", scheduler.Except(scheduler.NamedCalendar("holidays"))),
+		SendEmail.With(Email{To: "team@example.com"}))
+	names, _ := s.Calendars(ctx)
+	fmt.Println(names, err)
+	// Output: [holidays] <nil>
+}
+
+func ExampleScheduler_Calendar() {
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+	if err := s.SetCalendar(ctx, "holidays", scheduler.Days("2099-12-25", "2099-12-26")); err != nil {
+		log.Fatal(err)
+	}
+	holidays, err := s.Calendar(ctx, "holidays")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(s.SetCalendar(ctx, "days off", scheduler.Calendars(holidays, scheduler.Days("2099-12-31"))))
+	// Output: <nil>
+}
+
+func ExampleAfter() {
+	fmt.Println(scheduler.After(10 * time.Minute).Describe())
+	// Output: 10m after the previous run finishes
+}
+
+func ExampleScheduler_RollbackSchedule() {
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send))
+	defer s.Shutdown(ctx)
+	ann, bob := scheduler.By(ctx, "ann", ""), scheduler.By(ctx, "bob", "too many")
+	for _, expr := range []string{"0 9 * * *", "* 9 * * *"} {
+		err := s.Schedule(ann, "digest", scheduler.Cron(expr), SendEmail.With(Email{To: "team@example.com"}))
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+	if err := s.RollbackSchedule(bob, "digest", 1); err != nil {
+		log.Fatal(err)
+	}
+	for v, err := range s.ScheduleVersions(ctx, "digest") {
+		fmt.Println(v.Version, v.Author, v.Trigger.Describe(), v.Note, err)
+	}
+	// Output:
+	// 1 ann at 09:00 every day  <nil>
+	// 2 ann every minute from 09:00 to 09:59  <nil>
+	// 3 bob at 09:00 every day too many <nil>
+}
+
+func ExampleCanary() {
+	ctx := context.Background()
+	daily := scheduler.Cron("@daily")
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("digest", daily, SendEmail.With(Email{To: "team@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	// Run the new version on 10% of ticks. Promote it after 20 runs, or revert it
+	// at the second failure.
+	err := s.Schedule(ctx, "digest", daily, SendEmail.With(Email{To: "all@example.com"}),
+		scheduler.Canary{Share: 0.1, Failures: 1, Runs: 20})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for sc, err := range s.Schedules(ctx) {
+		fmt.Println("version", sc.Version, "is active; the canary is version", sc.Trial, err)
+	}
+	// Output: version 1 is active; the canary is version 2 <nil>
+}
+
+func ExampleWithScheduleFile() {
+	dir, err := os.MkdirTemp("", "schedules")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, "schedules.yaml")
+	const text = `
+owner: mailer
+prune: true # delete schedules removed from this file
+schedules:
+  - id: digest
+    cron: "0 9 * * MON-FRI"
+    zone: Asia/Shanghai
+    task: email.send
+    input: {To: team@example.com, Subject: digest}
+    overlap: queue(1)
+    except: [{from: 2026-12-24T00:00:00Z, to: 2027-01-02T00:00:00Z}] # or days, window, calendar, ics: holidays.ics
+    canary: {share: 0.1, runs: 20} # roll out changes gradually
+`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		log.Fatal(err)
+	}
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithScheduleFile(file))
+	defer s.Shutdown(ctx)
+	for sc, err := range s.Schedules(ctx) {
+		fmt.Println(sc.ID, sc.Trigger.Describe(), err)
+	}
+	// Output: digest at 09:00 on weekdays (Asia/Shanghai), exclusions: 1 <nil>
+}
+
+func ExampleWithScheduleSource() {
+	type digest struct {
+		ID    string `json:"id"`
+		Cron  string `json:"cron"`
+		Task  string `json:"task"`
+		Input Email  `json:"input"`
+	}
+	customers := []string{"ann", "bob"} // typically from your database
+
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(SendEmail, send),
+		scheduler.WithScheduleSource("customers", func(context.Context) ([]byte, error) {
+			var all []digest
+			for _, name := range customers {
+				all = append(all, digest{"digest-" + name, "0 9 * * MON-FRI", SendEmail.Name(), Email{To: name + "@example.com"}})
+			}
+			return json.Marshal(map[string]any{"schedules": all, "prune": true})
+		}))
+	defer s.Shutdown(ctx)
+	for sc, err := range s.Schedules(ctx) {
+		fmt.Println(sc.ID, sc.Trigger.Describe(), err)
+	}
+	// Output:
+	// digest-ann at 09:00 on weekdays <nil>
+	// digest-bob at 09:00 on weekdays <nil>
+}
+
+func ExampleScheduler_Forecast() {
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithSchedule("a", scheduler.Cron("0 0 1 1 *"), SendEmail.With(Email{To: "a@example.com"})),
+		scheduler.WithSchedule("b", scheduler.Cron("*/30 0 1 1 *"), SendEmail.With(Email{To: "b@example.com"})),
+	)
+	defer s.Shutdown(ctx)
+	year := time.Date(time.Now().Year()+2, 1, 1, 0, 0, 0, 0, time.UTC)
+	loads, err := s.Forecast(ctx, year, year.AddDate(0, 0, 1))
+	for _, l := range loads {
+		fmt.Println(l.Time.Format("15:04"), l.N, l.Schedules)
+	}
+	fmt.Println(err)
+	// Output:
+	// 00:00 2 2
+	// 00:30 1 1
+	// <nil>
 }

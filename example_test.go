@@ -1,11 +1,13 @@
 package scheduler_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"log"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -230,4 +232,86 @@ func ExampleWithRetention() {
 	s := begin(scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000, MaxBytes: 8 << 30}))
 	defer s.Shutdown(context.Background())
 	// Output:
+}
+
+func ExampleWithBackups() {
+	dir, err := os.MkdirTemp("", "example")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithDataDir(filepath.Join(dir, "data")),
+		scheduler.WithBackups(filepath.Join(dir, "backups"), time.Hour, 48), // retain two days; use a separate disk in production
+	)
+	backup := s.Health(ctx).Backup
+	for ; backup.File == ""; backup = s.Health(ctx).Backup { // the first backup starts immediately
+		time.Sleep(time.Millisecond)
+	}
+	if err := s.Shutdown(ctx); err != nil {
+		log.Fatal(err)
+	}
+
+	// Restore into a new directory. The zero time selects the latest state.
+	err = scheduler.RestoreAt(filepath.Join(dir, "restored"), filepath.Join(dir, "backups"), time.Time{}, "")
+	fmt.Println("restored,", err)
+	// Output: restored, <nil>
+}
+
+func ExampleScheduler_Export() {
+	dir, err := os.MkdirTemp("", "example")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithDataDir(filepath.Join(dir, "data")), scheduler.WithBackups(filepath.Join(dir, "backups"), time.Hour, 48),
+		scheduler.WithHandler(SendEmail, send),
+	)
+	defer s.Shutdown(ctx)
+	for s.Health(ctx).Backup.Since.IsZero() { // wait for archiving to begin
+		time.Sleep(time.Millisecond)
+	}
+
+	incident := time.Now()
+	run, err := SendEmail.Enqueue(ctx, s, Email{To: "ann@example.com"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if _, err := run.Wait(ctx); err != nil {
+		log.Fatal(err)
+	}
+	var file bytes.Buffer // input for schedulertest.Replay
+	err = s.Export(ctx, &file, incident, time.Time{})
+	fmt.Println(file.Len() > 0, err)
+	// Output: true <nil>
+}
+
+func ExampleWithBackground() {
+	ctx := context.Background()
+	found := make(chan string)
+	s := begin(
+		scheduler.WithHandler(SendEmail, send),
+		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
+			for {
+				select {
+				case to := <-found: // from a message broker, for example
+					// Finish enqueueing even if shutdown has begun.
+					if _, err := SendEmail.Enqueue(context.WithoutCancel(ctx), s, Email{To: to}); err != nil {
+						return err
+					}
+				case <-ctx.Done():
+					fmt.Println(context.Cause(ctx))
+					return nil
+				}
+			}
+		}),
+	)
+	found <- "a@example.com"
+	fmt.Println(s.Shutdown(ctx))
+	// Output:
+	// shutting down
+	// <nil>
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -136,4 +137,483 @@ func ExampleAfterAll() {
 	// Output:
 	// once exports, rates have succeeded
 	// scheduler: schedule "rates": schedules depend on each other: cycle: report → rates → report: invalid
+}
+
+// outcome runs a task and prints its result or error.
+func outcome[In, Out any](task scheduler.Task[In, Out], in In, opts ...scheduler.Option) {
+	ctx := context.Background()
+	s := begin(opts...)
+	defer s.Shutdown(ctx)
+	run, err := task.Enqueue(ctx, s, in)
+	if err != nil {
+		log.Fatal(err)
+	}
+	out, err := run.Wait(ctx)
+	if err != nil {
+		fmt.Println("failed:", errors.Unwrap(err))
+		return
+	}
+	fmt.Println(out)
+}
+
+// From passes one step's result as the input of the next.
+func ExampleTask_From() {
+	export := scheduler.NewTask[string, []int]("sales.export")
+	sum := scheduler.NewTask[[]int, int]("sales.sum")
+	report := scheduler.NewTask[string, int]("report")
+
+	outcome(report, "Berlin",
+		scheduler.WithHandler(export, func(context.Context, string) ([]int, error) { return []int{3, 4}, nil }),
+		scheduler.WithHandler(sum, func(_ context.Context, rows []int) (int, error) { return rows[0] + rows[1], nil }),
+		scheduler.WithHandler(report, func(ctx context.Context, city string) (int, error) {
+			return sum.From(ctx, "sum", export.Step(ctx, "export", city)).Wait(ctx)
+		}),
+	)
+	// Output: 7
+}
+
+// The handler fails once and is retried, but its completed step is not repeated.
+func ExampleStep() {
+	ask := scheduler.NewTask[string, string]("ask", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond}))
+
+	outcome(ask, "what time is it?", scheduler.WithHandler(ask, func(ctx context.Context, question string) (string, error) {
+		answer, err := scheduler.Step(ctx, "think", func(context.Context) (string, error) {
+			fmt.Println("calling the model:", question)
+			return "noon", nil
+		})
+		if err == nil && scheduler.Current(ctx).Attempt() == 1 {
+			err = errors.New("the network is down")
+		}
+		return answer, err
+	}))
+	// Output:
+	// calling the model: what time is it?
+	// noon
+}
+
+// Fan out one step per file, then collect the results in order.
+func ExampleWaitAll() {
+	load := scheduler.NewTask[string, int]("load")
+	loadAll := scheduler.NewTask[[]string, []int]("load all")
+
+	outcome(loadAll, []string{"a.csv", "orders.csv"},
+		scheduler.WithHandler(load, func(_ context.Context, file string) (int, error) { return len(file), nil }),
+		scheduler.WithHandler(loadAll, func(ctx context.Context, files []string) ([]int, error) {
+			rows := make([]scheduler.Future[int], len(files))
+			for i, file := range files {
+				rows[i] = load.Step(ctx, "load "+file, file)
+			}
+			return scheduler.WaitAll(ctx, rows)
+		}),
+	)
+	// Output: [5 10]
+}
+
+// Sleep is durable: after a crash, only the remaining time is left. A long sleep
+// suspends the handler.
+func ExampleSleep() {
+	remind := scheduler.NewTask[string, string]("remind")
+
+	outcome(remind, "Zoë", scheduler.WithHandler(remind, func(ctx context.Context, name string) (string, error) {
+		if err := scheduler.Sleep(ctx, "until the trial ends", 10*time.Millisecond); err != nil {
+			return "", err
+		}
+		return "reminded " + name, nil
+	}))
+	// Output: reminded Zoë
+}
+
+// Value creates a resolved future, which is useful in tests.
+func ExampleValue() {
+	double := func(ctx context.Context, n scheduler.Future[int]) (int, error) {
+		v, err := n.Wait(ctx)
+		return 2 * v, err
+	}
+	fmt.Println(double(context.Background(), scheduler.Value(21)))
+	// Output: 42 <nil>
+}
+
+// The run waits up to two days for an approval.
+func ExampleSignal() {
+	answer := scheduler.NewSignal[scheduler.Approval]("go live?")
+	publish := scheduler.NewTask[string, string]("publish")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
+		a, err := answer.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
+		switch {
+		case errors.Is(err, scheduler.ErrExpired):
+			return "approval expired", nil
+		case err != nil || !a.Approved:
+			return "rejected by " + a.By, err
+		}
+		return version + " approved by " + a.By, nil
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := publish.Enqueue(ctx, s, "v2")
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := answer.Send(ctx, s, run.ID(), scheduler.Approval{Approved: true, By: "Jane"}); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: v2 approved by Jane <nil>
+}
+
+// The function only declares the steps. Each starts once its dependencies succeed.
+func ExampleWithGraph() {
+	word := scheduler.NewTask[string, string]("word")
+	join := scheduler.NewTask[[]scheduler.Future[string], string]("join")
+	greet := scheduler.NewTask[string, string]("greet")
+
+	outcome(greet, "world",
+		scheduler.WithHandler(word, func(_ context.Context, w string) (string, error) { return w, nil }),
+		scheduler.WithHandler(join, func(ctx context.Context, words []scheduler.Future[string]) (string, error) {
+			w, err := scheduler.WaitAll(ctx, words)
+			return fmt.Sprint(w), err
+		}),
+		scheduler.WithGraph(greet, func(ctx context.Context, name string) (scheduler.Future[string], error) {
+			words := []scheduler.Future[string]{word.Step(ctx, "first", "hello"), word.Step(ctx, "second", name)}
+			return join.Step(ctx, "join", words), nil
+		}),
+	)
+	// Output: [hello world]
+}
+
+// A workflow succeeds even if its optional steps fail.
+func ExampleOptional() {
+	work := scheduler.NewTask[string, string]("work")
+	nightly := scheduler.NewTask[int, string]("nightly")
+
+	outcome(nightly, 0,
+		scheduler.WithHandler(work, func(_ context.Context, what string) (string, error) {
+			if what == "archive" {
+				return "", scheduler.Permanent(errors.New("the archive is full"))
+			}
+			return what + " is done", nil
+		}),
+		scheduler.WithGraph(nightly, func(ctx context.Context, _ int) (scheduler.Future[string], error) {
+			export := work.Step(ctx, "export", "export")
+			work.Step(ctx, "archive", "archive", scheduler.Needs(export), scheduler.Optional())
+			return work.Step(ctx, "report", "report", scheduler.Needs(export)), nil
+		}),
+	)
+	// Output: report is done
+}
+
+// Cleanup steps run sequentially in reverse order. Undo steps run only after
+// failure or cancellation.
+func ExampleFinally() {
+	say := scheduler.NewJob[string]("say")
+	deploy := scheduler.NewTask[string, string]("deploy")
+
+	outcome(deploy, "v2",
+		scheduler.WithFunc(say, func(_ context.Context, text string) error {
+			fmt.Println(text)
+			return nil
+		}),
+		scheduler.WithHandler(deploy, func(ctx context.Context, version string) (string, error) {
+			say.Step(ctx, "unlock", "the site is unlocked", scheduler.Finally())
+			say.Step(ctx, "restore", "rolled back to v1", scheduler.Undo())
+			return "", scheduler.Permanent(errors.New(version + " is unhealthy"))
+		}),
+	)
+	// Output:
+	// rolled back to v1
+	// the site is unlocked
+	// failed: v2 is unhealthy
+}
+
+// A pool of two branches works through a list, without a lock or a channel.
+func ExampleGo() {
+	measure := scheduler.NewTask[string, int]("measure")
+	measureAll := scheduler.NewTask[[]string, int]("measure all")
+	handler := func(ctx context.Context, words []string) (int, error) {
+		total := 0
+		work := func(ctx context.Context) (scheduler.None, error) {
+			for len(words) > 0 {
+				word := words[0]
+				words = words[1:]
+				length, err := measure.Step(ctx, "measure "+word, word).Wait(ctx)
+				if err != nil {
+					return scheduler.None{}, err
+				}
+				total += length
+			}
+			return scheduler.None{}, nil
+		}
+		pool := []scheduler.Future[scheduler.None]{scheduler.Go(ctx, "first", work), scheduler.Go(ctx, "second", work)}
+		_, err := scheduler.WaitAll(ctx, pool)
+		return total, err
+	}
+
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(measureAll, handler),
+		scheduler.WithHandler(measure, func(_ context.Context, word string) (int, error) { return len(word), nil }))
+	defer s.Shutdown(ctx)
+
+	run, err := measureAll.Enqueue(ctx, s, []string{"anchor", "balance", "crown"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: 18 <nil>
+}
+
+// A listener adds up payments until they cover the price, and is then canceled.
+func ExampleWaitUntil() {
+	collect := scheduler.NewTask[int, int]("collect")
+	payment := scheduler.NewSignal[int]("payment")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(collect, func(ctx context.Context, price int) (int, error) {
+		paid := 0
+		listener := scheduler.Go(ctx, "payments", func(ctx context.Context) (scheduler.None, error) {
+			for {
+				amount, err := payment.Next(ctx).Wait(ctx)
+				if err != nil {
+					return scheduler.None{}, err
+				}
+				paid += amount
+			}
+		})
+		if err := scheduler.WaitUntil(ctx, func() bool { return paid >= price }); err != nil {
+			return 0, err
+		}
+		return paid, listener.Cancel(ctx)
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := collect.Enqueue(ctx, s, 100)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, amount := range []int{60, 45} {
+		if err := payment.Send(ctx, s, run.ID(), amount); err != nil {
+			log.Fatal(err)
+		}
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: 105 <nil>
+}
+
+// runToEnd enqueues a call and returns its finished run.
+func runToEnd(ctx context.Context, s *scheduler.Scheduler, call scheduler.Call) scheduler.Run {
+	id, err := s.Enqueue(ctx, call)
+	if err != nil {
+		log.Fatal(err)
+	}
+	run, err := s.Await(ctx, id)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return run
+}
+
+// A payment that has succeeded is refunded when its order fails.
+func ExampleUndoWithParent() {
+	bank := scheduler.NewJob[string]("bank")
+	payment := scheduler.NewJob[string]("payment")
+	order := scheduler.NewJob[string]("order")
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithFunc(bank, func(_ context.Context, request string) error {
+			fmt.Println(request)
+			return nil
+		}),
+		scheduler.WithFunc(payment, func(ctx context.Context, amount string) error {
+			charge := bank.Step(ctx, "charge", "charge "+amount)
+			bank.Step(ctx, "refund", "refund "+amount, scheduler.Needs(charge), scheduler.Undo())
+			_, err := charge.Wait(ctx)
+			return err
+		}),
+		scheduler.WithFunc(order, func(ctx context.Context, amount string) error {
+			if _, err := payment.Step(ctx, "payment", amount, scheduler.UndoWithParent()).Wait(ctx); err != nil {
+				return err
+			}
+			return scheduler.Permanent(errors.New("out of stock"))
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	fmt.Println(runToEnd(ctx, s, order.With("$20")).State)
+	// Output:
+	// charge $20
+	// refund $20
+	// failed
+}
+
+// A refund that has failed is listed on its run and can be retried.
+func ExampleFailedCleanup() {
+	refund := scheduler.NewJob[string]("refund")
+	order := scheduler.NewJob[string]("order")
+	var accountOpen atomic.Bool
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithFunc(refund, func(context.Context, string) error {
+			if !accountOpen.Load() {
+				return scheduler.Permanent(errors.New("account frozen"))
+			}
+			return nil
+		}),
+		scheduler.WithFunc(order, func(ctx context.Context, amount string) error {
+			refund.Step(ctx, "refund", amount, scheduler.Undo())
+			return scheduler.Permanent(errors.New("out of stock"))
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	run := runToEnd(ctx, s, order.With("$20"))
+	accountOpen.Store(true)
+	for _, failed := range run.FailedCleanup {
+		if err := s.RetryNow(ctx, failed.Run); err != nil {
+			log.Fatal(err)
+		}
+		step, err := s.Await(ctx, failed.Run)
+		fmt.Println(failed.Step, step.State, err)
+	}
+	// Output: refund succeeded <nil>
+}
+
+// The retry gets a new machine, so it installs again. It does not charge again.
+func ExampleRepeatWithNeeds() {
+	do, build := scheduler.NewJob[string]("do"), scheduler.NewJob[string]("build")
+	var repaired atomic.Bool
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithFunc(do, func(_ context.Context, action string) error {
+			if action == "compile" && !repaired.Load() {
+				return scheduler.Permanent(errors.New("disk full"))
+			}
+			fmt.Print(action, " ")
+			return nil
+		}),
+		scheduler.WithFunc(build, func(ctx context.Context, _ string) error {
+			machine := do.Step(ctx, "create", "create", scheduler.KeepDependents())
+			do.Step(ctx, "delete", "delete", scheduler.Needs(machine), scheduler.Finally())
+			paid := do.Step(ctx, "charge", "charge", scheduler.Needs(machine))
+			tools := do.Step(ctx, "install", "install", scheduler.Needs(paid), scheduler.RepeatWithNeeds())
+			_, err := do.Step(ctx, "compile", "compile", scheduler.Needs(tools)).Wait(ctx)
+			return err
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	run := runToEnd(ctx, s, build.With(""))
+	fmt.Println(run.State)
+	repaired.Store(true)
+	if err := s.RetryNow(ctx, run.ID); err != nil {
+		log.Fatal(err)
+	}
+	run, err := s.Await(ctx, run.ID)
+	fmt.Println(run.State, err)
+	// Output:
+	// create charge install delete failed
+	// create install compile delete succeeded <nil>
+}
+
+func ExamplePublish() {
+	type status struct{ Imported, Total int }
+	importer := scheduler.NewJob[int]("import")
+	ctx := context.Background()
+	s := begin(scheduler.WithFunc(importer, func(ctx context.Context, pages int) error {
+		for page := range pages {
+			if err := scheduler.Publish(ctx, status{page + 1, pages}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}))
+	defer s.Shutdown(ctx)
+
+	fmt.Printf("%s\n", runToEnd(ctx, s, importer.With(3)).Published)
+	// Output: {"Imported":3,"Total":3}
+}
+
+// A step with At starts at that time, or when its needs have succeeded if that
+// is later.
+func ExampleAt_step() {
+	announce := scheduler.NewJob[string]("announce")
+	launch := scheduler.NewJob[time.Time]("launch")
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithFunc(announce, func(_ context.Context, text string) error {
+			fmt.Println(text)
+			return nil
+		}),
+		scheduler.WithFunc(launch, func(ctx context.Context, embargo time.Time) error {
+			teaser := announce.Step(ctx, "teaser", "coming soon")
+			_, err := announce.Step(ctx, "release", "out now", scheduler.Needs(teaser), scheduler.At(embargo)).Wait(ctx)
+			return err
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	runToEnd(ctx, s, launch.With(time.Now().Add(20*time.Millisecond)))
+	// Output:
+	// coming soon
+	// out now
+}
+
+func ExampleHeartbeatTimeout() {
+	download := scheduler.NewTask[string, string]("download",
+		scheduler.HeartbeatTimeout(100*time.Millisecond), scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond}))
+
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(download, func(ctx context.Context, _ string) (string, error) {
+		run := scheduler.Current(ctx)
+		var offset int
+		if run.Resume(&offset) {
+			return fmt.Sprint("resumed at byte ", offset), nil
+		}
+		if err := run.Checkpoint(4096); err != nil {
+			return "", err
+		}
+		<-ctx.Done() // the connection has stalled
+		return "", context.Cause(ctx)
+	}))
+	run, err := download.Enqueue(ctx, s, "report.csv")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	if err := s.Shutdown(ctx); err != nil {
+		log.Fatal(err)
+	}
+	// Output: resumed at byte 4096 <nil>
+}
+
+func ExampleSignal_Step() {
+	var (
+		order   = scheduler.NewTask[string, bool]("order")
+		ship    = scheduler.NewJob[scheduler.RunID]("ship")
+		shipped = scheduler.NewSignal[time.Time]("shipped")
+	)
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(order, func(ctx context.Context, _ string) (bool, error) {
+			at, err := shipped.Receive(ctx, "shipped").Wait(ctx)
+			return !at.IsZero(), err
+		}),
+		scheduler.WithFunc(ship, func(ctx context.Context, order scheduler.RunID) error {
+			now, err := scheduler.Now(ctx, "shipped at")
+			if err != nil {
+				return err
+			}
+			scheduler.WorkflowLogger(ctx).Debug("shipped", "at", now)
+			return shipped.Step(ctx, "tell the order", order, now)
+		}),
+	)
+	run, err := order.Enqueue(ctx, s, "shoes")
+	if err != nil {
+		log.Fatal(err)
+	}
+	if _, err := ship.Enqueue(ctx, s, run.ID()); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	if err := s.Shutdown(ctx); err != nil {
+		log.Fatal(err)
+	}
+	// Output: true <nil>
 }

@@ -2,8 +2,10 @@ package scheduler_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -155,4 +157,109 @@ func ExampleVersion() {
 	}
 	fmt.Println(run.Wait(ctx))
 	// Output: shoes by courier <nil>
+}
+
+// An account replies to each withdrawal with the new balance, or rejects it.
+func ExampleUpdate() {
+	account := scheduler.NewTask[int, int]("account")
+	withdraw := scheduler.NewUpdate[int, int]("withdraw")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(account, func(ctx context.Context, balance int) (int, error) {
+		for i := 1; balance > 0; i++ {
+			req, err := withdraw.Receive(ctx, fmt.Sprint("withdrawal ", i)).Wait(ctx)
+			if err != nil {
+				return 0, err
+			}
+			var refusal error
+			if req.Value > balance {
+				refusal = errors.New("insufficient funds")
+			} else {
+				balance -= req.Value
+			}
+			if err := req.Reply(ctx, balance, refusal); err != nil {
+				return 0, err
+			}
+		}
+		return balance, nil
+	}))
+	defer s.Shutdown(ctx)
+
+	balance, id, err := withdraw.WithKey("rent").CallOrStart(ctx, s, account.With(100, scheduler.Unique("account-7")), 60)
+	fmt.Println(balance, err)
+	fmt.Println(withdraw.WithKey("rent").Call(ctx, s, id, 60))
+	_, err = withdraw.Call(ctx, s, id, 60)
+	fmt.Println(errors.Is(err, scheduler.ErrRejected))
+	// Output:
+	// 40 <nil>
+	// 40 <nil>
+	// true
+}
+
+func ExampleStream() {
+	ctx := context.Background()
+
+	var (
+		Answer = scheduler.NewTask[string, scheduler.None]("answer")
+		Tokens = scheduler.NewStream[string]("tokens")
+	)
+
+	answer := func(ctx context.Context, question string) (scheduler.None, error) {
+		for token := range strings.FieldsSeq("it depends") {
+			if err := Tokens.Append(ctx, token); err != nil {
+				return scheduler.None{}, err
+			}
+		}
+		return scheduler.None{}, nil
+	}
+
+	s := begin(scheduler.WithHandler(Answer, answer))
+	defer s.Shutdown(ctx)
+
+	run, err := Answer.Enqueue(ctx, s, "Is it fast?")
+	if err != nil {
+		log.Fatal(err)
+	}
+	for item, err := range Tokens.Read(ctx, s, run.ID(), 0) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(item.Offset, item.Value)
+	}
+	// Output:
+	// 0 it
+	// 1 depends
+}
+
+func ExampleStream_Follow() {
+	ctx := context.Background()
+
+	var (
+		Countdown = scheduler.NewTask[int, scheduler.None]("countdown")
+		Numbers   = scheduler.NewStream[int]("numbers")
+	)
+
+	countdown := func(ctx context.Context, n int) (scheduler.None, error) {
+		if err := Numbers.Append(ctx, n); err != nil || n == 1 {
+			return scheduler.None{}, err
+		}
+		return scheduler.None{}, Countdown.ContinueAsNew(ctx, n-1)
+	}
+
+	s := begin(scheduler.WithHandler(Countdown, countdown))
+	defer s.Shutdown(ctx)
+
+	run, err := Countdown.Enqueue(ctx, s, 3)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for item, err := range Numbers.Follow(ctx, s, run.ID(), 0) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(item.Value, "from the first run:", item.Owner == run.ID())
+	}
+	// Output:
+	// 3 from the first run: true
+	// 2 from the first run: false
+	// 1 from the first run: false
 }

@@ -376,3 +376,145 @@ func ExampleScheduler_Backup() {
 	fmt.Println(s.Backup(ctx, &file), file.Len() > 0)
 	// Output: <nil> true
 }
+
+func ExampleScheduler_ChangeRuns() {
+	ctx := context.Background()
+	render := scheduler.NewJob[int]("render", scheduler.Timeout(5*time.Minute))
+	s := begin(scheduler.WithFunc(render, func(context.Context, int) error { return nil }))
+	defer s.Shutdown(ctx)
+
+	// This run has the timeout of an earlier release.
+	if _, err := s.Enqueue(ctx, render.With(1, scheduler.Timeout(time.Second), scheduler.In(time.Hour))); err != nil {
+		log.Fatal(err)
+	}
+
+	renders := scheduler.RunFilter{Tasks: []string{render.Name()}}
+	result, err := s.ChangeRuns(ctx, renders, scheduler.FromTask("timeout"), scheduler.Priority(scheduler.High))
+	fmt.Println(result.Changed, result.Differences, err)
+	// Output: 1 map[priority: normal -> high:1 timeout: 1s -> 5m0s:1] <nil>
+}
+
+func ExampleScheduler_EraseTenant() {
+	digest := scheduler.NewJob[string]("digest")
+	ctx := context.Background()
+	s := begin(scheduler.WithFunc(digest, func(context.Context, string) error { return nil }))
+	defer s.Shutdown(ctx)
+
+	call := digest.With("ann@example.com", scheduler.ForTenant("Acme, Inc."))
+	if err := s.Schedule(ctx, "digest-42", scheduler.Every(24*time.Hour), call); err != nil {
+		log.Fatal(err)
+	}
+	runToEnd(ctx, s, call)
+
+	erased, err := s.EraseTenant(ctx, "Acme, Inc.")
+	fmt.Println(erased.Schedules, erased.Runs, len(erased.Remaining), err)
+	// Output: 1 1 0 <nil>
+}
+
+// Retention can differ by outcome and by task.
+func ExampleRetain() {
+	payroll := scheduler.NewJob[string]("payroll", scheduler.Retain(400*24*time.Hour))
+	ping := scheduler.NewJob[string]("ping", scheduler.Retain(time.Hour), scheduler.RetainFailed(72*time.Hour))
+	handle := func(context.Context, string) error { return nil }
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour, FailedMaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000, MaxBytes: 8 << 30}),
+		scheduler.WithFunc(payroll, handle), scheduler.WithFunc(ping, handle),
+	)
+	defer s.Shutdown(ctx)
+
+	future, err := payroll.Enqueue(ctx, s, "March")
+	if err != nil {
+		log.Fatal(err)
+	}
+	run, err := s.Await(ctx, future.ID())
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Options["retain"])
+	// Output: 9600h0m0s
+}
+
+// A customer's finished runs are deleted, and their data is removed from the nodes' files.
+func ExampleScheduler_DeleteMany() {
+	invoice := scheduler.NewJob[string]("invoice")
+	ctx := context.Background()
+	s := begin(scheduler.WithFunc(invoice, func(context.Context, string) error { return nil }))
+	defer s.Shutdown(ctx)
+	future, err := invoice.Enqueue(ctx, s, "March", scheduler.ForTenant("acme"))
+	if err == nil {
+		_, err = future.Wait(ctx)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	n, err := s.DeleteMany(ctx, scheduler.RunFilter{Tenants: []string{"acme"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Purge(ctx); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("deleted", n)
+	// Output: deleted 1
+}
+
+// A webhook knows the order number, but not the run's ID.
+func ExampleTask_Find() {
+	order := scheduler.NewTask[string, string]("order")
+	paid := scheduler.NewSignal[string]("paid")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(order, func(ctx context.Context, item string) (string, error) {
+		method, err := paid.Receive(ctx, "payment").Wait(ctx)
+		return item + " paid by " + method, err
+	}))
+	defer s.Shutdown(ctx)
+	if _, err := order.Enqueue(ctx, s, "lamp", scheduler.Unique("order-4711")); err != nil {
+		log.Fatal(err)
+	}
+
+	run, err := order.Find(ctx, s, "order-4711")
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := paid.Send(ctx, s, run.ID(), "card"); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: lamp paid by card <nil>
+}
+
+func ExampleWatch() {
+	type status struct{ Stage string }
+	order := scheduler.NewJob[string]("order")
+	paid := scheduler.NewSignal[string]("paid")
+	ctx := context.Background()
+	s := begin(scheduler.WithFunc(order, func(ctx context.Context, _ string) error {
+		if err := scheduler.Publish(ctx, status{"awaiting payment"}); err != nil {
+			return err
+		}
+		if _, err := paid.Receive(ctx, "payment").Wait(ctx); err != nil {
+			return err
+		}
+		return scheduler.Publish(ctx, status{"shipped"})
+	}))
+	defer s.Shutdown(ctx)
+	run, err := order.Enqueue(ctx, s, "lamp")
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	for state, err := range scheduler.Watch[status](ctx, s, run.ID()) {
+		if err == nil && state.Stage == "awaiting payment" {
+			err = paid.Send(ctx, s, run.ID(), "card")
+		}
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(state.Stage)
+	}
+	// Output:
+	// awaiting payment
+	// shipped
+}
