@@ -48,7 +48,7 @@ func newLogStoreOpener(cfg *Setup, stop <-chan struct{}, verifyOwner func() erro
 	if cfg.Dir == "" && cfg.OpenLog == nil {
 		s.mem = newMemoryLogStore()
 	} else if cfg.OpenLog == nil {
-		guard := storebridge.LogGuard(verifyOwner).(seglog.Option)
+		guard := storebridge.Lookup[storebridge.LogOperations[seglog.Option]]().Guard(verifyOwner)
 		s.openFunc = func(dir string) (LogStore, error) { return openSegmentsWith(dir, guard) }
 	}
 	return s

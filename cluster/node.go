@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/dirlock"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -110,7 +111,10 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 
 	n.batcher, n.flusher, n.snapshots = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
 	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.haltState, onChange: n.flusher.noteChange}
-	n.dirLock, n.supervisor = dirlock.Of(cfg.Storage), newRaftSupervisor(n)
+	n.supervisor = newRaftSupervisor(n)
+	if bolt := storebridge.Bolt[dirlock.Lock](cfg.Storage); bolt != nil {
+		n.dirLock = bolt.DirLock
+	}
 
 	n.bootstrapper, n.connector = &bootstrapper{node: n}, &leaderConnector{node: n}
 	n.commits = &followerCommitNotifier{node: n, wakeup: make(chan struct{}, 1)}

@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
-var _ = storebridge.RegisterCluster(func(node any, id string) storebridge.PeerFaults { return node.(*Node).peerFaults(id) })
+var _ = storebridge.Register(&storebridge.ClusterOperations[Node]{FaultsOfPeer: (*Node).peerFaults})
 
 func (n *Node) peerFaults(id string) (f storebridge.PeerFaults) {
 	if n.conns == nil || id == n.cfg.ID {

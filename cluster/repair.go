@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/dirlock"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -89,8 +91,13 @@ func (f *stateFlusher) repairRunsLocked(cause error) (repaired bool, _ error) {
 
 func (f *stateFlusher) repairSchedulesLocked(cause error) (repaired bool, _ error) {
 	n := f.node
-	rows, err := storebridge.RepairSchedules(n.cfg.Eviction.Source, cause, f.position().index, func(number uint64) (id string, row []byte) {
-		n.View(func(st *store.State) { id, row = storebridge.FlushedSchedule(st, number) })
+	bolt := storebridge.Bolt[dirlock.Lock](n.cfg.Eviction.Source)
+	if bolt == nil {
+		return false, nil
+	}
+
+	rows, err := bolt.RepairSchedules(cause, f.position().index, func(number uint64) (id string, row []byte) {
+		n.View(func(st *store.State) { id, row = storeops.Table.FlushedSchedule(st, number) })
 		return id, row
 	})
 	if err != nil || rows == 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -22,7 +23,7 @@ const (
 // unknownOutcomesByTask summarizes the runs in scope whose outcome is unknown. It reads no history.
 func unknownOutcomesByTask(s *scheduler.Scheduler, scope Scope) map[string]storebridge.UnknownOutcomeGroup {
 	var groups []storebridge.UnknownOutcomeGroup
-	internals.Node(s).Replica.View(func(st *store.State) { groups = storebridge.UnknownOutcomes(st, maxNamedRuns) })
+	internals.Node(s).Replica.View(func(st *store.State) { groups = storeops.Table.UnknownOutcomes(st, maxNamedRuns) })
 
 	byTask := make(map[string]storebridge.UnknownOutcomeGroup)
 	for _, g := range groups {

@@ -107,10 +107,10 @@ func (f *runFinalizer) changeRun(c *ChangeRun) Result {
 	return Result{}
 }
 
-var _ = storebridge.RegisterRunChanges(func(st, run, spec any, now int64) storebridge.Refusal {
-	_, refusal := st.(*State).finalizer.planChange(run.(*Run), spec.(*Spec), now)
+func checkRunChange(s *State, run *Run, spec *Spec, now int64) storebridge.Refusal {
+	_, refusal := s.finalizer.planChange(run, spec, now)
 	return refusal
-})
+}
 
 // planChange is [runFinalizer.withOptionsAt] for an operator's change.
 func (f *runFinalizer) planChange(r *Run, to *Spec, now int64) (*Run, storebridge.Refusal) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -62,7 +63,7 @@ func TestChangeRun_Refusals(t *testing.T) {
 			if res := m.do(c); res.Code != store.CodeConflict || res.Text != string(want) || m.s.LiveRun(id(1)) != before {
 				t.Errorf("result = %+v, want a refusal without effect", res)
 			}
-			if got := storebridge.CheckRunChange(m.s, before, c.ChangeRun.To, m.elapsed); got != want {
+			if got := storeops.Table.CheckRunChange(m.s, before, c.ChangeRun.To, m.elapsed); got != want {
 				t.Errorf("CheckRunChange = %q", got)
 			}
 		})

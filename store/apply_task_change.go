@@ -7,7 +7,6 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/schedtable"
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // A tick that falls into the downtime of a deploy creates its run before the new release has
@@ -43,8 +42,8 @@ func (t *taskDefaultsTable) storeTakeovers() {
 	}
 }
 
-var _ = storebridge.RegisterTakeovers(func(st any) (next int64) {
-	t := st.(*State).taskDefaultsTable
+func nextTakeover(s *State) (next int64) {
+	t := s.taskDefaultsTable
 	if len(t.contested) == 0 || !format.UnstartedRunsFollow.Open(t) {
 		return 0
 	}
@@ -54,7 +53,7 @@ var _ = storebridge.RegisterTakeovers(func(st any) (next int64) {
 		}
 	}
 	return next
-})
+}
 
 // completesLike reports whether d and other, which may be nil, give schedules the same options.
 func (d *TaskDefaults) completesLike(other *TaskDefaults) bool {

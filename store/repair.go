@@ -6,8 +6,6 @@ import (
 	"iter"
 
 	"github.com/tinylib/msgp/msgp"
-
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // A state with an [Eviction] has every field of the backend's live runs except
@@ -83,14 +81,14 @@ func (t *scheduleTable) retainFlushedSchedule(number uint64, old *scheduleEntry)
 	t.dirty.replacedSchedules[number] = retained
 }
 
-var _ = storebridge.RegisterFlushedSchedules(func(st any, number uint64) (id string, row []byte) {
-	e := st.(*State).scheduleTable.flushedSchedule(number)
+func encodeFlushedSchedule(s *State, number uint64) (id string, row []byte) {
+	e := s.scheduleTable.flushedSchedule(number)
 	if e == nil {
 		return "", nil
 	}
 	sc := e.schedule()
 	return sc.ID, mustEncode(sc.MarshalMsg(nil))
-})
+}
 
 // flushedSchedule returns the stored version of the schedule with the given number, or nil.
 func (t *scheduleTable) flushedSchedule(number uint64) *scheduleEntry {

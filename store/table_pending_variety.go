@@ -6,8 +6,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
-var _ = storebridge.RegisterPendingVariety(func(st any) storebridge.Variety { return st.(*State).queueTable.variety.Variety })
-
 // varietySampling is the number of distinct values for which a [varietyCounter] tracks one.
 const varietySampling = 64
 

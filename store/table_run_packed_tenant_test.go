@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -26,7 +27,7 @@ func TestEviction_KeepsOptionsOfRareTenants(t *testing.T) {
 	r.do(t, store.Command{Kind: store.KindEnqueue, Enqueue: e})
 	r.advance(t, flushStages)
 	r.checkFlushedRuns(t)
-	if v := storebridge.PendingVariety(r.State); v.Tenants != runs || v.Queues != 2 || v.Groups == 0 {
+	if v := storeops.Table.PendingVariety(r.State); v.Tenants != runs || v.Queues != 2 || v.Groups == 0 {
 		t.Errorf("variety = %+v, want %d tenants, 2 queues and some groups", v, runs)
 	}
 
@@ -48,7 +49,7 @@ func TestEviction_KeepsOptionsOfRareTenants(t *testing.T) {
 		}
 		r.do(t, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: want.ID}})
 	}
-	if v := storebridge.PendingVariety(r.State); v != (storebridge.Variety{}) {
+	if v := storeops.Table.PendingVariety(r.State); v != (storebridge.Variety{}) {
 		t.Errorf("variety without runs = %+v", v)
 	}
 }

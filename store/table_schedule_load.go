@@ -5,10 +5,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
-
-var _ = storebridge.RegisterImage(func(img any, scan storebridge.ScheduleScan) { img.(*Image).scanSchedules = scan })
 
 // A scheduleLoader fills an empty table from an [Image].
 type scheduleLoader struct {

@@ -4,7 +4,6 @@ import (
 	"iter"
 
 	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // A runDifference tells how a run differs from one that its schedule would create now.
@@ -64,26 +63,25 @@ func (h *scheduleCommandHandler) olderRun(sc *Schedule) *Run {
 	return nil
 }
 
-var _ = storebridge.RegisterOlderRuns(
-	func(st, schedule any) (run any, lasting bool) {
-		h, sc := st.(*State).finalizer.scheduleHandler, schedule.(*Schedule)
-		r := h.olderRun(sc)
-		switch {
-		case r == nil, sc.Overlap == OverlapReplace && r.hasStarted():
-			return r, false
-		case sc.Overlap == OverlapQueue:
-			return r, true
-		}
-		return r, h.compareRun(sc, h.afterMerge(sc, r)).exists()
-	},
-	func(st any) iter.Seq[string] {
-		t := st.(*State).scheduleTable
-		return func(yield func(string) bool) {
-			for ref := range t.olderRuns.All() {
-				if !yield(string(t.slots.ID(ref))) {
-					return
-				}
+func blockingOlderRun(s *State, sc *Schedule) (run *Run, lasting bool) {
+	h := s.finalizer.scheduleHandler
+	r := h.olderRun(sc)
+	switch {
+	case r == nil, sc.Overlap == OverlapReplace && r.hasStarted():
+		return r, false
+	case sc.Overlap == OverlapQueue:
+		return r, true
+	}
+	return r, h.compareRun(sc, h.afterMerge(sc, r)).exists()
+}
+
+func schedulesWithOlderRuns(s *State) iter.Seq[string] {
+	t := s.scheduleTable
+	return func(yield func(string) bool) {
+		for ref := range t.olderRuns.All() {
+			if !yield(string(t.slots.ID(ref))) {
+				return
 			}
 		}
-	},
-)
+	}
+}

@@ -4,14 +4,6 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
-	"github.com/escapement-go/scheduler/internal/storebridge"
-)
-
-var _ = storebridge.RegisterRestorable(
-	func(st, query any) (any, string) {
-		return st.(*State).scheduleTable.restorablePage(query.(*ScheduleQuery))
-	},
-	func(st any, operation [16]byte) int { return st.(*State).scheduleTable.restorable.sizes[operation] },
 )
 
 // A restorableIndex orders the tombstones of bulk deletions by ID, so that a later deletion

@@ -10,13 +10,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
-var _ = storebridge.RegisterSelection(func(st, query any, operation [16]byte) any {
-	state := st.(*State)
-	q, filtered := query.(ScheduleQuery)
-	s := &scheduleSelection{query: q, undo: !filtered, operation: operation, newest: state.Meta().Schedule}
-	s.byNumber = s.isLarge(state.scheduleTable)
+func selectSchedules(st *State, query *ScheduleQuery, operation [16]byte) storebridge.ScheduleSelection[State, ScheduleRef] {
+	s := &scheduleSelection{undo: query == nil, operation: operation, newest: st.Meta().Schedule}
+	if query != nil {
+		s.query = *query
+	}
+	s.byNumber = s.isLarge(st.scheduleTable)
 	return s
-})
+}
 
 // maxSelectedByID is the number of candidates up to which a selection always uses the indexes.
 var maxSelectedByID = threshold.New(8192, 1)
@@ -57,8 +58,8 @@ func (s *scheduleSelection) isLarge(t *scheduleTable) bool {
 	return false
 }
 
-func (s *scheduleSelection) NextPage(st any) (page []ScheduleRef, more bool) {
-	switch t := st.(*State).scheduleTable; {
+func (s *scheduleSelection) NextPage(st *State) (page []ScheduleRef, more bool) {
+	switch t := st.scheduleTable; {
 	case s.byNumber:
 		page = s.scan(t)
 		more = s.number <= s.newest

@@ -9,10 +9,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
-var _ = storebridge.RegisterTombstones(func(st any, wall, elapsed int64) iter.Seq[storebridge.Tombstone] {
-	return st.(*State).scheduleTable.describeTombstones(wall, elapsed)
-})
-
 // DeletedSchedule returns a deleted schedule's tombstone, which retains its
 // trigger, version and tick state, or nil.
 func (t *scheduleTable) DeletedSchedule(id string) *Schedule {

@@ -5,12 +5,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
-var _ = storebridge.Register(func(st any, number uint64) storebridge.Urgency {
-	s := st.(*State)
+func scheduleUrgency(s *State, number uint64) storebridge.Urgency {
 	e := s.scheduleTable.entry(s.scheduleTable.slots.At(number))
 	priority, follows := s.currentPriority(e.options())
 	return storebridge.Urgency{Priority: uint8(priority), Follows: follows, Declared: e.flags&schedtable.Declared != 0}
-})
+}
 
 // A completedSpec caches the result of [TaskDefaults.Complete] for one version of a task.
 type completedSpec struct {

@@ -14,11 +14,6 @@ import (
 // maxMarkedValues limits the lists of a [PlacementMark].
 const maxMarkedValues = 256
 
-var _ = storebridge.RegisterMarks(storebridge.MarkFuncs{
-	Pinned:   func(defaults, own any) any { return defaults.(*TaskDefaults).pinned(own.(*Spec)) },
-	Disputed: func(st any, task string) []string { return st.(*State).sessionTable.disputedOptions(task) },
-})
-
 // marks returns the marks of d, which may be nil.
 func (d *TaskDefaults) marks() PlacementMarks {
 	if d == nil || d.Marks == nil {

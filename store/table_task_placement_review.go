@@ -11,10 +11,6 @@ import (
 // The session of a killed process outlives it, so a disagreement between two sessions may be a
 // restart with a new label. Only the leader can tell. Until it does, schedules stay where they are.
 
-var _ = storebridge.RegisterPlacements(func(st any, presence func(uint64) storebridge.Presence) ([]storebridge.PlacementVerdict, bool) {
-	return st.(*State).sessionTable.reviewPlacements(presence)
-})
-
 func (t *sessionTable) reviewPlacements(presence func(uint64) storebridge.Presence) (verdicts []storebridge.PlacementVerdict, unsettled bool) {
 	if !format.VaryingPlacement.Open(t) {
 		return nil, false

@@ -26,10 +26,6 @@ const (
 	reservedUnknownOutcomes = 1000
 )
 
-var _ = storebridge.RegisterUnknownOutcomes(func(st any, sample int) []storebridge.UnknownOutcomeGroup {
-	return st.(*State).unknownOutcomes.summarize(sample)
-})
-
 // An unknownOutcomeTable lists the finished runs for which [Run.OutcomeUnknown] holds, until
 // they are retried, resolved or deleted. No other part of the state depends on it.
 type unknownOutcomeTable struct {

@@ -2,8 +2,8 @@ package seglog
 
 import "github.com/escapement-go/scheduler/internal/storebridge"
 
-var _ = storebridge.RegisterLogGuard(func(verify func() error) any {
-	return Option(func(s *settings) { s.verify = &verify })
+var _ = storebridge.Register(&storebridge.LogOperations[Option]{
+	Guard: func(verify func() error) Option { return func(s *settings) { s.verify = &verify } },
 })
 
 // A guardedDirectory changes nothing once verify fails, which means that another process

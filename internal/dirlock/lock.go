@@ -24,7 +24,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/disk"
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // Files in the directory. None needs to be durable. The token is not in the locked file,
@@ -111,12 +110,6 @@ func AcquireForReading(dir, database string) (*Lock, error) {
 		return nil, err
 	}
 	return l, nil
-}
-
-// Of returns the lock that a storage backend holds, or nil if it has none.
-func Of(storage any) *Lock {
-	l, _ := storebridge.DirLock(storage).(*Lock)
-	return l
 }
 
 // exclude locks l.file, and returns [ErrHeld] if the directory has a running owner.

@@ -1,7 +1,7 @@
 package dispatch
 
 import (
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -19,7 +19,7 @@ const (
 // MemoryWhenDue estimates by how many bytes the heap would grow if this node were the leader and
 // all pending runs were due. It takes constant time. The caller holds the state's read lock.
 func (d *Dispatcher) MemoryWhenDue(st *store.State) uint64 {
-	pending := storebridge.PendingVariety(st)
+	pending := storeops.Table.PendingVariety(st)
 	d.mu.Lock()
 	defer d.unlockQuery()
 

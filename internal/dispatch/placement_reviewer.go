@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -17,7 +18,7 @@ type placementReviewer struct {
 
 // follow must be called when sessions or their task defaults have changed.
 func (p *placementReviewer) follow(st *store.State) {
-	verdicts, _ := storebridge.ReviewPlacements(st, func(uint64) storebridge.Presence { return storebridge.Connected })
+	verdicts, _ := storeops.Table.ReviewPlacements(st, func(uint64) storebridge.Presence { return storebridge.Connected })
 	p.disputed = len(verdicts) > 0
 	p.reviewSoon()
 }
@@ -35,7 +36,7 @@ func (p *placementReviewer) propose(e *logEntryBuilder, tracker *leaseTracker) {
 	if !p.pending || p.at > e.elapsed {
 		return
 	}
-	verdicts, unsettled := storebridge.ReviewPlacements(e.st, func(session uint64) storebridge.Presence { return tracker.presence(e, session) })
+	verdicts, unsettled := storeops.Table.ReviewPlacements(e.st, func(session uint64) storebridge.Presence { return tracker.presence(e, session) })
 	for _, v := range verdicts {
 		e.add(store.Command{Kind: store.KindSettleVarying, Varying: &store.SettleVarying{Task: v.Task, Confirmed: v.Confirmed, Withdrawn: v.Withdrawn}})
 	}

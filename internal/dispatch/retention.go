@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -181,7 +182,7 @@ func (p *RetentionPolicy) maxAgeOf(s *store.Segment) int64 {
 func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {
 	const maxSample = 2 * maxDeleted
 	var gone []storebridge.Tombstone
-	for sc := range storebridge.Tombstones(e.st, e.wall, e.elapsed) {
+	for sc := range storeops.Table.Tombstones(e.st, e.wall, e.elapsed) {
 		if len(gone)+len(ids) == maxSample {
 			break
 		}

@@ -3,17 +3,17 @@ package dispatch
 import (
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // A takeoverTimer forces a log entry when a rollback of a task's defaults takes effect, which
-// an idle cluster would not write; see [storebridge.NextTakeover].
+// an idle cluster would not write; see [storeops.Table.NextTakeover].
 type takeoverTimer struct {
 	at int64 // elapsed ns; 0 if none is pending
 }
 
-func (t *takeoverTimer) follow(st *store.State) { t.at = storebridge.NextTakeover(st) }
+func (t *takeoverTimer) follow(st *store.State) { t.at = storeops.Table.NextTakeover(st) }
 
 func (t *takeoverTimer) sleep(elapsed, sleep int64) int64 {
 	if t.at == 0 {

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -46,7 +46,7 @@ const priorityCheckInterval = int64(time.Second)
 
 // laneOf returns the lane of an existing schedule.
 func (l *tickLanes) laneOf(st *store.State, number uint64) lane {
-	u := storebridge.ScheduleUrgency(st, number)
+	u := storeops.Table.ScheduleUrgency(st, number)
 	if _, known := l.followed[u.Follows]; !known && u.Follows != "" {
 		if l.followed == nil {
 			l.followed = make(map[string]store.Priority)

@@ -2,12 +2,11 @@ package node
 
 import (
 	"cmp"
-	"iter"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +22,7 @@ const (
 // not starting. A healthy run that merely outlasts an edit does not count. lasting means that a
 // tick would not correct the run.
 func StuckOlderRun(st *store.State, sc *store.Schedule, wall, elapsed int64) (run *store.Run, lasting bool) {
-	run, lasting = storebridge.OlderRun[store.Run](st, sc)
+	run, lasting = storeops.Table.OlderRun(st, sc)
 	if run == nil {
 		return nil, false
 	}
@@ -39,7 +38,7 @@ func StuckOlderRun(st *store.State, sc *store.Schedule, wall, elapsed int64) (ru
 func (d *diagnosticsCollector) describeOlderRuns() (problems []health.Problem) {
 	wall, elapsed := d.replica.Now()
 	seen := 0
-	for id := range cluster.Walk(d.replica.Raft(), func(st *store.State) iter.Seq[string] { return storebridge.WithOlderRuns(st) }) {
+	for id := range cluster.Walk(d.replica.Raft(), storeops.Table.WithOlderRuns) {
 		var run *store.Run
 		d.replica.View(func(st *store.State) {
 			if sc := st.Schedule(id); sc != nil && !sc.Paused {

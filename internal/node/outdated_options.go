@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -214,7 +215,7 @@ func (j *optionJudge) isChosen(name string) bool {
 
 // canChange reports whether the suggested command would work, at the latest after this attempt.
 func (j *optionJudge) canChange(name string) bool {
-	refusal := storebridge.CheckRunChange(j.st, j.run, runspec.WithTaskOptions(j.run.Spec, j.task, name), j.now)
+	refusal := storeops.Table.CheckRunChange(j.st, j.run, runspec.WithTaskOptions(j.run.Spec, j.task, name), j.now)
 	return format.RunChanges.Open(j.st) && (refusal == "" || refusal == storebridge.Running)
 }
 

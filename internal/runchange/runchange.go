@@ -20,6 +20,7 @@ import (
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -241,7 +242,7 @@ func (o *Operation) check(run *store.Run) (p *plan, refusal storebridge.Refusal)
 	}
 
 	_, now := o.node.Replica.Now()
-	o.node.Replica.View(func(st *store.State) { refusal = storebridge.CheckRunChange(st, run, p.to, now) })
+	o.node.Replica.View(func(st *store.State) { refusal = storeops.Table.CheckRunChange(st, run, p.to, now) })
 	if refusal == storebridge.Unchanged {
 		refusal = p.ifUnchanged
 	}

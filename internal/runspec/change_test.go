@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,7 +27,7 @@ func TestChangeable_MatchesStateMachine(t *testing.T) {
 		Labels: []store.Pair{{Key: "disk"}}, Uses: []store.Use{{Name: "gpu", N: 1}},
 	}}
 	for _, name := range runspec.Changeable {
-		if refusal := storebridge.CheckRunChange(store.NewState(), run, runspec.WithTaskOptions(run.Spec, task, name), 0); refusal != "" {
+		if refusal := storeops.Table.CheckRunChange(store.NewState(), run, runspec.WithTaskOptions(run.Spec, task, name), 0); refusal != "" {
 			t.Errorf("%s: %s", name, refusal)
 		}
 	}

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/storebridge"
-	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 )
 
 // These methods describe the tenant and labels that a schedule keeps while its task varies by
@@ -24,7 +23,7 @@ func (r Releases) LastMark() uint64 {
 // Pinned returns t as if it had recorded the values that it keeps. The result shares its spec.
 func (r Releases) Pinned(t RunTemplate) RunTemplate {
 	if t.Follows() {
-		t.Spec = storebridge.Pinned(r.InForce(), t.Spec).(*store.Spec)
+		t.Spec = storeops.Table.Pinned(r.InForce(), t.Spec)
 	}
 	return t
 }

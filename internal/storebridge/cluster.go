@@ -2,6 +2,16 @@ package storebridge
 
 import "time"
 
+// ClusterOperations is the table of package cluster. Node is cluster.Node.
+type ClusterOperations[Node any] struct {
+	FaultsOfPeer func(n *Node, id string) PeerFaults
+}
+
+// FaultsOfPeer returns what n, a *cluster.Node, has observed of a member.
+func FaultsOfPeer[Node any](n *Node, id string) PeerFaults {
+	return Lookup[ClusterOperations[Node]]().FaultsOfPeer(n, id)
+}
+
 // PeerFaults is what a node has observed of another member.
 type PeerFaults struct {
 	DialError  string        // with the member's ID and address, or "" if the last dial succeeded
@@ -11,13 +21,8 @@ type PeerFaults struct {
 	Lagging    bool          // it is behind and not advancing; only the leader measures this
 }
 
-var peerFaults func(node any, id string) PeerFaults
-
-// RegisterCluster is like [Register] for [FaultsOfPeer]. Package cluster calls it.
-func RegisterCluster(faults func(node any, id string) PeerFaults) struct{} {
-	peerFaults = faults
-	return struct{}{}
+// LogOperations is the table of package seglog. Option is seglog.Option.
+type LogOperations[Option any] struct {
+	// Guard returns an option with which the log changes no file unless verify returns nil.
+	Guard func(verify func() error) Option
 }
-
-// FaultsOfPeer returns what node, a *cluster.Node, has observed of a member.
-func FaultsOfPeer(node any, id string) PeerFaults { return peerFaults(node, id) }

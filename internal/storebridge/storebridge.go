@@ -1,23 +1,22 @@
-// Package storebridge gives the module's other packages access to the parts of store, boltstore
-// and cluster that applications do not need, and keeps them out of the public API. The parameter
-// st is a *store.State, since importing that type would be a cycle.
+// Package storebridge gives the module's other packages access to the parts of store, boltstore,
+// cluster and seglog that applications do not need, and keeps them out of the public API.
+//
+// Each of those packages registers one table of operations. A table's type parameters stand for
+// types that this package cannot import. Package storeops supplies them for store's table.
 package storebridge
 
-// An Urgency holds what determines the order of schedules' simultaneous ticks.
-type Urgency struct {
-	Priority uint8  // the store.Priority that the schedule's next run would have
-	Follows  string // its task, if the task's defaults can change Priority
-	Declared bool   // in code or in a file
-}
+// tables holds each table under a nil pointer of its type. It is read-only after initialization.
+var tables = map[any]any{}
 
-var scheduleUrgency func(st any, number uint64) Urgency
-
-// Register installs the implementation. Package store calls it once, as
-// "var _ = Register(...)", hence the empty result.
-func Register(urgency func(st any, number uint64) Urgency) struct{} {
-	scheduleUrgency = urgency
+// Register installs a package's table. The package calls it once, as "var _ = Register(...)",
+// hence the empty result.
+func Register[Table any](table *Table) struct{} {
+	tables[(*Table)(nil)] = table
 	return struct{}{}
 }
 
-// ScheduleUrgency returns the urgency of an existing schedule, without decoding it.
-func ScheduleUrgency(st any, number uint64) Urgency { return scheduleUrgency(st, number) }
+// Lookup returns a table, or nil if the program does not link the package that registers it.
+func Lookup[Table any]() *Table {
+	table, _ := tables[(*Table)(nil)].(*Table)
+	return table
+}

@@ -6,7 +6,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -48,7 +48,7 @@ func (s *Store) Image() (*store.Image, error) {
 		}),
 	}
 	if s.scansSchedules {
-		storebridge.SetScheduleScan(img, schedules.scan)
+		storeops.Table.SetScheduleScan(img, schedules.scan)
 	}
 	return img, nil
 }

@@ -5,15 +5,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dirlock"
 	"github.com/escapement-go/scheduler/internal/disk"
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
-
-var _ = storebridge.RegisterDirLock(func(db any) any {
-	if s, ok := db.(*Store); ok {
-		return s.lock
-	}
-	return nil
-})
 
 // lockAndOpen takes the directory's lock, which it keeps while the database is replaced or
 // reopened. The database is locked as well, since releases before 0.9.0 check only that.

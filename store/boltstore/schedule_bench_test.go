@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/dirlock"
 	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -57,7 +58,7 @@ func (s *scheduleBench) open() {
 	var err error
 	s.db, err = boltstore.Open(s.dir, boltstore.Options{DeferChecks: true})
 	s.check(err)
-	storebridge.EnableScheduleScan(s.db)
+	storebridge.Bolt[dirlock.Lock](s.db).EnableScheduleScan()
 	img, err := s.db.Image()
 	s.check(err)
 	s.state = store.NewState()

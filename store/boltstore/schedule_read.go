@@ -7,10 +7,7 @@ import (
 	"iter"
 
 	"github.com/escapement-go/scheduler/internal/schedtable"
-	"github.com/escapement-go/scheduler/internal/storebridge"
 )
-
-var _ = storebridge.RegisterBackend(func(db any) { db.(*Store).scansSchedules = true })
 
 // A scheduleReader reads the schedules of an [store.Image].
 type scheduleReader struct {

@@ -11,14 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
-var _ = storebridge.RegisterRepair(func(db any, cause error, index uint64, source storebridge.ScheduleSource) (int, error) {
-	s, isBolt := db.(*Store)
+func (s *Store) repairSchedulesAfter(cause error, index uint64, source storebridge.ScheduleSource) (int, error) {
 	c, _ := errors.AsType[*CorruptError](cause)
-	if !isBolt || c == nil || c.Bucket != definitionsBucket && c.Bucket != slotsBucket {
+	if c == nil || c.Bucket != definitionsBucket && c.Bucket != slotsBucket {
 		return 0, nil
 	}
 	return s.repairSchedules(index, source)
-})
+}
 
 // repairSchedules implements [storebridge.RepairSchedules]. It compares every page, because a
 // stale one passes its row checksum, and recomputing the bucket's sum would then conceal it.

@@ -8,7 +8,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/dirlock"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -65,8 +67,8 @@ func TestRepairSchedules_RestoresPagesAsLastFlushed(t *testing.T) {
 			n.play(w, 5)
 			pending := n.state.TakeFlush()
 			n.play(w, 5)
-			rows, err := storebridge.RepairSchedules(n.db, n.db.Verify(t.Context()), index, func(number uint64) (string, []byte) {
-				return storebridge.FlushedSchedule(n.state, number)
+			rows, err := storebridge.Bolt[dirlock.Lock](n.db).RepairSchedules(n.db.Verify(t.Context()), index, func(number uint64) (string, []byte) {
+				return storeops.Table.FlushedSchedule(n.state, number)
 			})
 			if got := []map[string]string{n.bucketRows("slots"), n.bucketRows("definitions")}; err != nil || !cmp.Equal(got, want) {
 				t.Fatalf("%s in %s: repaired %d rows (%v), want the pages from before the corruption", tc.name, bucket, rows, err)
@@ -87,7 +89,7 @@ func TestRepairSchedules_RestoresPagesAsLastFlushed(t *testing.T) {
 func TestRepairSchedules_RejectsIncompleteSource(t *testing.T) {
 	n, _ := pagedNode(t, 40)
 	want, cause := n.bucketRows("definitions"), &store.CorruptError{Bucket: "slots"}
-	_, err := storebridge.RepairSchedules(n.db, cause, n.state.Meta().Index, func(uint64) (string, []byte) { return "", nil })
+	_, err := storebridge.Bolt[dirlock.Lock](n.db).RepairSchedules(cause, n.state.Meta().Index, func(uint64) (string, []byte) { return "", nil })
 	if !errors.Is(err, store.ErrCorrupt) || !cmp.Equal(n.bucketRows("definitions"), want) {
 		t.Errorf("got %v, want ErrCorrupt and no change", err)
 	}

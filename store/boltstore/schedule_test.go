@@ -16,8 +16,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/dirlock"
 	"github.com/escapement-go/scheduler/internal/schedtable"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -38,7 +40,7 @@ func (w *scheduleWorkload) withBulkOperations(s *store.State, c *store.Command) 
 func describeWithOperations(t *testing.T, s *store.State) []string {
 	t.Helper()
 	lines, now := describeSchedules(s), s.Meta().Elapsed
-	tombstones := slices.Collect(storebridge.Tombstones(s, math.MaxInt64, now))
+	tombstones := slices.Collect(storeops.Table.Tombstones(s, math.MaxInt64, now))
 	if want := len(s.DeletedSchedules()); len(tombstones) != want {
 		t.Fatalf("retention sees %d tombstones, want %d", len(tombstones), want)
 	}
@@ -147,7 +149,7 @@ func TestImage_ScheduleScanMatchesSchedules(t *testing.T) {
 		n.restart()
 		img, err := n.db.Image()
 		noError(t, err)
-		storebridge.SetScheduleScan(img, nil)
+		storeops.Table.SetScheduleScan(img, nil)
 		decoded := store.NewState()
 		noError(t, decoded.Load(img))
 
@@ -286,7 +288,7 @@ func TestCorruption_OfSchedulePagesIsDetected(t *testing.T) {
 				}
 				noError(t, err)
 				defer s.Close()
-				storebridge.EnableScheduleScan(s)
+				storebridge.Bolt[dirlock.Lock](s).EnableScheduleScan()
 
 				// A commit may fail, but must not hide the corruption.
 				for range 2 {

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
 )
@@ -135,7 +135,7 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 // task defaults.
 func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c := *img
-	storebridge.SetScheduleScan(&c, nil)
+	storeops.Table.SetScheduleScan(&c, nil)
 	rd.redact(&c.Meta)
 	c.Arrivals, c.Queues, c.Paces, c.Runs = redactAll(rd, img.Arrivals), redactAll(rd, img.Queues), redactAll(rd, img.Paces), redactAll(rd, img.Runs)
 	c.Sessions, c.Uniques, c.Calendars = redactAll(rd, img.Sessions), redactAll(rd, img.Uniques), redactAll(rd, img.Calendars)

@@ -81,7 +81,9 @@ func (s *Service) Open(ctx context.Context, opened func() error) error {
 	if onDisk, ok := db.(*boltstore.Store); ok && s.cfg.Dir != "" && !s.replica.SingleNode() {
 		s.catchUp.open(s.cfg.Dir, onDisk)
 	}
-	s.lock.Store(dirlock.Of(db))
+	if bolt := storebridge.Bolt[dirlock.Lock](db); bolt != nil {
+		s.lock.Store(bolt.DirLock)
+	}
 	s.replica.SetStorage(id, db)
 	return nil
 }
@@ -133,7 +135,7 @@ func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstor
 	for first := true; ; first = false {
 		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true})
 		if err == nil {
-			storebridge.EnableScheduleScan(db)
+			storebridge.Bolt[dirlock.Lock](db).EnableScheduleScan()
 		}
 		if !errors.Is(err, boltstore.ErrInUse) {
 			return db, err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -30,7 +30,7 @@ func (r *Reconciler) AlreadyDeleted(ctx context.Context, query store.ScheduleQue
 			return nil, err
 		}
 		var page []store.ScheduleRef
-		r.node.Replica.View(func(st *store.State) { page, q.After = storebridge.RestorablePage[store.ScheduleRef](st, &q) })
+		r.node.Replica.View(func(st *store.State) { page, q.After = storeops.Table.RestorablePage(st, &q) })
 
 		for _, ref := range page {
 			sc := ref.Schedule()
@@ -49,7 +49,7 @@ func (r *Reconciler) AlreadyDeleted(ctx context.Context, query store.ScheduleQue
 	var found []Subject
 	r.node.Replica.View(func(st *store.State) {
 		for operation, subjects := range latest {
-			if matched[operation] < storebridge.DeletionSize(st, operation) {
+			if matched[operation] < storeops.Table.DeletionSize(st, operation) {
 				found = append(found, subjects...)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/runspec"
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -45,7 +45,7 @@ func (r *Reconciler) FollowTask(ctx context.Context, task string, dryRun bool) (
 
 	var known bool
 	var disputed, ended []string
-	replica.View(func(st *store.State) { known, disputed = st.KnownTask(task), storebridge.DisputedOptions(st, task) })
+	replica.View(func(st *store.State) { known, disputed = st.KnownTask(task), storeops.Table.DisputedOptions(st, task) })
 	if !known {
 		return plan, fmt.Errorf("task %q: %w", task, store.ErrNotFound)
 	}

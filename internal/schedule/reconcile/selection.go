@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -24,17 +25,17 @@ func (r *Reconciler) Outlines(ctx context.Context, query store.ScheduleQuery, on
 		if matchesNothing(&query) {
 			return
 		}
-		var selection storebridge.ScheduleSelection[store.ScheduleRef]
+		var selection storebridge.ScheduleSelection[store.State, store.ScheduleRef]
 		q := prepareQuery(query, onlyFailing)
 		r.node.Replica.View(func(st *store.State) {
-			selection = storebridge.SelectSchedules[store.ScheduleRef](st, q, store.RunID{})
+			selection = storeops.Table.SelectSchedules(st, &q, store.RunID{})
 		})
 		r.outlinesOf(ctx, selection, onlyFailing)(yield)
 	}
 }
 
 // outlinesOf consumes a selection. The only error is that of ctx.
-func (r *Reconciler) outlinesOf(ctx context.Context, selection storebridge.ScheduleSelection[store.ScheduleRef], onlyFailing bool) iter.Seq2[Outline, error] {
+func (r *Reconciler) outlinesOf(ctx context.Context, selection storebridge.ScheduleSelection[store.State, store.ScheduleRef], onlyFailing bool) iter.Seq2[Outline, error] {
 	return func(yield func(Outline, error) bool) {
 		progress := beginPass(ctx)
 		for more := true; more; {

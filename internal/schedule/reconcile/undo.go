@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -55,9 +56,9 @@ type UndoTarget struct {
 // only if ctx is done.
 func (u *Undo) Targets(ctx context.Context) iter.Seq2[UndoTarget, error] {
 	return func(yield func(UndoTarget, error) bool) {
-		var selection storebridge.ScheduleSelection[store.ScheduleRef]
+		var selection storebridge.ScheduleSelection[store.State, store.ScheduleRef]
 		u.r.node.Replica.View(func(st *store.State) {
-			selection = storebridge.SelectSchedules[store.ScheduleRef](st, nil, u.operation)
+			selection = storeops.Table.SelectSchedules(st, nil, u.operation)
 		})
 		for o, err := range u.r.outlinesOf(ctx, selection, false) {
 			if err != nil {

@@ -45,7 +45,7 @@ var Escapement = ImportPolicy{
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
-			"internal/certs", "internal/storebridge",
+			"internal/certs", "internal/storebridge/...",
 			"internal/node/...", "internal/runspec", "internal/site/forward", "internal/site/sitestatus", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/postmortem", "internal/stall", "internal/workerbridge",
 			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/backup/replay",
@@ -64,10 +64,10 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node/storageops", May: []string{
 			"internal/standby/socket", "internal/postmortem",
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "cluster/seglog", "store", "store/boltstore", "store/memstore",
-			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/schedtable", "internal/storebridge", "internal/throttle",
+			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/schedtable", "internal/storebridge/...", "internal/throttle",
 		}},
 
-		{Path: "internal/runchange", May: []string{"store", "internal/node", "internal/node/nodeerr", "internal/runspec", "internal/storebridge"}},
+		{Path: "internal/runchange", May: []string{"store", "internal/node", "internal/node/nodeerr", "internal/runspec", "internal/storebridge/..."}},
 		{Path: "internal/erasure", May: []string{"store", "internal/node", "internal/node/replica", "internal/runspec", "internal/schedule/reconcile"}},
 
 		// Gives other public packages access to the root's internals.
@@ -91,10 +91,11 @@ var Escapement = ImportPolicy{
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
 		{Path: "internal/storebridge", Pure: true, May: []string{"internal/schedtable"}},
+		{Path: "internal/storebridge/storeops", Pure: true, May: []string{"store", "internal/storebridge"}},
 		{Path: "internal/schedtable", May: []string{"internal/threshold"}},
 		{Path: "internal/attention", May: []string{"internal/schedtable"}},
 		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
-		{Path: "internal/runspec", Pure: true, May: []string{"store", "internal/storebridge"}},
+		{Path: "internal/runspec", Pure: true, May: []string{"store", "internal/storebridge/..."}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/version"},
@@ -103,18 +104,18 @@ var Escapement = ImportPolicy{
 		{Path: "internal/inputlimit", May: []string{"store"}},
 
 		// Components.
-		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts", "internal/schedtable", "internal/storebridge"}},
+		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts", "internal/schedtable", "internal/storebridge/..."}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
-		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/storebridge", "internal/telemetry", "internal/throttle"}},
+		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/storebridge/...", "internal/telemetry", "internal/throttle"}},
 		{Path: "cluster/seglog", May: []string{"internal/storebridge"}},
 		{Path: "internal/typederr", May: []string{"store"}},
 		{Path: "internal/workerbridge", May: []string{"store"}},
 		{Path: "worker", May: []string{"store", "internal/jsonerr", "internal/postmortem", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
-		{Path: "internal/dispatch", May: []string{"store", "internal/storebridge", "internal/format", "engine", "internal/runspec", "internal/telemetry"}},
+		{Path: "internal/dispatch", May: []string{"store", "internal/storebridge/...", "internal/format", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
-		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt", "internal/storebridge"}},
+		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt", "internal/storebridge/..."}},
 		{Path: "internal/backup/crypt"},
 		{Path: "internal/backup/parts", May: []string{"store"}},
 		{Path: "internal/throttle"},
@@ -141,7 +142,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/schedfile", May: []string{"internal/inputlimit", "internal/schedule/yamlblank", "internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
-			"internal/storebridge",
+			"internal/storebridge/...",
 			"store", "engine/cron", "cluster", "internal/node", "internal/node/failing", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag", "internal/settle", "internal/node/replica", "internal/jsonerr",
 			"worker", "internal/breakage", "internal/inputfields", "internal/inputlimit", "internal/threshold",
@@ -149,7 +150,7 @@ var Escapement = ImportPolicy{
 
 		// Shared utilities.
 		{Path: "internal/disk"},
-		{Path: "internal/dirlock", May: []string{"internal/storebridge"}},
+		{Path: "internal/dirlock"},
 		{Path: "internal/detach", Pure: true, May: []string{"store"}},
 		{Path: "internal/fastjson"},
 		{Path: "internal/payload", May: []string{"internal/fastjson", "internal/inputfields"}},
@@ -199,7 +200,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
-		{Path: "console", May: []string{"internal/runchange", "internal/dispatch", "internal/memlimit", "internal/storebridge", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "console", May: []string{"internal/runchange", "internal/dispatch", "internal/memlimit", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -70,7 +70,7 @@ func wantTombstones(t *testing.T, s *scheduler.Scheduler, want int) {
 	var stored, visited int
 	apitest.Root.Node(s).Replica.View(func(st *store.State) {
 		stored = len(st.DeletedSchedules())
-		visited = len(slices.Collect(storebridge.Tombstones(st, st.Meta().Wall, st.Meta().Elapsed)))
+		visited = len(slices.Collect(storeops.Table.Tombstones(st, st.Meta().Wall, st.Meta().Elapsed)))
 	})
 	apitest.WantEqual(t, "stored and visited tombstones", []int{stored, visited}, []int{want, 0})
 }

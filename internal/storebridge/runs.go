@@ -20,16 +20,29 @@ const (
 	Debounced      Refusal = "debounced"       // its debounce key is scoped to its queue
 )
 
-var checkRunChange func(st, run, spec any, now int64) Refusal
+// Variety counts the distinct values among the pending runs, due or not. The leader needs
+// memory for each value once its runs are due.
+type Variety struct {
+	Tenants, Queues int
 
-// RegisterRunChanges is like [Register] for [CheckRunChange].
-func RegisterRunChanges(check func(st, run, spec any, now int64) Refusal) struct{} {
-	checkRunChange = check
-	return struct{}{}
+	// These are estimated from a sample.
+	Requirements int // sets of labels and resources
+	Keys         int // in queues with per-key settings
+	Groups       int // combinations of tenant, queue, task and requirements, and Keys with several runs
 }
 
-// CheckRunChange returns why the *store.State would not give the *store.Run the options of the
-// *store.Spec at the elapsed time now, or "". It only reads the state.
-func CheckRunChange(st, run, spec any, now int64) Refusal {
-	return checkRunChange(st, run, spec, now)
+// An UnknownOutcomeGroup summarizes the finished runs of one task, tenant and queue whose
+// outcome is unknown.
+type UnknownOutcomeGroup struct {
+	Task, Tenant, Queue string
+
+	Count  int
+	Oldest []UnknownOutcome // the first that finished, in order
+	Latest int64            // ns wall at which the last one finished
+}
+
+// An UnknownOutcome is a run of an [UnknownOutcomeGroup].
+type UnknownOutcome struct {
+	Run      [16]byte
+	Finished int64 // ns wall
 }

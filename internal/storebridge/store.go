@@ -1,0 +1,64 @@
+package storebridge
+
+import "iter"
+
+// StoreOperations is the table of package store. Its type parameters are named for the types
+// of that package. No operation changes the state.
+type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQuery, ScheduleRef any] struct {
+	// CheckRunChange returns why the state would not give run the options of spec at the elapsed
+	// time now, or "".
+	CheckRunChange func(st *State, run *Run, spec *Spec, now int64) Refusal
+
+	// PendingVariety returns the variety of the pending runs, in constant time.
+	PendingVariety func(st *State) Variety
+
+	// UnknownOutcomes returns all groups, in no order, with at most sample runs of each.
+	UnknownOutcomes func(st *State, sample int) []UnknownOutcomeGroup
+
+	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
+	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
+	NextTakeover func(st *State) int64
+
+	// ReviewPlacements decides, in order of task, which disagreements on a tenant or label are
+	// between live processes. unsettled reports whether the state has any that are unconfirmed.
+	ReviewPlacements func(st *State, presence func(session uint64) Presence) (verdicts []PlacementVerdict, unsettled bool)
+
+	// DisputedOptions lists the varying options of task on which its processes still disagree.
+	DisputedOptions func(st *State, task string) []string
+
+	// Pinned returns a schedule's own options as if it had recorded the tenant and labels that it
+	// keeps under defaults; see store.PlacementMark. The result must not be modified.
+	Pinned func(defaults *TaskDefaults, own *Spec) *Spec
+
+	// ScheduleUrgency returns the urgency of an existing schedule, without decoding it.
+	ScheduleUrgency func(st *State, number uint64) Urgency
+
+	// OlderRun returns the run that blocks sc if its task, input or options differ from the
+	// schedule's, or else nil. lasting means that a tick would not change that.
+	OlderRun func(st *State, sc *Schedule) (run *Run, lasting bool)
+
+	// WithOlderRuns yields the IDs of the schedules that had an OlderRun after their last tick.
+	WithOlderRuns func(st *State) iter.Seq[string]
+
+	// SelectSchedules selects the matches of query. If query is nil, it selects the schedules and
+	// tombstones that a bulk operation has left paused or deleted.
+	SelectSchedules func(st *State, query *ScheduleQuery, operation [16]byte) ScheduleSelection[State, ScheduleRef]
+
+	// RestorablePage is like the state's method SchedulePage for the tombstones of bulk deletions.
+	RestorablePage func(st *State, query *ScheduleQuery) (page []ScheduleRef, next string)
+
+	// DeletionSize returns the number of schedules that a bulk operation still keeps deleted.
+	DeletionSize func(st *State, operation [16]byte) int
+
+	// Tombstones yields the deleted schedules as of the given time, in no order and without decoding them.
+	// It omits those that have outlived retention and remain until their period ends.
+	Tombstones func(st *State, wall, elapsed int64) iter.Seq[Tombstone]
+
+	// FlushedSchedule returns the schedule or tombstone with the given number as the last completed
+	// flush left it, encoded. row is nil if there was none. The state's eviction must have its
+	// backend as the source.
+	FlushedSchedule func(st *State, number uint64) (id string, row []byte)
+
+	// SetScheduleScan makes a state that loads img use scan instead of its Schedules, unless scan is nil.
+	SetScheduleScan func(img *Image, scan ScheduleScan)
+}

@@ -1,0 +1,34 @@
+package store
+
+import (
+	"iter"
+
+	"github.com/escapement-go/scheduler/internal/storebridge"
+)
+
+var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQuery, ScheduleRef]{
+	CheckRunChange: checkRunChange,
+	PendingVariety: func(s *State) storebridge.Variety { return s.queueTable.variety.Variety },
+	UnknownOutcomes: func(s *State, sample int) []storebridge.UnknownOutcomeGroup {
+		return s.unknownOutcomes.summarize(sample)
+	},
+
+	NextTakeover: nextTakeover,
+	ReviewPlacements: func(s *State, presence func(uint64) storebridge.Presence) ([]storebridge.PlacementVerdict, bool) {
+		return s.sessionTable.reviewPlacements(presence)
+	},
+	DisputedOptions: func(s *State, task string) []string { return s.sessionTable.disputedOptions(task) },
+	Pinned:          (*TaskDefaults).pinned,
+
+	ScheduleUrgency: scheduleUrgency,
+	OlderRun:        blockingOlderRun,
+	WithOlderRuns:   schedulesWithOlderRuns,
+	SelectSchedules: selectSchedules,
+	RestorablePage:  func(s *State, q *ScheduleQuery) ([]ScheduleRef, string) { return s.scheduleTable.restorablePage(q) },
+	DeletionSize:    func(s *State, operation [16]byte) int { return s.scheduleTable.restorable.sizes[operation] },
+	Tombstones: func(s *State, wall, elapsed int64) iter.Seq[storebridge.Tombstone] {
+		return s.scheduleTable.describeTombstones(wall, elapsed)
+	},
+	FlushedSchedule: encodeFlushedSchedule,
+	SetScheduleScan: func(img *Image, scan storebridge.ScheduleScan) { img.scanSchedules = scan },
+})
