@@ -29,10 +29,10 @@ func failOnBlockedBranch(tb testing.TB, m *workflow.BranchMonitor) scheduler.Opt
 func (w *bubbleWatchdog) panicIfBranchIsLocked(blockers []goroutine) {
 	var report string
 	for _, g := range blockers {
-		if !strings.HasPrefix(g.state, "sync.") { // it may hold the mutex, and return
+		if !strings.HasPrefix(g.State, "sync.") { // it may hold the mutex, and return
 			return
 		}
-		if err := w.branches.Blame(g.id); err != nil {
+		if err := w.branches.Blame(g.ID); err != nil {
 			report = fmt.Sprintf("schedulertest: %s: %v\n\n%v", w.test, err, g)
 		}
 	}

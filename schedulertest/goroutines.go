@@ -3,43 +3,23 @@ package schedulertest
 import (
 	"os"
 	"regexp"
-	"runtime"
 	"slices"
-	"strconv"
 	"strings"
-	"sync/atomic"
+
+	"github.com/escapement-go/scheduler/internal/stackdump"
 )
 
-// A goroutine is one entry of a stack dump:
-//
-//	goroutine 7 [chan receive, 2 minutes labels:{"key": "value"}]:
-//	example.com/shop.charge(0xc000012345)
-//		/src/shop/charge.go:12 +0x1d
-//
-// A goroutine profile would be cheaper, but has no states: it shows a goroutine that
-// has been woken as blocked until it runs.
-type goroutine struct {
-	id             int64
-	state          string // such as "select" or "IO wait"
-	header, frames string
-}
-
-var lastDumpSize atomic.Int64
+// A goroutine is one entry of a stack dump. A goroutine profile would be cheaper, but has no
+// states: it shows a goroutine that has been woken as blocked until it runs.
+type goroutine struct{ stackdump.Goroutine }
 
 // otherGoroutines returns all goroutines but the caller, as they are at one instant.
 func otherGoroutines() (all []goroutine) {
-	for size := lastDumpSize.Load()*5/4 + 32<<10; ; size *= 2 {
-		buf := make([]byte, size)
-		n := runtime.Stack(buf, true)
-		if n == len(buf) {
-			continue
-		}
-		lastDumpSize.Store(int64(n))
-		for text := range strings.SplitSeq(string(buf[:n]), "\n\n") {
-			all = append(all, parseGoroutine(text))
-		}
-		return all[1:]
+	dump, _ := stackdump.All(stackdump.NoLimit)
+	for g := range stackdump.Entries(dump) {
+		all = append(all, goroutine{g})
 	}
+	return all[1:]
 }
 
 // showLabels makes stack dumps include profiler labels. Only GODEBUG can do that.
@@ -50,32 +30,20 @@ func showLabels() {
 	}
 }
 
-func parseGoroutine(text string) (g goroutine) {
-	g.header, g.frames, _ = strings.Cut(text, "\n")
-	id, rest, _ := strings.Cut(strings.TrimPrefix(g.header, "goroutine "), " ")
-	g.id, _ = strconv.ParseInt(id, 10, 64) // 0 matches no goroutine
-
-	_, g.state, _ = strings.Cut(rest, "[")
-	for _, end := range []string{"]", ",", " (", " labels:"} {
-		g.state, _, _ = strings.Cut(g.state, end)
-	}
-	return g
-}
-
-func (g goroutine) String() string { return g.header + "\n" + strings.TrimSpace(g.frames) }
+func parseGoroutine(text string) goroutine { return goroutine{stackdump.Parse(text)} }
 
 // hasLabel reports whether g has a profiler label with the given unique value.
-func (g goroutine) hasLabel(value string) bool { return strings.Contains(g.header, value) }
+func (g goroutine) hasLabel(value string) bool { return strings.Contains(g.Header, value) }
 
 // calls reports whether the stack has a function whose name ends in one of names.
 func (g goroutine) calls(names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(g.frames, name+"(") })
+	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(g.Stack, name+"(") })
 }
 
 // blocked reports whether g waits for an event that may never come. A wait for a
 // mutex, a file or the garbage collector ends by itself.
 func (g goroutine) blocked() bool {
-	switch g.state {
+	switch g.State {
 	case "select", "chan receive", "chan send", "sleep", "IO wait", "sync.WaitGroup.Wait", "sync.Cond.Wait", "coroutine":
 		return true
 	case "syscall":
@@ -99,5 +67,5 @@ var testFrame = regexp.MustCompile(`^(runtime\..*\n.*\n)*.*\n\t.*_test\.go:`)
 // joins reports whether g waits for other goroutines of a test. A channel in a library
 // may stand for I/O, and so may a select.
 func (g goroutine) joins() bool {
-	return g.state == "sync.WaitGroup.Wait" || g.state == "chan receive" && testFrame.MatchString(g.frames)
+	return g.State == "sync.WaitGroup.Wait" || g.State == "chan receive" && testFrame.MatchString(g.Stack)
 }

@@ -99,7 +99,7 @@ func (d *idleDetector) goroutines(waits []*timeskip.Wait) (own []goroutine, ok b
 	showLabels()
 	for _, g := range otherGoroutines() {
 		labeled := g.hasLabel(d.label)
-		if labeled || waiting[g.id] != nil {
+		if labeled || waiting[g.ID] != nil {
 			own = append(own, g)
 		}
 		ok = ok || labeled
@@ -151,7 +151,7 @@ func working(activity workerbridge.Activity, waits []*timeskip.Wait) (list []wor
 			if a.Worker != "" {
 				return w.RemoteRun == a.Run
 			}
-			return same(worker.Current(w.Context)) || slices.ContainsFunc(worker.CurrentBatch(w.Context), same) || parseGoroutine(w.Stack).id == a.Goroutine
+			return same(worker.Current(w.Context)) || slices.ContainsFunc(worker.CurrentBatch(w.Context), same) || parseGoroutine(w.Stack).ID == a.Goroutine
 		}
 		if !a.Waiting && !slices.ContainsFunc(waits, belongs) {
 			list = append(list, a)
@@ -169,7 +169,7 @@ func isActive(g goroutine, activity workerbridge.Activity) bool {
 func waitsByGoroutine(waits []*timeskip.Wait) map[int64]*timeskip.Wait {
 	byID := make(map[int64]*timeskip.Wait, len(waits))
 	for _, w := range waits {
-		byID[parseGoroutine(w.Stack).id] = w
+		byID[parseGoroutine(w.Stack).ID] = w
 	}
 	return byID
 }

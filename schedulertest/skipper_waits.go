@@ -123,13 +123,13 @@ func (k *skipper) blocksTest(waits []*timeskip.Wait) bool {
 	for _, g := range own {
 		ofScheduler := g.hasLabel(schedulerLabel)
 		switch {
-		case waiting[g.id] != nil && !g.servesHTTP():
+		case waiting[g.ID] != nil && !g.servesHTTP():
 			direct++
-		case waiting[g.id] != nil:
+		case waiting[g.ID] != nil:
 			if g.calls(".Await", ".AwaitReply") { // the client of a stream already has its response
 				served++
 			}
-		case ofScheduler, !g.isTest() && !strings.Contains(g.frames, "_test.go:"):
+		case ofScheduler, !g.isTest() && !strings.Contains(g.Stack, "_test.go:"):
 		case g.sendsHTTP():
 			requests++
 		case !g.joins() && !g.calls("testing.(*T).Run", ".Accept"):

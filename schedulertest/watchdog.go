@@ -3,7 +3,6 @@ package schedulertest
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -35,8 +34,6 @@ type bubbleWatchdog struct {
 	watching sync.WaitGroup
 }
 
-var bubblePattern = regexp.MustCompile(`synctest bubble \d+`)
-
 // startWatchdog must be called outside of the bubble, where time is real.
 func startWatchdog(test string) *bubbleWatchdog {
 	w := &bubbleWatchdog{test: test, done: make(chan struct{})}
@@ -46,8 +43,8 @@ func startWatchdog(test string) *bubbleWatchdog {
 
 // enter makes w watch the caller's bubble.
 func (w *bubbleWatchdog) enter() {
-	if name := bubblePattern.Find(debug.Stack()); name != nil {
-		w.bubble.Store(string(name))
+	if name := parseGoroutine(string(debug.Stack())).Bubble(); name != "" {
+		w.bubble.Store(name)
 	}
 }
 
@@ -58,7 +55,7 @@ func (w *bubbleWatchdog) stop() {
 
 func (w *bubbleWatchdog) watch() {
 	var previous []goroutine
-	same := func(a, b goroutine) bool { return a.id == b.id && a.state == b.state }
+	same := func(a, b goroutine) bool { return a.ID == b.ID && a.State == b.State }
 	for checks, pause := 0, watchInterval; !chansync.Wait(w.done, pause); {
 		began := time.Now()
 		blockers := w.blockers()
@@ -82,8 +79,8 @@ func (w *bubbleWatchdog) watch() {
 func (w *bubbleWatchdog) blockers() (list []goroutine) {
 	for _, g := range otherGoroutines() {
 		switch {
-		case bubblePattern.FindString(g.header) != w.bubble.Load(), strings.Contains(g.header, "(durable)"):
-		case g.blocked(), g.state == "syscall", strings.HasPrefix(g.state, "sync."):
+		case g.Bubble() != w.bubble.Load(), g.IsDurablyBlocked():
+		case g.blocked(), g.State == "syscall", strings.HasPrefix(g.State, "sync."):
 			list = append(list, g)
 		default:
 			return nil

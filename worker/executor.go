@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -77,7 +78,7 @@ func (p *Pool) wakeGoroutineLocked(now int64) {
 
 func (p *Pool) work(g *executor) {
 	defer p.exitExecutor(g)
-	g.id = goroutineID()
+	g.id = stackdump.CurrentID()
 	pprof.SetGoroutineLabels(p.base) // a handler that yields may have started this goroutine, but does not own it
 
 	p.mu.Lock()

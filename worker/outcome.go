@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/escapement-go/scheduler/internal/postmortem"
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -215,7 +215,7 @@ func panicStack(stack []byte) []byte {
 			return stack
 		}
 	}
-	return append([]byte(postmortem.PlainHeader(string(head))+"\n"), below...)
+	return append([]byte(stackdump.Parse(string(head)).PlainHeader()+"\n"), below...)
 }
 
 func (p *Pool) logFinished(x *Execution, rep *store.Report, took time.Duration) {

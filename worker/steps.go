@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync/atomic"
 
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -38,7 +39,7 @@ func (x *Execution) Flow(begin func() any) any {
 
 // OnOwnGoroutine reports whether the caller is on the goroutine on which the handler was called.
 func (x *Execution) OnOwnGoroutine() bool {
-	return x.g != nil && x.g.id != 0 && x.g.id == goroutineID()
+	return x.g != nil && x.g.id != 0 && x.g.id == stackdump.CurrentID()
 }
 
 func (x *Execution) ownGoroutine() int64 {

@@ -1,14 +1,12 @@
 package worker
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
-	"runtime"
-	"strconv"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/stackdump"
 )
 
 // A stuckHandlerWatchdog detects handlers that ignore cancellation. The pool's mu guards it.
@@ -65,12 +63,12 @@ func (w *stuckHandlerWatchdog) logStuck(ctx context.Context, stuck []*Execution,
 	for _, x := range stuck {
 		of[x.Task()] = append(of[x.Task()], x)
 	}
-	all := allStacks()
+	all, _ := stackdump.All(maxStacks)
 	for _, alike := range of {
 		x := alike[0]
 		ignored := time.Duration(now-x.stuckAt) + w.cfg.StuckAfter
 		stack := stackOf(all, x.g.id)
-		attrs := []slog.Attr{slog.Duration(keyIgnored, ignored), slog.String(keyStack, cutText(string(stack), w.cfg.MaxError))}
+		attrs := []slog.Attr{slog.Duration(keyIgnored, ignored), slog.String(keyStack, cutText(stack, w.cfg.MaxError))}
 		if n := len(alike) - 1; n > 0 {
 			attrs = append(attrs, slog.Int(keyLeftOut, n))
 		}
@@ -81,33 +79,11 @@ func (w *stuckHandlerWatchdog) logStuck(ctx context.Context, stuck []*Execution,
 // maxStacks limits the size of a goroutine dump.
 const maxStacks = 16 << 20
 
-// allStacks returns the stacks of all goroutines. It stops the world.
-func allStacks() []byte {
-	for size := 64 << 10; ; size *= 2 {
-		buf := make([]byte, size)
-		if n := runtime.Stack(buf, true); n < size || size >= maxStacks {
-			return buf[:n]
+func stackOf(dump string, id int64) string {
+	for g := range stackdump.Entries(dump) {
+		if g.ID == id {
+			return g.String()
 		}
 	}
-}
-
-func stackOf(dump []byte, id int64) []byte {
-	head := strconv.AppendInt([]byte("goroutine "), id, 10)
-	for part := range bytes.SplitSeq(dump, []byte("\n\n")) {
-		if rest, ok := bytes.CutPrefix(part, head); ok && bytes.HasPrefix(rest, []byte(" ")) {
-			return bytes.Clone(part)
-		}
-	}
-	return nil
-}
-
-func goroutineID() int64 {
-	var buf [64]byte
-	text, _ := bytes.CutPrefix(buf[:runtime.Stack(buf[:], false)], []byte("goroutine "))
-	digits, _, _ := bytes.Cut(text, []byte(" "))
-	id, err := strconv.ParseInt(string(digits), 10, 64)
-	if err != nil {
-		return 0
-	}
-	return id
+	return ""
 }

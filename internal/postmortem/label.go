@@ -66,15 +66,3 @@ func unescapeName(escaped string) string {
 	}
 	return name
 }
-
-var headerPattern = regexp.MustCompile(`^(goroutine \d+) [^\[]*\[(.*?)(?: labels:|\])`)
-
-// PlainHeader returns the first line of a goroutine's stack trace without its labels, which
-// may hold an application's data.
-func PlainHeader(header string) string {
-	m := headerPattern.FindStringSubmatch(header)
-	if m == nil {
-		return header
-	}
-	return m[1] + " [" + m[2] + "]:"
-}

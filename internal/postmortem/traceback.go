@@ -3,10 +3,10 @@ package postmortem
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -40,19 +40,12 @@ var allocators = []string{
 
 // A traceback is the runtime's crash output up to the end of the first goroutine.
 type traceback struct {
-	message string  // a panic or signal; the runtime prints fatal errors only to stderr
-	system  []frame // the runtime's own stack, if it failed there
-	header  string
-	frames  []frame
-	creator frame
+	message   string            // a panic or signal; the runtime prints fatal errors only to stderr
+	system    []stackdump.Frame // the runtime's own stack, if it failed there
+	goroutine stackdump.Goroutine
+	frames    []stackdump.Frame
+	creator   stackdump.Frame
 }
-
-type frame struct{ function, position string }
-
-var (
-	argumentsPattern = regexp.MustCompile(`\([^()]*\)$`)
-	addressesPattern = regexp.MustCompile(` (\+|fp=|pc=)0x.*`)
-)
 
 // parseCrash interprets the runtime's crash output. It names an attempt only if the given
 // recorder labeled the goroutine that was at fault. The cause is zero if there is no output.
@@ -68,9 +61,9 @@ func parseCrash(output, recorder string) *store.ProcessExit {
 
 	message, atFault := t.diagnose()
 	exit := &store.ProcessExit{Cause: store.ExitCrash, Summary: t.summarize(message), Report: t.format(message)}
-	shared := slices.ContainsFunc(sharedCreators, func(prefix string) bool { return strings.HasPrefix(t.creator.function, prefix) })
+	shared := slices.ContainsFunc(sharedCreators, func(prefix string) bool { return strings.HasPrefix(t.creator.Function, prefix) })
 	if atFault && !shared {
-		attribute(exit, t.header, recorder)
+		attribute(exit, t.goroutine.Header, recorder)
 	}
 	return exit
 }
@@ -79,46 +72,28 @@ func parseCrash(output, recorder string) *store.ProcessExit {
 // value, which therefore cannot imitate a goroutine.
 func parseTraceback(output string) *traceback {
 	t := new(traceback)
-	for paragraph := range strings.SplitSeq(output, "\n\n") {
-		first, rest, _ := strings.Cut(paragraph, "\n")
+	for g := range stackdump.Entries(output) {
 		switch {
-		case first == "runtime stack:", strings.HasPrefix(first, "goroutine 0 "):
-			t.system, _ = parseFrames(rest)
-		case headerPattern.MatchString(first):
-			t.header = first
-			t.frames, t.creator = parseFrames(rest)
+		case g.IsSystem():
+			t.system, _ = g.Frames()
+		case g.ID != 0:
+			t.goroutine = g
+			t.frames, t.creator = g.Frames()
 			return t
 		case t.message == "":
-			t.message = paragraph
+			t.message = g.String()
 		}
 	}
 	return t
 }
 
-func parseFrames(stack string) (frames []frame, creator frame) {
-	var call string
-	for line := range strings.SplitSeq(stack, "\n") {
-		position, indented := strings.CutPrefix(line, "\t")
-		if !indented {
-			call = line
-			continue
-		}
-		position = addressesPattern.ReplaceAllString(position, "")
-		if function, ok := strings.CutPrefix(call, "created by "); ok {
-			return frames, frame{function, position}
-		}
-		frames = append(frames, frame{argumentsPattern.ReplaceAllString(call, ""), position})
-	}
-	return frames, frame{}
-}
-
 // thrower returns the function of the runtime that raised a fatal error, or "".
 func (t *traceback) thrower() string {
 	frames := slices.Concat(t.system, t.frames)
-	if len(frames) < 2 || frames[0].function != "runtime.throw" {
+	if len(frames) < 2 || frames[0].Function != "runtime.throw" {
 		return ""
 	}
-	return frames[1].function
+	return frames[1].Function
 }
 
 // diagnose describes the crash, and reports whether the first goroutine caused it. A
@@ -126,7 +101,7 @@ func (t *traceback) thrower() string {
 func (t *traceback) diagnose() (message string, atFault bool) {
 	var top string
 	if len(t.frames) > 0 {
-		top = t.frames[0].function
+		top = t.frames[0].Function
 	}
 
 	switch {
@@ -151,13 +126,13 @@ func (t *traceback) diagnose() (message string, atFault bool) {
 func (t *traceback) summarize(message string) string {
 	var calls []string
 	for _, f := range slices.Compact(slices.Clone(t.frames)) {
-		if f.function == "panic" { // a deferred call repeated the panic
+		if f.Function == "panic" { // a deferred call repeated the panic
 			calls = nil
 			continue
 		}
-		inRuntime := strings.HasPrefix(f.function, "runtime.") || strings.HasPrefix(f.function, "internal/")
+		inRuntime := strings.HasPrefix(f.Function, "runtime.") || strings.HasPrefix(f.Function, "internal/")
 		if !inRuntime && len(calls) < summaryFrames {
-			calls = append(calls, path.Base(f.function)+" at "+path.Base(f.position))
+			calls = append(calls, path.Base(f.Function)+" at "+path.Base(f.Position))
 		}
 	}
 
@@ -171,12 +146,12 @@ func (t *traceback) summarize(message string) string {
 
 // format returns the message and the stack, without labels, arguments and addresses.
 func (t *traceback) format(message string) string {
-	lines := []string{Truncate(strings.TrimSpace(message), MaxReport/4), "", PlainHeader(t.header)}
+	lines := []string{Truncate(strings.TrimSpace(message), MaxReport/4), "", t.goroutine.PlainHeader()}
 	for _, f := range slices.Compact(slices.Concat(t.system, t.frames)) { // recursion would hide the callers
-		lines = append(lines, f.function+"(...)", "\t"+f.position)
+		lines = append(lines, f.Function+"(...)", "\t"+f.Position)
 	}
-	if t.creator.function != "" {
-		lines = append(lines, "created by "+t.creator.function, "\t"+t.creator.position)
+	if t.creator.Function != "" {
+		lines = append(lines, "created by "+t.creator.Function, "\t"+t.creator.Position)
 	}
 	return Truncate(strings.TrimSpace(strings.Join(lines, "\n")), MaxReport)
 }

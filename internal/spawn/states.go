@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/stackdump"
 )
 
 // A goroutine profile has stacks but no states, so a goroutine that was woken looks blocked
@@ -43,15 +45,10 @@ var latestDump struct {
 	dump
 	mark Mark
 	next time.Time // the end of the rest
-	size int       // bytes
 }
 
 // Name returns "goroutine N" for the caller. A call costs microseconds.
-func Name() string {
-	var buf [64]byte
-	name, _, _ := strings.Cut(string(buf[:runtime.Stack(buf[:], false)]), " [")
-	return name
-}
+func Name() string { return NameOf(stackdump.CurrentID()) }
 
 // NameOf returns the [Name] of the goroutine with the given number.
 func NameOf(id int64) string { return "goroutine " + strconv.FormatInt(id, 10) }
@@ -88,38 +85,21 @@ func dumpAfter(after Mark) dump {
 	time.Sleep(time.Until(d.next))
 
 	d.mark = Mark(begun.Add(1))
-	for size := max(d.size*3/2, runtime.NumGoroutine()<<10); ; size *= 2 {
-		buf := make([]byte, size)
-		start := time.Now()
-		d.size = runtime.Stack(buf, true)
-		if d.size < size {
-			d.next = time.Now().Add(min(dumpRestFactor*time.Since(start), maxDumpRest))
-			d.dump = parseDump(string(buf[:d.size]))
-			return d.dump
-		}
-	}
+	text, pause := stackdump.All(stackdump.NoLimit)
+	d.next = time.Now().Add(min(dumpRestFactor*pause, maxDumpRest))
+	d.dump = newDump(text)
+	return d.dump
 }
 
-// parseDump reads the output of [runtime.Stack], whose records have the form:
-//
-//	goroutine 7 [chan receive, 2 minutes]:
-//	...
-//	created by main.main in goroutine 1
-func parseDump(text string) dump {
+func newDump(text string) dump {
 	d := dump{parents: make(map[string]string)}
-	var name string
-	for line := range strings.Lines(text) {
-		switch {
-		case strings.HasPrefix(line, "goroutine "):
-			header, state, _ := strings.Cut(line, " [")
-			name = strings.Clone(header)
-			if isRunnable(state) {
-				d.runnable = append(d.runnable, name)
-			}
-		case strings.HasPrefix(line, "created by "):
-			if _, parent, ok := strings.Cut(line, " in "); ok {
-				d.parents[name] = strings.Clone(strings.TrimSpace(parent))
-			}
+	for g := range stackdump.Entries(text) {
+		name := NameOf(g.ID)
+		if isRunnable(g.State) {
+			d.runnable = append(d.runnable, name)
+		}
+		if parent := g.Parent(); parent != 0 {
+			d.parents[name] = NameOf(parent)
 		}
 	}
 	return d
