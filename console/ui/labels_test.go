@@ -9,6 +9,8 @@ import (
 	"testing"
 )
 
+var labelKey = regexp.MustCompile(`(?m)^  (?:'((?:[^'\\]|\\.)*)'|(\w+)): '`)
+
 var (
 	stringLiteral = regexp.MustCompile(`'((?:[^'\\\n]|\\.)*)'`)
 	translateCall = regexp.MustCompile(`\bt[nx]?\(\s*'((?:[^'\\\n]|\\.)*)'`)

@@ -12,19 +12,20 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
-	"strings"
-	"unicode/utf16"
 
 	"github.com/evanw/esbuild/pkg/api"
 )
 
 const dist = "../dist"
 
-// maxBytes limits the compressed size of all scripts and styles, so that the
-// console loads within a second on a mobile connection.
-const maxBytes = 175 << 10
+// Limits of the compressed size, so that the console loads within a second on a mobile
+// connection. The translation has its own, because only its readers load it.
+const (
+	maxBytes            = 175 << 10 // of the other scripts and styles
+	maxTranslationBytes = 80 << 10
+)
+
+const translationFile = "chinese.js"
 
 var generators = map[string]func() ([]byte, error){
 	"src/problems_gen.ts": generateProblems,
@@ -79,19 +80,16 @@ func build() error {
 			"_vnode": "__v", "_component": "__c", "_parent": "__", "_dom": "__e", "_hook": "__h",
 			"_diff": "__b", "_render": "__r", "_catchError": "__e", "_hasScuFromHooks": "__f",
 		},
-		Plugins:  []api.Plugin{{Name: "hash label keys", Setup: hashLabelKeys}, {Name: "shorten message IDs", Setup: shortenMessageIDs}},
 		LogLevel: api.LogLevelInfo,
 	})
 	if len(result.Errors) > 0 {
 		return errors.New("esbuild reported errors")
 	}
 
-	size := 0
 	for _, f := range result.OutputFiles {
 		if err := os.WriteFile(filepath.Join(dist, filepath.Base(f.Path)), f.Contents, 0o644); err != nil {
 			return err
 		}
-		size += gzipSize(f.Contents)
 	}
 	for _, name := range []string{"index.html", "icon.svg"} {
 		b, err := os.ReadFile(name)
@@ -102,43 +100,27 @@ func build() error {
 			return err
 		}
 	}
-
-	if size > maxBytes {
-		return fmt.Errorf("compressed bundle is %d bytes, the limit is %d", size, maxBytes)
-	}
-	log.Printf("bundle size: %.1f KiB compressed", float64(size)/(1<<10))
-	return nil
+	return checkSizes(result.OutputFiles)
 }
 
-var labelKey = regexp.MustCompile(`(?m)^  (?:'((?:[^'\\]|\\.)*)'|(\w+)): '`)
-
-// hashLabelKeys shrinks the Chinese translation bundle by replacing its keys, the
-// English labels in zh.ts, with FNV-1a hashes. The chinese function in translate.ts
-// must compute the same hash.
-func hashLabelKeys(build api.PluginBuild) {
-	build.OnLoad(api.OnLoadOptions{Filter: `/zh\.ts$`}, func(file api.OnLoadArgs) (api.OnLoadResult, error) {
-		b, err := os.ReadFile(file.Path)
-		if err != nil {
-			return api.OnLoadResult{}, err
+func checkSizes(files []api.OutputFile) error {
+	var bundle, translation int
+	for _, f := range files {
+		if filepath.Base(f.Path) == translationFile {
+			translation += gzipSize(f.Contents)
+		} else {
+			bundle += gzipSize(f.Contents)
 		}
+	}
 
-		labels := make(map[string]string)
-		hashed := labelKey.ReplaceAllStringFunc(string(b), func(line string) string {
-			match := labelKey.FindStringSubmatch(line)
-			text := strings.ReplaceAll(match[1]+match[2], `\'`, `'`)
-			hash := uint32(0x811c9dc5)
-			for _, unit := range utf16.Encode([]rune(text)) {
-				hash = (hash ^ uint32(unit)) * 0x01000193
-			}
-			key := strconv.FormatUint(uint64(hash), 36)
-			if other, collides := labels[key]; collides {
-				err = fmt.Errorf("UI labels %q and %q hash to the same lookup key: reword one of them", text, other)
-			}
-			labels[key] = text
-			return "  '" + key + "': '"
-		})
-		return api.OnLoadResult{Contents: &hashed, Loader: api.LoaderTS}, err
-	})
+	if bundle > maxBytes {
+		return fmt.Errorf("compressed bundle is %d bytes, the limit is %d", bundle, maxBytes)
+	}
+	if translation > maxTranslationBytes {
+		return fmt.Errorf("compressed translation is %d bytes, the limit is %d", translation, maxTranslationBytes)
+	}
+	log.Printf("compressed size: bundle %d KiB, translation %d KiB", bundle>>10, translation>>10)
+	return nil
 }
 
 func gzipSize(b []byte) int {

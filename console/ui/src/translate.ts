@@ -11,12 +11,10 @@ const separators: Record<string, string> = { '; ': '；', ': ': '：', ', ': '�
 // Longer text is a handler's error, which is slow to match and needs no translation.
 const maxLength = 2000;
 
-// chinese returns the translation of a console label. The build replaces the
-// keys of zh.ts with this same hash; see hashLabelKeys in main.go.
+// chinese returns the translation of a console label. Text from the server may
+// equal an inherited property, such as "constructor".
 export function chinese(label: string): string | undefined {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < label.length; i++) hash = Math.imul(hash ^ label.charCodeAt(i), 0x01000193);
-  return labels[(hash >>> 0).toString(36)];
+  return Object.hasOwn(labels, label) ? labels[label] : undefined;
 }
 
 // translate returns the Chinese for text from the server, which may consist of
