@@ -124,3 +124,21 @@ func TestRetryNow_DueRunKeepsItsPlace(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryNow_AuditsDueRun(t *testing.T) {
+	for _, level := range []uint16{store.Level8, store.Level9} {
+		m := newMachineAt(t, level)
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2), Due: 2 * minute}))
+		m.sleep(minute)
+		for _, run := range []store.RunID{id(1), id(2)} {
+			m.mustApply(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: run}, By: &store.Author{Name: "operator", Operation: 1}})
+		}
+		got := uint32(0)
+		for change := range m.s.Changes(0) {
+			got += change.Count
+		}
+		if got != 2 {
+			t.Errorf("level %d: the audit log counts %d runs, want 2", level, got)
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 	"sort"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // An auditRetentionClass is a group of audit log entries with its own retention limit,
@@ -66,7 +68,8 @@ func (s *State) applyAudited(c *Command) Result {
 
 	events := len(s.events)
 	res := s.execute(c)
-	hasNoEvent := c.Kind == KindRefused || c.endsMarks()
+	mayKeepPlace := c.Kind == KindRetryNow && format.RetryKeepsPlace.Open(s) // its caller counts it as retried
+	hasNoEvent := c.Kind == KindRefused || c.endsMarks() || mayKeepPlace
 	if res.Code != OK || len(s.events) == events && !hasNoEvent {
 		return res
 	}

@@ -413,7 +413,7 @@ const UndoRestoresTicks Gate = 8
 const RunChanges Gate = 9
 
 // RetryKeepsPlace lets a run that is already due keep its due time when it is retried. Before, it
-// went to the back of its queue.
+// went to the back of its queue. The audit log records every accepted retry, even if it changes nothing.
 const RetryKeepsPlace Gate = 9
 
 // DeletionEndsUndo lets a deletion by ID make a bulk deletion final. Before, it had no effect,
