@@ -29,3 +29,14 @@ const (
 	LossDiffers     = "the content of %s is decoded as another value: give it a unique JSON name, and check any MarshalJSON and UnmarshalJSON methods, including embedded ones"
 	LossUndecodable = "the JSON of %s cannot be decoded: give its type matching MarshalJSON and UnmarshalJSON methods"
 )
+
+// Warnings about calls that had an effect which the application probably did not intend.
+const (
+	UsageDelaySkipped    = "RetryMany without States started a delayed run of task %q early: set States or Retrying, and list Scheduled only to start delayed runs"
+	UsageOnlySteps       = "a bulk retry retried nothing, because the failed runs of task %q that it matched are steps: retry their workflows, or run a step again if its workflow cannot be retried"
+	UsageExpiresEarly    = "a run of task %q expires before it is due, because ExpireAfter (expire_after) counts from the enqueue: add the delay to it"
+	UsageEnqueueReplayed = "a replay of workflow %q enqueues task %q again: enqueue it inside a Step"
+	UsageKeyOfOther      = "a run of task %q was not enqueued, because another tenant holds its unique key: set UniquePerTenant (unique_per_tenant), or enqueue shared work for a single tenant"
+	UsageQueueMisspelled = "task %q uses the undeclared queue %q, so the settings of queue %q do not apply: correct the name, or declare both queues"
+	UsageRetriesPileUp   = "schedule %q allows overlap, and starts more runs while %d or more are being retried: limit its runs to one attempt, or set its overlap policy to skip"
+)
