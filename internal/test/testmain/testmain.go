@@ -19,8 +19,8 @@ import (
 
 // Run runs the tests, checks for goroutine leaks and exits. A fault that production
 // code would repair fails the tests; see package invariant. It skips the long tests
-// unless they are selected; see package thorough.
-func Run(m *testing.M) {
+// unless they are selected; see package thorough. Any further checks run last.
+func Run(m *testing.M, checks ...func() error) {
 	flag.Parse()
 	given := make(map[string]bool)
 	flag.Visit(func(f *flag.Flag) { given[f.Name] = true })
@@ -40,7 +40,11 @@ func Run(m *testing.M) {
 		invariant.SetMode(invariant.Strict)
 	}
 	code := m.Run()
-	if err := errors.Join(invariant.TakeFault(), findLeaks()); err != nil && code == 0 {
+	err = errors.Join(invariant.TakeFault(), findLeaks())
+	for _, check := range checks {
+		err = errors.Join(err, check())
+	}
+	if err != nil && code == 0 {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
 	}
