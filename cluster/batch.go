@@ -255,7 +255,7 @@ func estimateStepsSize(a *store.AddSteps) int {
 	if a.Publish != nil {
 		size += len(a.Publish.Value)
 	}
-	if p := a.Waits; p != nil && (p.Next != nil || len(p.Handled)+len(p.Causes)+len(p.Withdraw) > 0) {
+	if p := a.Waits; p != nil && (p.Next != nil || p.Cleanup != nil || len(p.Handled)+len(p.Causes)+len(p.Withdraw) > 0) {
 		size += p.Msgsize()
 	}
 	for _, spec := range a.Specs {

@@ -98,7 +98,9 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	w := st.editWaits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	w.Inline, w.Concurrent = w.Inline || u.Inline, w.Concurrent || u.Concurrent
-	w.Order = w.Order.with(u.Order)
+	if order := w.Order.with(u.Order); order != w.Order {
+		w.Order, w.Branches = order, cmp.Or(u.Branches.clone(), w.Branches)
+	}
 	w.UnorderedSteps = max(w.UnorderedSteps, u.UnorderedSteps)
 	if u.StartedOver != 0 {
 		w.StartedOver = u.StartedOver
@@ -138,6 +140,29 @@ func (o *ReleaseOrder) with(u *ReleaseOrder) *ReleaseOrder {
 	return &ReleaseOrder{Version: u.Version, Outcomes: slices.Concat(kept, u.Outcomes)}
 }
 
+// clone returns a deep copy of p, which may be nil.
+func (p *BranchProgress) clone() *BranchProgress {
+	if p == nil {
+		return nil
+	}
+	n := &BranchProgress{LastStep: p.LastStep, Provisional: slices.Concat(p.Provisional)}
+	for i := range n.Provisional {
+		n.Provisional[i].Cleanup = slices.Concat(n.Provisional[i].Cleanup)
+	}
+	return n
+}
+
+// replaceCleanupInput applies c, if it names a cleanup step of run that has not started.
+func (h *workflowStepCommandHandler) replaceCleanupInput(run RunID, c *CleanupInput) {
+	r := h.runs.LiveRun(c.Step)
+	if !r.isStepOf(run) || r.Step.When == StepNow || r.hasStarted() {
+		return
+	}
+	n := r.mutableCopy()
+	n.Input = slices.Concat(c.Input)
+	h.runs.publish(r, &n, EventRescheduled)
+}
+
 func (h *workflowStepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := h.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
@@ -153,6 +178,9 @@ func (h *workflowStepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 				h.finalizer.receiveBuffered(step)
 			}
 		}
+	}
+	if u.Cleanup != nil {
+		h.replaceCleanupInput(run, u.Cleanup)
 	}
 	if u.Guard != nil {
 		h.finalizer.setSignalGuard(run, u.Guard)

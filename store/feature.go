@@ -188,6 +188,9 @@ var features = append([]versionGatedFeature{
 	{"recording a blocked branch", format.BlockedBranches.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Blocked != ""
 	}},
+	{"recording the progress of branches", format.Branches.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Branches != nil || c.Steps.Waits.Cleanup != nil)
+	}},
 	{"starting a replay over", format.ReplayStartsOver.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.StartedOver != 0
 	}},

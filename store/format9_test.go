@@ -17,6 +17,10 @@ func format9Records() map[string]record {
 	records["wait-unordered-steps"] = &store.Waits{UnorderedSteps: 2}
 	records["wait-unordered-steps-update"] = &store.WaitUpdate{UnorderedSteps: 3}
 
+	progress := &store.BranchProgress{LastStep: 1, Provisional: []store.ProvisionalTurn{{Outcome: 2, Cleanup: []uint32{3}}}}
+	records["branch-progress"] = &store.Waits{Branches: progress}
+	records["branch-progress-update"] = &store.WaitUpdate{Branches: progress, Cleanup: &store.CleanupInput{Step: id(4), Input: []byte("5")}}
+
 	records["marked-task"] = &store.TaskVersions{All: []store.TaskVersion{{ID: 1}}, Marks: &store.PlacementMarks{
 		All: []store.PlacementMark{
 			{Option: "requires=region", Number: 1, Pinned: store.PlacementValue{Labels: []store.Pair{{Key: "region", Value: "eu"}}}},

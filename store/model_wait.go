@@ -42,6 +42,8 @@ type Waits struct {
 	Concurrent bool `msg:"cg,omitempty"`
 	// Order is the order in which the waits of a concurrent handler returned. It requires level 4.
 	Order *ReleaseOrder `msg:"ro,omitempty"`
+	// Branches complements Order for a handler that has branches. It requires level 9.
+	Branches *BranchProgress `msg:"br,omitempty"`
 	// UnorderedSteps is the number of steps that the run had when an attempt last lost
 	// that order. It requires level 9.
 	UnorderedSteps uint32 `msg:"us,omitempty"`
@@ -70,6 +72,26 @@ type ReleaseOrder struct {
 	Version  uint32   `msg:"v"`           // increases with each update, so that a late duplicate is ignored
 	From     uint32   `msg:"f,omitempty"` // only set in commands
 	Outcomes []uint32 `msg:"o,omitempty"` // hashes that the handler computes
+}
+
+// A BranchProgress records how far the branches of a workflow have run. Steps are
+// identified by hashes of their names, which the handler computes.
+type BranchProgress struct {
+	LastStep    uint32            `msg:"l,omitempty"` // declared in the turns of the [ReleaseOrder]
+	Provisional []ProvisionalTurn `msg:"p,omitempty"`
+}
+
+// A ProvisionalTurn is a turn that a branch got after its attempt had ended, so that it could
+// declare the cleanup for an inline step. A later attempt takes the turn again.
+type ProvisionalTurn struct {
+	Outcome uint32   `msg:"o"`           // of the inline step, as in a [ReleaseOrder]
+	Cleanup []uint32 `msg:"c,omitempty"` // the steps that the turn added
+}
+
+// A CleanupInput replaces the input of a cleanup step that has not started.
+type CleanupInput struct {
+	Step  RunID  `msg:"s"`
+	Input []byte `msg:"i,omitempty"`
 }
 
 // A Misuse is a programming error in a workflow's handler, such as a duplicate step name.
@@ -114,6 +136,9 @@ type WaitUpdate struct {
 	Repeated       string `msg:"rp,omitempty"` // the Error of an [OmittedStep] with Repeated; level 9
 	Blocked        string `msg:"bl,omitempty"` // the Error of an [OmittedStep] with Blocked; level 9
 	UnorderedSteps uint32 `msg:"us,omitempty"` // raises [Waits].UnorderedSteps; level 9
+
+	Branches *BranchProgress `msg:"br,omitempty"` // replaces [Waits].Branches, if Order applies; level 9
+	Cleanup  *CleanupInput   `msg:"ci,omitempty"` // level 9
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same

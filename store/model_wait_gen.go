@@ -7,6 +7,253 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
+func (z *BranchProgress) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.LastStep == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Provisional == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			o = msgp.AppendUint32(o, z.LastStep)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Provisional)))
+			for za0001 := range z.Provisional {
+				// check for omitted fields
+				zb0002Len := uint32(2)
+				var zb0002Mask uint8 /* 2 bits */
+				_ = zb0002Mask
+				if z.Provisional[za0001].Cleanup == nil {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					// string "o"
+					o = append(o, 0xa1, 0x6f)
+					o = msgp.AppendUint32(o, z.Provisional[za0001].Outcome)
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "c"
+						o = append(o, 0xa1, 0x63)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Provisional[za0001].Cleanup)))
+						for za0002 := range z.Provisional[za0001].Cleanup {
+							o = msgp.AppendUint32(o, z.Provisional[za0001].Cleanup[za0002])
+						}
+					}
+				}
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *BranchProgress) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "l":
+			z.LastStep, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LastStep")
+				return
+			}
+		case "p":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Provisional")
+				return
+			}
+			if cap(z.Provisional) >= int(zb0002) {
+				z.Provisional = (z.Provisional)[:zb0002]
+			} else {
+				z.Provisional = make([]ProvisionalTurn, zb0002)
+			}
+			for za0001 := range z.Provisional {
+				var zb0003 uint32
+				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Provisional", za0001)
+					return
+				}
+				for zb0003 > 0 {
+					zb0003--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Provisional", za0001)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "o":
+						z.Provisional[za0001].Outcome, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Provisional", za0001, "Outcome")
+							return
+						}
+					case "c":
+						var zb0004 uint32
+						zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Provisional", za0001, "Cleanup")
+							return
+						}
+						if cap(z.Provisional[za0001].Cleanup) >= int(zb0004) {
+							z.Provisional[za0001].Cleanup = (z.Provisional[za0001].Cleanup)[:zb0004]
+						} else {
+							z.Provisional[za0001].Cleanup = make([]uint32, zb0004)
+						}
+						for za0002 := range z.Provisional[za0001].Cleanup {
+							z.Provisional[za0001].Cleanup[za0002], bts, err = msgp.ReadUint32Bytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Provisional", za0001, "Cleanup", za0002)
+								return
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Provisional", za0001)
+							return
+						}
+					}
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *BranchProgress) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Provisional {
+		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Provisional[za0001].Cleanup) * (msgp.Uint32Size))
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *CleanupInput) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Input == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o, err = z.Step.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Step")
+			return
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			o = msgp.AppendBytes(o, z.Input)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *CleanupInput) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			bts, err = z.Step.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Step")
+				return
+			}
+		case "i":
+			z.Input, bts, err = msgp.ReadBytesBytes(bts, z.Input)
+			if err != nil {
+				err = msgp.WrapError(err, "Input")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *CleanupInput) Msgsize() (s int) {
+	s = 1 + 2 + z.Step.Msgsize() + 2 + msgp.BytesPrefixSize + len(z.Input)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Continuation) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -547,6 +794,98 @@ func (z *Position) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Position) Msgsize() (s int) {
 	s = 1 + 2 + msgp.StringPrefixSize + len(z.Sequence) + 2 + msgp.Uint32Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *ProvisionalTurn) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Cleanup == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "o"
+		o = append(o, 0xa1, 0x6f)
+		o = msgp.AppendUint32(o, z.Outcome)
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Cleanup)))
+			for za0001 := range z.Cleanup {
+				o = msgp.AppendUint32(o, z.Cleanup[za0001])
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ProvisionalTurn) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "o":
+			z.Outcome, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Outcome")
+				return
+			}
+		case "c":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cleanup")
+				return
+			}
+			if cap(z.Cleanup) >= int(zb0002) {
+				z.Cleanup = (z.Cleanup)[:zb0002]
+			} else {
+				z.Cleanup = make([]uint32, zb0002)
+			}
+			for za0001 := range z.Cleanup {
+				z.Cleanup[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Cleanup", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *ProvisionalTurn) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Cleanup) * (msgp.Uint32Size))
 	return
 }
 
@@ -1346,8 +1685,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(22)
-	var zb0001Mask uint32 /* 22 bits */
+	zb0001Len := uint32(24)
+	var zb0001Mask uint32 /* 24 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1429,13 +1768,21 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.InheritUnread == false {
+	if z.Branches == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Unread == nil {
+	if z.Cleanup == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
+	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x400000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1653,18 +2000,115 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.UnorderedSteps)
 		}
 		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+			// string "br"
+			o = append(o, 0xa2, 0x62, 0x72)
+			if z.Branches == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0005Len := uint32(2)
+				var zb0005Mask uint8 /* 2 bits */
+				_ = zb0005Mask
+				if z.Branches.LastStep == 0 {
+					zb0005Len--
+					zb0005Mask |= 0x1
+				}
+				if z.Branches.Provisional == nil {
+					zb0005Len--
+					zb0005Mask |= 0x2
+				}
+				// variable map header, size zb0005Len
+				o = append(o, 0x80|uint8(zb0005Len))
+
+				// skip if no fields are to be emitted
+				if zb0005Len != 0 {
+					if (zb0005Mask & 0x1) == 0 { // if not omitted
+						// string "l"
+						o = append(o, 0xa1, 0x6c)
+						o = msgp.AppendUint32(o, z.Branches.LastStep)
+					}
+					if (zb0005Mask & 0x2) == 0 { // if not omitted
+						// string "p"
+						o = append(o, 0xa1, 0x70)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional)))
+						for za0008 := range z.Branches.Provisional {
+							// check for omitted fields
+							zb0006Len := uint32(2)
+							var zb0006Mask uint8 /* 2 bits */
+							_ = zb0006Mask
+							if z.Branches.Provisional[za0008].Cleanup == nil {
+								zb0006Len--
+								zb0006Mask |= 0x2
+							}
+							// variable map header, size zb0006Len
+							o = append(o, 0x80|uint8(zb0006Len))
+
+							// skip if no fields are to be emitted
+							if zb0006Len != 0 {
+								// string "o"
+								o = append(o, 0xa1, 0x6f)
+								o = msgp.AppendUint32(o, z.Branches.Provisional[za0008].Outcome)
+								if (zb0006Mask & 0x2) == 0 { // if not omitted
+									// string "c"
+									o = append(o, 0xa1, 0x63)
+									o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional[za0008].Cleanup)))
+									for za0009 := range z.Branches.Provisional[za0008].Cleanup {
+										o = msgp.AppendUint32(o, z.Branches.Provisional[za0008].Cleanup[za0009])
+									}
+								}
+							}
+						}
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+			// string "ci"
+			o = append(o, 0xa2, 0x63, 0x69)
+			if z.Cleanup == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0007Len := uint32(2)
+				var zb0007Mask uint8 /* 2 bits */
+				_ = zb0007Mask
+				if z.Cleanup.Input == nil {
+					zb0007Len--
+					zb0007Mask |= 0x2
+				}
+				// variable map header, size zb0007Len
+				o = append(o, 0x80|uint8(zb0007Len))
+
+				// skip if no fields are to be emitted
+				if zb0007Len != 0 {
+					// string "s"
+					o = append(o, 0xa1, 0x73)
+					o, err = z.Cleanup.Step.MarshalMsg(o)
+					if err != nil {
+						err = msgp.WrapError(err, "Cleanup", "Step")
+						return
+					}
+					if (zb0007Mask & 0x2) == 0 { // if not omitted
+						// string "i"
+						o = append(o, 0xa1, 0x69)
+						o = msgp.AppendBytes(o, z.Cleanup.Input)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
-			for za0008 := range z.Unread {
-				o, err = z.Unread[za0008].MarshalMsg(o)
+			for za0010 := range z.Unread {
+				o, err = z.Unread[za0010].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0008)
+					err = msgp.WrapError(err, "Unread", za0010)
 					return
 				}
 			}
@@ -2048,6 +2492,153 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "UnorderedSteps")
 				return
 			}
+		case "br":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Branches = nil
+			} else {
+				if z.Branches == nil {
+					z.Branches = new(BranchProgress)
+				}
+				var zb0013 uint32
+				zb0013, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Branches")
+					return
+				}
+				for zb0013 > 0 {
+					zb0013--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Branches")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "l":
+						z.Branches.LastStep, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Branches", "LastStep")
+							return
+						}
+					case "p":
+						var zb0014 uint32
+						zb0014, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Branches", "Provisional")
+							return
+						}
+						if cap(z.Branches.Provisional) >= int(zb0014) {
+							z.Branches.Provisional = (z.Branches.Provisional)[:zb0014]
+						} else {
+							z.Branches.Provisional = make([]ProvisionalTurn, zb0014)
+						}
+						for za0008 := range z.Branches.Provisional {
+							var zb0015 uint32
+							zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Branches", "Provisional", za0008)
+								return
+							}
+							for zb0015 > 0 {
+								zb0015--
+								field, bts, err = msgp.ReadMapKeyZC(bts)
+								if err != nil {
+									err = msgp.WrapError(err, "Branches", "Provisional", za0008)
+									return
+								}
+								switch msgp.UnsafeString(field) {
+								case "o":
+									z.Branches.Provisional[za0008].Outcome, bts, err = msgp.ReadUint32Bytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Branches", "Provisional", za0008, "Outcome")
+										return
+									}
+								case "c":
+									var zb0016 uint32
+									zb0016, bts, err = msgp.ReadArrayHeaderBytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Branches", "Provisional", za0008, "Cleanup")
+										return
+									}
+									if cap(z.Branches.Provisional[za0008].Cleanup) >= int(zb0016) {
+										z.Branches.Provisional[za0008].Cleanup = (z.Branches.Provisional[za0008].Cleanup)[:zb0016]
+									} else {
+										z.Branches.Provisional[za0008].Cleanup = make([]uint32, zb0016)
+									}
+									for za0009 := range z.Branches.Provisional[za0008].Cleanup {
+										z.Branches.Provisional[za0008].Cleanup[za0009], bts, err = msgp.ReadUint32Bytes(bts)
+										if err != nil {
+											err = msgp.WrapError(err, "Branches", "Provisional", za0008, "Cleanup", za0009)
+											return
+										}
+									}
+								default:
+									bts, err = msgp.Skip(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Branches", "Provisional", za0008)
+										return
+									}
+								}
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Branches")
+							return
+						}
+					}
+				}
+			}
+		case "ci":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Cleanup = nil
+			} else {
+				if z.Cleanup == nil {
+					z.Cleanup = new(CleanupInput)
+				}
+				var zb0017 uint32
+				zb0017, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Cleanup")
+					return
+				}
+				for zb0017 > 0 {
+					zb0017--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Cleanup")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "s":
+						bts, err = z.Cleanup.Step.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Cleanup", "Step")
+							return
+						}
+					case "i":
+						z.Cleanup.Input, bts, err = msgp.ReadBytesBytes(bts, z.Cleanup.Input)
+						if err != nil {
+							err = msgp.WrapError(err, "Cleanup", "Input")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Cleanup")
+							return
+						}
+					}
+				}
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2055,21 +2646,21 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "u":
-			var zb0013 uint32
-			zb0013, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0018 uint32
+			zb0018, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unread")
 				return
 			}
-			if cap(z.Unread) >= int(zb0013) {
-				z.Unread = (z.Unread)[:zb0013]
+			if cap(z.Unread) >= int(zb0018) {
+				z.Unread = (z.Unread)[:zb0018]
 			} else {
-				z.Unread = make([]Signal, zb0013)
+				z.Unread = make([]Signal, zb0018)
 			}
-			for za0008 := range z.Unread {
-				bts, err = z.Unread[za0008].UnmarshalMsg(bts)
+			for za0010 := range z.Unread {
+				bts, err = z.Unread[za0010].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0008)
+					err = msgp.WrapError(err, "Unread", za0010)
 					return
 				}
 			}
@@ -2141,9 +2732,24 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += z.Order.Msgsize()
 	}
-	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 3 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Repeated) + 3 + msgp.StringPrefixSize + len(z.Blocked) + 3 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
-	for za0008 := range z.Unread {
-		s += z.Unread[za0008].Msgsize()
+	s += 3 + msgp.StringPrefixSize + len(z.Unordered) + 3 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Repeated) + 3 + msgp.StringPrefixSize + len(z.Blocked) + 3 + msgp.Uint32Size + 3
+	if z.Branches == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+		for za0008 := range z.Branches.Provisional {
+			s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Branches.Provisional[za0008].Cleanup) * (msgp.Uint32Size))
+		}
+	}
+	s += 3
+	if z.Cleanup == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + z.Cleanup.Step.Msgsize() + 2 + msgp.BytesPrefixSize + len(z.Cleanup.Input)
+	}
+	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	for za0010 := range z.Unread {
+		s += z.Unread[za0010].Msgsize()
 	}
 	return
 }
@@ -2152,8 +2758,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(23)
-	var zb0001Mask uint32 /* 23 bits */
+	zb0001Len := uint32(24)
+	var zb0001Mask uint32 /* 24 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -2211,41 +2817,45 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.UnorderedSteps == 0 {
+	if z.Branches == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.StartedOver == 0 {
+	if z.UnorderedSteps == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Misuse == nil {
+	if z.StartedOver == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Requests == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.SentKeys == nil {
+	if z.Requests == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Origin.IsZero() {
+	if z.SentKeys == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.LowestID.IsZero() {
+	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x400000
+	}
+	if z.LowestID.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2399,16 +3009,79 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "br"
+			o = append(o, 0xa2, 0x62, 0x72)
+			if z.Branches == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0003Len := uint32(2)
+				var zb0003Mask uint8 /* 2 bits */
+				_ = zb0003Mask
+				if z.Branches.LastStep == 0 {
+					zb0003Len--
+					zb0003Mask |= 0x1
+				}
+				if z.Branches.Provisional == nil {
+					zb0003Len--
+					zb0003Mask |= 0x2
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					if (zb0003Mask & 0x1) == 0 { // if not omitted
+						// string "l"
+						o = append(o, 0xa1, 0x6c)
+						o = msgp.AppendUint32(o, z.Branches.LastStep)
+					}
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
+						// string "p"
+						o = append(o, 0xa1, 0x70)
+						o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional)))
+						for za0009 := range z.Branches.Provisional {
+							// check for omitted fields
+							zb0004Len := uint32(2)
+							var zb0004Mask uint8 /* 2 bits */
+							_ = zb0004Mask
+							if z.Branches.Provisional[za0009].Cleanup == nil {
+								zb0004Len--
+								zb0004Mask |= 0x2
+							}
+							// variable map header, size zb0004Len
+							o = append(o, 0x80|uint8(zb0004Len))
+
+							// skip if no fields are to be emitted
+							if zb0004Len != 0 {
+								// string "o"
+								o = append(o, 0xa1, 0x6f)
+								o = msgp.AppendUint32(o, z.Branches.Provisional[za0009].Outcome)
+								if (zb0004Mask & 0x2) == 0 { // if not omitted
+									// string "c"
+									o = append(o, 0xa1, 0x63)
+									o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional[za0009].Cleanup)))
+									for za0010 := range z.Branches.Provisional[za0009].Cleanup {
+										o = msgp.AppendUint32(o, z.Branches.Provisional[za0009].Cleanup[za0010])
+									}
+								}
+							}
+						}
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendUint32(o, z.UnorderedSteps)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "so"
 			o = append(o, 0xa2, 0x73, 0x6f)
 			o = msgp.AppendUint32(o, z.StartedOver)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "mu"
 			o = append(o, 0xa2, 0x6d, 0x75)
 			if z.Misuse == nil {
@@ -2423,7 +3096,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Misuse.Error)
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "uq"
 			o = append(o, 0xa2, 0x75, 0x71)
 			if z.Requests == nil {
@@ -2436,15 +3109,15 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.SentKeys)))
-			for za0009 := range z.SentKeys {
-				o = msgp.AppendUint64(o, z.SentKeys[za0009])
+			for za0011 := range z.SentKeys {
+				o = msgp.AppendUint64(o, z.SentKeys[za0011])
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -2453,7 +3126,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -2466,7 +3139,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -2475,7 +3148,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "lo"
 			o = append(o, 0xa2, 0x6c, 0x6f)
 			o, err = z.LowestID.MarshalMsg(o)
@@ -2740,6 +3413,107 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "br":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Branches = nil
+			} else {
+				if z.Branches == nil {
+					z.Branches = new(BranchProgress)
+				}
+				var zb0011 uint32
+				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Branches")
+					return
+				}
+				for zb0011 > 0 {
+					zb0011--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Branches")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "l":
+						z.Branches.LastStep, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Branches", "LastStep")
+							return
+						}
+					case "p":
+						var zb0012 uint32
+						zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Branches", "Provisional")
+							return
+						}
+						if cap(z.Branches.Provisional) >= int(zb0012) {
+							z.Branches.Provisional = (z.Branches.Provisional)[:zb0012]
+						} else {
+							z.Branches.Provisional = make([]ProvisionalTurn, zb0012)
+						}
+						for za0009 := range z.Branches.Provisional {
+							var zb0013 uint32
+							zb0013, bts, err = msgp.ReadMapHeaderBytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Branches", "Provisional", za0009)
+								return
+							}
+							for zb0013 > 0 {
+								zb0013--
+								field, bts, err = msgp.ReadMapKeyZC(bts)
+								if err != nil {
+									err = msgp.WrapError(err, "Branches", "Provisional", za0009)
+									return
+								}
+								switch msgp.UnsafeString(field) {
+								case "o":
+									z.Branches.Provisional[za0009].Outcome, bts, err = msgp.ReadUint32Bytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Branches", "Provisional", za0009, "Outcome")
+										return
+									}
+								case "c":
+									var zb0014 uint32
+									zb0014, bts, err = msgp.ReadArrayHeaderBytes(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Branches", "Provisional", za0009, "Cleanup")
+										return
+									}
+									if cap(z.Branches.Provisional[za0009].Cleanup) >= int(zb0014) {
+										z.Branches.Provisional[za0009].Cleanup = (z.Branches.Provisional[za0009].Cleanup)[:zb0014]
+									} else {
+										z.Branches.Provisional[za0009].Cleanup = make([]uint32, zb0014)
+									}
+									for za0010 := range z.Branches.Provisional[za0009].Cleanup {
+										z.Branches.Provisional[za0009].Cleanup[za0010], bts, err = msgp.ReadUint32Bytes(bts)
+										if err != nil {
+											err = msgp.WrapError(err, "Branches", "Provisional", za0009, "Cleanup", za0010)
+											return
+										}
+									}
+								default:
+									bts, err = msgp.Skip(bts)
+									if err != nil {
+										err = msgp.WrapError(err, "Branches", "Provisional", za0009)
+										return
+									}
+								}
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Branches")
+							return
+						}
+					}
+				}
+			}
 		case "us":
 			z.UnorderedSteps, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
@@ -2763,14 +3537,14 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Misuse == nil {
 					z.Misuse = new(Misuse)
 				}
-				var zb0011 uint32
-				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0015 uint32
+				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Misuse")
 					return
 				}
-				for zb0011 > 0 {
-					zb0011--
+				for zb0015 > 0 {
+					zb0015--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Misuse")
@@ -2816,21 +3590,21 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 			}
 		case "sk":
-			var zb0012 uint32
-			zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0016 uint32
+			zb0016, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "SentKeys")
 				return
 			}
-			if cap(z.SentKeys) >= int(zb0012) {
-				z.SentKeys = (z.SentKeys)[:zb0012]
+			if cap(z.SentKeys) >= int(zb0016) {
+				z.SentKeys = (z.SentKeys)[:zb0016]
 			} else {
-				z.SentKeys = make([]uint64, zb0012)
+				z.SentKeys = make([]uint64, zb0016)
 			}
-			for za0009 := range z.SentKeys {
-				z.SentKeys[za0009], bts, err = msgp.ReadUint64Bytes(bts)
+			for za0011 := range z.SentKeys {
+				z.SentKeys[za0011], bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "SentKeys", za0009)
+					err = msgp.WrapError(err, "SentKeys", za0011)
 					return
 				}
 			}
@@ -2908,6 +3682,15 @@ func (z *Waits) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Order.Msgsize()
+	}
+	s += 3
+	if z.Branches == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+		for za0009 := range z.Branches.Provisional {
+			s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Branches.Provisional[za0009].Cleanup) * (msgp.Uint32Size))
+		}
 	}
 	s += 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3
 	if z.Misuse == nil {

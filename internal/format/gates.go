@@ -301,6 +301,10 @@ const UnorderedSteps Gate = 9
 // BlockedBranches records that a branch of a workflow blocked outside of a wait.
 const BlockedBranches Gate = 9
 
+// Branches records how far the branches of a workflow have run, and lets them replace the input
+// of a provisional cleanup step. Workflows cannot have branches without it.
+const Branches Gate = 9
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

@@ -134,6 +134,17 @@ func liveStepIDs(s *store.State, run store.RunID) (ids []store.RunID) {
 	return ids
 }
 
+// lastLiveStepID returns a workflow's latest unfinished step of any kind, or the zero ID.
+func lastLiveStepID(s *store.State, run store.RunID) (id store.RunID) {
+	var last uint32
+	for r := range s.LiveRuns() {
+		if r.Step != nil && r.Step.Parent == run && r.Step.Number > last {
+			id, last = r.ID, r.Step.Number
+		}
+	}
+	return id
+}
+
 func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpdate {
 	number := func() uint32 { return g.rng.Uint32N(a.Before + 1) }
 	u := &store.WaitUpdate{Inline: g.oneIn(3)}
@@ -150,6 +161,10 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 	}
 	if format.UnorderedSteps.Open(s) && u.Unordered != "" {
 		u.UnorderedSteps = a.Before
+	}
+	if format.Branches.Open(s) && u.Order != nil {
+		u.Branches = &store.BranchProgress{LastStep: a.Before, Provisional: []store.ProvisionalTurn{{Outcome: 1, Cleanup: u.Order.Outcomes}}}
+		u.Cleanup = &store.CleanupInput{Step: lastLiveStepID(s, a.Run), Input: []byte(`"replaced"`)}
 	}
 	if format.ReplayStartsOver.Open(s) {
 		u.StartedOver = uint32(s.Meta().Index % 3)

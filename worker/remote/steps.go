@@ -374,8 +374,8 @@ func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 }
 
 // checkWaits validates the payloads in workflow update u, which may be nil. These are
-// signal values, and the input for a new run that takes over from the workflow
-// (ContinueAsNew). Each must be empty or JSON, and the input must fit the size limit.
+// signal values, and the inputs for a cleanup step and for ContinueAsNew. Each must be
+// empty or JSON, and the inputs must fit the size limit.
 func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	if u == nil {
 		return nil
@@ -395,6 +395,12 @@ func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 		}
 		values = append(values, u.Next.Input)
 	}
+	if u.Cleanup != nil {
+		if err := runspec.CheckPayload(u.Cleanup.Input, nil, w.node.RemoteWorkers.MaxPayload()); err != nil {
+			return err
+		}
+		values = append(values, u.Cleanup.Input)
+	}
 	for _, withdrawal := range u.Withdraw {
 		if withdrawal.Signal != nil {
 			values = append(values, withdrawal.Signal.Value)
@@ -402,7 +408,7 @@ func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	}
 	for _, value := range values {
 		if len(value) > 0 && !json.Valid(value) {
-			return fmt.Errorf("ContinueAsNew input or signal value is not JSON: %w", scheduler.ErrInvalid)
+			return fmt.Errorf("cleanup input, ContinueAsNew input or signal value is not JSON: %w", scheduler.ErrInvalid)
 		}
 	}
 	return nil
