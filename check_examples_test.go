@@ -20,7 +20,9 @@ func TestLongCheck_PassesUnchangedWorkflowsOfExamples(t *testing.T) {
 		ExampleUpdate, ExampleVersion, ExampleWaitAll, ExampleWaitAny, ExampleWatch,
 		ExampleWithGraph, ExamplePublish,
 	} {
-		extraOptions = apitest.SelfCheck(t)
-		example()
+		t.Run("", func(t *testing.T) {
+			extraOptions = apitest.SelfCheck(t)
+			example()
+		})
 	}
 }

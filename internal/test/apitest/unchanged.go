@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"testing"
 
 	"github.com/escapement-go/scheduler"
@@ -15,10 +16,17 @@ import (
 type selfCheckKey struct{}
 
 // SelfCheck returns options with which a scheduler checks its own backup against its own code,
-// before and after every attempt. Any finding fails the test.
+// before and after every attempt. The test fails on any finding, and if no workflow was examined.
 func SelfCheck(t *testing.T) []scheduler.Option {
 	t.Helper()
 	dir := t.TempDir()
+	var examined atomic.Int64
+	t.Cleanup(func() {
+		if examined.Load() == 0 {
+			t.Error("the self-check examined no workflow")
+		}
+	})
+
 	var mu chansync.Locker
 	return []scheduler.Option{scheduler.WithDataDir(dir + "/data"), scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
 		if ctx.Value(selfCheckKey{}) != nil {
@@ -28,7 +36,9 @@ func SelfCheck(t *testing.T) []scheduler.Option {
 		check := func() { //nolint:contextcheck // the check must not inherit the attempt or its cancellation
 			mu.Lock()
 			defer mu.Unlock()
-			if err := checkOwnBackup(s, dir+"/backup"); err != nil && !errors.Is(err, scheduler.ErrClosed) {
+			workflows, err := checkOwnBackup(s, dir+"/backup")
+			examined.Add(int64(workflows))
+			if err != nil && !errors.Is(err, scheduler.ErrClosed) {
 				t.Error(err)
 			}
 		}
@@ -38,18 +48,18 @@ func SelfCheck(t *testing.T) []scheduler.Option {
 	})}
 }
 
-func checkOwnBackup(s *scheduler.Scheduler, path string) error {
+func checkOwnBackup(s *scheduler.Scheduler, path string) (workflows int, _ error) {
 	ctx := context.WithValue(context.Background(), selfCheckKey{}, true)
 	f, err := os.Create(path)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if err := errors.Join(s.Backup(ctx, f), f.Close()); err != nil {
-		return err
+		return 0, err
 	}
 	result, err := s.Check(ctx, path, scheduler.WithWorkflowCheck(), Quiet)
 	if err == nil && len(result.Findings) > 0 {
-		return fmt.Errorf("unchanged code has findings: %v", result.Findings)
+		return 0, fmt.Errorf("unchanged code has findings: %v", result.Findings)
 	}
-	return err
+	return result.Examined["workflows"], err
 }
