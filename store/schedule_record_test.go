@@ -1,4 +1,4 @@
-package schedtable_test
+package store_test
 
 import (
 	"bytes"
@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// fill sets v to a random value. Each field of a struct stays zero with probability zero.
-func fill(t *testing.T, rng *rand.Rand, v reflect.Value, zero float64) {
+// fillRandomly sets v to a random value. Each field of a struct stays zero with probability zero.
+func fillRandomly(t *testing.T, rng *rand.Rand, v reflect.Value, zero float64) {
 	t.Helper()
 	switch v.Kind() {
 	case reflect.Bool:
@@ -29,26 +29,26 @@ func fill(t *testing.T, rng *rand.Rand, v reflect.Value, zero float64) {
 		v.SetString(fmt.Sprint(rng.Uint32()))
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		fill(t, rng, v.Elem(), zero)
+		fillRandomly(t, rng, v.Elem(), zero)
 	case reflect.Slice, reflect.Array:
 		if n := 1 + rng.IntN(2); v.Kind() == reflect.Slice {
 			v.Set(reflect.MakeSlice(v.Type(), n, n))
 		}
 		for i := range v.Len() {
-			fill(t, rng, v.Index(i), zero)
+			fillRandomly(t, rng, v.Index(i), zero)
 		}
 	case reflect.Struct:
 		for _, field := range v.Fields() {
 			if field.CanSet() && rng.Float64() >= zero {
-				fill(t, rng, field, zero)
+				fillRandomly(t, rng, field, zero)
 			}
 		}
 	default:
-		t.Fatalf("cannot fill a %v", v.Type())
+		t.Fatalf("cannot fillRandomly a %v", v.Type())
 	}
 }
 
-func encode(t *testing.T, sc *store.Schedule) []byte {
+func encodeSchedule(t *testing.T, sc *store.Schedule) []byte {
 	t.Helper()
 	row, err := sc.MarshalMsg(nil)
 	if err != nil {
@@ -57,10 +57,10 @@ func encode(t *testing.T, sc *store.Schedule) []byte {
 	return row
 }
 
-// checkRoundTrip passes sc through a stored page and a table.
-func checkRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
+// checkRecordRoundTrip passes sc through a stored page and a table.
+func checkRecordRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
 	t.Helper()
-	want := encode(t, sc)
+	want := encodeSchedule(t, sc)
 	rec, _, err := s.Split(nil, want)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func checkRoundTrip(t *testing.T, s *schedtable.Splitter, sc *store.Schedule) {
 	rec, _, _ = table.Get(ref)
 
 	got := new(store.Schedule)
-	if _, err := got.UnmarshalMsg(rec.AppendRow(nil)); err != nil || !bytes.Equal(encode(t, got), want) {
+	if _, err := got.UnmarshalMsg(rec.AppendRow(nil)); err != nil || !bytes.Equal(encodeSchedule(t, got), want) {
 		t.Fatalf("got %+v, %v\nwant %+v", got, err, sc)
 	}
 }
@@ -92,8 +92,8 @@ func TestRecord_PreservesEveryField(t *testing.T) {
 	rng, s := rand.New(rand.NewPCG(1, 1)), new(schedtable.Splitter)
 	for i := range 600 {
 		sc := new(store.Schedule)
-		fill(t, rng, reflect.ValueOf(sc).Elem(), float64(i%3)*0.4)
-		checkRoundTrip(t, s, sc)
+		fillRandomly(t, rng, reflect.ValueOf(sc).Elem(), float64(i%3)*0.4)
+		checkRecordRoundTrip(t, s, sc)
 	}
 }
 
@@ -109,7 +109,7 @@ func FuzzRecord_PreservesInput(f *testing.F) {
 			input = nil // as it is decoded, whether packed or not
 		}
 		sc := &store.Schedule{ID: "s", Input: input, Spec: &store.Spec{Tenant: string(input)}, Trigger: store.Trigger{Params: input}}
-		checkRoundTrip(t, new(schedtable.Splitter), sc)
+		checkRecordRoundTrip(t, new(schedtable.Splitter), sc)
 	})
 }
 
@@ -118,7 +118,7 @@ func TestSplitter_SharesTemplateAcrossCustomers(t *testing.T) {
 	templates := make(map[string]bool)
 	for i := range 100 {
 		tenant := fmt.Sprint("tenant-", i)
-		rec, _, err := s.Split(nil, encode(t, &store.Schedule{
+		rec, _, err := s.Split(nil, encodeSchedule(t, &store.Schedule{
 			ID: fmt.Sprint("reminder-", i), Number: uint64(i), Version: 1, Spec: &store.Spec{Task: "remind", Tenant: tenant},
 			Trigger: store.Trigger{Kind: store.TriggerCron, Expr: fmt.Sprint(i%60, " 9 * * *"), Zone: "Asia/Tokyo"},
 			Input:   fmt.Appendf(nil, `{"account":%d,"topics":[%s]}`, i*i, bytes.Repeat([]byte("1,"), i%3)),
