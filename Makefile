@@ -93,16 +93,18 @@ generate-check: ## fail if generated files are stale
 
 # Tests
 
+TEST := . scripts/compiler-settings.sh && $(GO) test
+
 .PHONY: test
-test: ## run the short tests
-	$(GO) test ./...
+test: ## run the short tests, with CI's faster compiler settings
+	$(TEST) ./...
 
 # Naming only these packages saves linking the others.
 LONG_PACKAGES = $(shell grep -ls '^func TestLong' $$($(GO) list -f '{{.Dir}}/*_test.go' ./...) | xargs -n 1 dirname | sort -u)
 
 .PHONY: test-long
 test-long: ## run the tests named TestLong, which include the regression seeds
-	@$(GO) test -timeout 20m -run '^TestLong' $(LONG_PACKAGES)
+	@$(TEST) -timeout 20m -run '^TestLong' $(LONG_PACKAGES)
 
 .PHONY: test-ai
 test-ai: ## run the short and the long tests of the ai module
