@@ -18,7 +18,7 @@ func TestLongCheck_PassesUnchangedWorkflowsOfExamples(t *testing.T) {
 		ExampleSignal_SendOrStart, ExampleSignal_Step, ExampleSignal_WithKey, ExampleSleep, ExampleStep,
 		ExampleTask_ContinueAsNew, ExampleTask_Find, ExampleTask_From, ExampleTask_Step, ExampleUndoWithParent,
 		ExampleUpdate, ExampleVersion, ExampleWaitAll, ExampleWaitAny, ExampleWatch,
-		ExampleWithGraph, ExamplePublish,
+		ExampleWithGraph, ExampleGo, ExampleWaitUntil,
 	} {
 		t.Run("", func(t *testing.T) {
 			extraOptions = apitest.SelfCheck(t)

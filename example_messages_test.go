@@ -189,10 +189,16 @@ func ExampleUpdate() {
 	fmt.Println(withdraw.WithKey("rent").Call(ctx, s, id, 60))
 	_, err = withdraw.Call(ctx, s, id, 60)
 	fmt.Println(errors.Is(err, scheduler.ErrRejected))
+
+	fmt.Println(withdraw.Call(ctx, s, id, 40))
+	run, err := s.Await(ctx, id)
+	fmt.Println(run.State, err)
 	// Output:
 	// 40 <nil>
 	// 40 <nil>
 	// true
+	// 0 <nil>
+	// succeeded <nil>
 }
 
 func ExampleStream() {

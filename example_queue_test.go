@@ -56,9 +56,12 @@ func ExampleQueue_maxActive() {
 	}
 	fmt.Println(blockingGate(ctx, s, deploy.With("v2")))
 	fmt.Println(tested.Send(ctx, s, first, true))
+	run, err := s.Await(ctx, first)
+	fmt.Println(run.State, err)
 	// Output:
 	// queue_active
 	// <nil>
+	// succeeded <nil>
 }
 
 // One customer's failing endpoint does not delay the webhooks of the others.

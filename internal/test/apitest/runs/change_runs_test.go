@@ -31,7 +31,7 @@ func withRenderApp(t *testing.T, f func(*testing.T, *renderApp)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		a := &renderApp{t: t, flow: scheduler.NewTask[int, int]("album", apitest.ExactBackoff(time.Hour, 1))}
-		a.common = append(apitest.SelfCheck(t), scheduler.WithDataDir(t.TempDir()), scheduler.WithLabel("zone", "eu"), a.log.Capture(slog.LevelWarn))
+		a.common = []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithLabel("zone", "eu"), a.log.Capture(slog.LevelWarn)}
 		f(t, a)
 	})
 }
@@ -213,6 +213,7 @@ func TestChangeRuns_ReachesRunWhoseAttemptEndsSoon(t *testing.T) {
 
 func TestChangeRuns_FailedStepKeepsChangeWhenItsWorkflowIsRetried(t *testing.T) {
 	withRenderApp(t, func(t *testing.T, a *renderApp) {
+		a.common = append(apitest.SelfCheck(t), a.common...)
 		a.deploy(scheduler.Timeout(time.Second), apitest.ExactBackoff(time.Hour, 1))
 		id := apitest.Enqueue(t, a.Scheduler, a.flow, 7).ID()
 		time.Sleep(time.Minute)
@@ -224,6 +225,7 @@ func TestChangeRuns_FailedStepKeepsChangeWhenItsWorkflowIsRetried(t *testing.T) 
 
 func TestLongChangeRuns_ExtendsAndMovesWaitingWorkflow(t *testing.T) {
 	withRenderApp(t, func(t *testing.T, a *renderApp) {
+		a.common = append(apitest.SelfCheck(t), a.common...)
 		a.deploy(scheduler.In(time.Hour))
 		id := apitest.Enqueue(t, a.Scheduler, a.flow, 7, scheduler.TotalTimeout(30*time.Minute)).ID()
 		apitest.NoError(t, a.SetQueue(t.Context(), "limited", scheduler.Queue{MaxActive: 1}))
