@@ -115,6 +115,12 @@ class Deployment(ExitStack):
         self._build = self._successor
         self.serve()
 
+    def next_release(self, name: str) -> "Deployment":
+        """Like `neighbor`, but already upgraded, as is the new process of a deploy."""
+        other = self.neighbor(name)
+        other._build = self._successor
+        return other
+
     def upgrade_python(self) -> None:
         """Replaces the package for the programs that start from now on."""
         self.env["PYTHONPATH"] = str(self._successor / "python/src")
