@@ -21,31 +21,33 @@ func sendDigest(context.Context) error { done["digest"]++; return nil }
 
 func poll(context.Context) error { done["poll"]++; return nil }
 
-func crons() []scheduler.Option {
-	return []scheduler.Option{
+func crons(release uint64) []scheduler.Option {
+	opts := append(RobfigOptions("shop", release),
 		scheduler.WithDataDir("data"),
-		scheduler.WithZone("Asia/Shanghai"),
-		scheduler.WithCron("digest", "0 9 * * MON-FRI", sendDigest),
-		scheduler.WithCron("poll", "@every 90s", poll),
-	}
+		scheduler.WithCron("digest", "0 9 * * MON-FRI", sendDigest, RobfigSchedule...),
+		scheduler.WithCron("poll", "@every 90s", poll, RobfigSchedule...),
+	)
+	return opts
 }
 
 func TestCrons(t *testing.T) {
-	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+	setLocalZone(t, "Asia/Shanghai")
+	runGuide(t, crons(1), func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(10 * time.Minute)
 		s.WantRuns(t, "poll", 6)
-	}, append(crons(), apitest.ProductionRetention)...)
+	})
 }
 
 func optionalCrons(digest bool, release uint64) []scheduler.Option {
-	opts := []scheduler.Option{scheduler.WithApp("shop", release), scheduler.WithPrune()}
+	opts := RobfigOptions("shop", release)
 	if digest {
-		opts = append(opts, scheduler.WithCron("digest", "0 9 * * *", sendDigest))
+		opts = append(opts, scheduler.WithCron("digest", "0 9 * * *", sendDigest, RobfigSchedule...))
 	}
 	return opts
 }
 
 func TestOptionalCrons(t *testing.T) {
+	setLocalZone(t, "UTC")
 	dir := scheduler.WithDataDir(t.TempDir())
 	for _, digest := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -91,15 +93,15 @@ func TestRefreshSoon(t *testing.T) {
 	}, apitest.ProductionRetention, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
 }
 
-var Backup = exec.Command("backup", scheduler.Timeout(2*time.Hour))
+var Backup = exec.Command("backup")
 
 func sendReports(context.Context) error { done["reports"]++; return nil }
 
 func crontab() []scheduler.Option {
 	return []scheduler.Option{
 		exec.WithCommand(Backup, exec.Program{Path: "/usr/local/bin/backup.sh", User: "backup"}),
-		scheduler.WithSchedule("backup", scheduler.Cron("0 3 * * *"), Backup.With(exec.Args{})),
-		scheduler.WithCron("reports", "*/10 * * * *", sendReports),
+		scheduler.WithSchedule("backup", scheduler.Cron("0 3 * * *"), Backup.With(exec.Args{}), CrontabSchedule...),
+		scheduler.WithCron("reports", "*/10 * * * *", sendReports, CrontabSchedule...),
 	}
 }
 
@@ -122,7 +124,7 @@ func reports() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithFunc(SendReport, sendReport),
 		scheduler.WithSchedule("report", scheduler.Every(10*time.Minute), SendReport.With(Report{Team: "sales"}),
-			scheduler.Overlap(scheduler.OverlapSkip)), // the default
+			append(GocronSchedule, scheduler.Overlap(scheduler.OverlapSkip))...),
 	}
 }
 
@@ -138,7 +140,7 @@ type Email struct {
 	Template string
 }
 
-var SendEmail = scheduler.NewJob[Email]("email.send", scheduler.Retry(scheduler.Backoff{Attempts: 6}))
+var SendEmail = scheduler.NewJob[Email]("email.send", AsynqTask(5)...)
 
 func sendEmail(ctx context.Context, e Email) error {
 	if e.User == 0 {
@@ -171,10 +173,10 @@ func TestWelcome(t *testing.T) {
 type Order struct{ Card, Address string }
 
 var (
-	Fulfill = scheduler.NewTask[Order, string]("order.fulfill")
-	Charge  = scheduler.NewTask[string, string]("card.charge", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
-	Refund  = scheduler.NewJob[string]("card.refund")
-	Ship    = scheduler.NewTask[string, string]("parcel.ship")
+	Fulfill = scheduler.NewTask[Order, string]("order.fulfill", TemporalWorkflow("orders", true)...)
+	Charge  = scheduler.NewTask[string, string]("card.charge", TemporalActivity("billing", time.Minute)...)
+	Refund  = scheduler.NewJob[string]("card.refund", TemporalActivity("billing", time.Minute)...)
+	Ship    = scheduler.NewTask[string, string]("parcel.ship", TemporalActivity("orders", time.Minute)...)
 )
 
 var Approve = scheduler.NewSignal[scheduler.Approval]("approve")

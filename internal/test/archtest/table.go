@@ -254,6 +254,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/bolttest", May: []string{"cluster", "cluster/boltlog"}},
 		{Path: "internal/test/golden"},
 		{Path: "internal/test/prereq"},
+		{Path: "internal/test/migration", May: []string{"."}},
 		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/prereq", "internal/test/thorough"}},
 		{Path: "internal/test/smtptest", May: []string{"internal/test/prereq"}},
 		{Path: "internal/test/releasedata"},

@@ -1,0 +1,9 @@
+package from_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
