@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/setting"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/usage"
@@ -126,7 +127,7 @@ func (c *schedulerConfig) apply(opts []Option) error {
 		c.addError(fmt.Errorf("offsite.WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
 	if c.AutoRestore && c.Backups.Dir == "" && c.Offsite == nil {
-		c.addError(fmt.Errorf("WithAutoRestore requires local or off-site backups: %w", ErrInvalid))
+		c.addError(setting.Errorf("%v requires %v or %v: %w", setting.AutoRestore, setting.LocalBackups, setting.OffsiteBackups, ErrInvalid))
 	}
 
 	if c.Usage == nil {

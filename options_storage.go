@@ -8,6 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 // WithDataDir persists all state in dir, creating it if necessary. Only one
@@ -157,9 +158,9 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 		case dir == "":
 			c.addError(fmt.Errorf("backups: empty path: %w", ErrInvalid))
 		case every < time.Second:
-			c.addError(fmt.Errorf("backups: interval must be at least 1s, got %v: %w", every, ErrInvalid))
+			c.addError(setting.Errorf("%v must be at least 1s, got %v: %w", setting.BackupInterval, every, ErrInvalid))
 		case keep < 1:
-			c.addError(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
+			c.addError(setting.Errorf("%v must be at least 1, got %d: %w", setting.BackupKeep, keep, ErrInvalid))
 		}
 		c.noteReplaced("WithBackups", c.Backups.Dir != "" && c.Backups.Dir != dir)
 		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep, SelfContained: c.Backups.SelfContained}

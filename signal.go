@@ -377,7 +377,7 @@ func (req *SignalRequest) validate(maxPayload int) error {
 	case err != nil:
 		return err
 	case len(req.Value) > maxPayload:
-		return fmt.Errorf("value has %d bytes, but WithMaxPayload allows %d: %w", len(req.Value), maxPayload, ErrPayloadTooLarge)
+		return fmt.Errorf("value has %d bytes, but --max-payload (in Go, WithMaxPayload) allows %d: %w", len(req.Value), maxPayload, ErrPayloadTooLarge)
 	case len(req.Value) > 0 && !json.Valid(req.Value):
 		return fmt.Errorf("the signal value is not JSON: %w", ErrInvalid)
 	case req.Start != nil && !req.Run.IsZero():

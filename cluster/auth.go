@@ -45,7 +45,7 @@ const (
 )
 
 var (
-	errSecret      = errors.New("peer authentication failed: the nodes do not have the same Secret")
+	errSecret      = errors.New("peer authentication failed: the nodes do not have the same CLUSTER_SECRET (in Go, Secret)")
 	errCertificate = errors.New("certificate does not match a known node")
 )
 

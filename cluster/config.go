@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dial"
+	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 // Config configures a cluster member. All nodes should run the same program and
@@ -128,24 +129,25 @@ func (c *Config) Validate(id string) error {
 	rejectIf := errs.addIf
 	rejectIf(c.Bind == "", "Bind is required")
 	rejectIf(c.MaxClockSkew < 0 || c.RemoveDead < 0, "MaxClockSkew and RemoveDead must not be negative")
-	rejectIf(len(c.Peers) > 0 && len(c.Join) > 0, "Peers and Join are mutually exclusive: use Peers to bootstrap a cluster and Join to enter one")
-	rejectIf(c.Observer && len(c.Peers) > 0, "an Observer must use Join instead of Peers")
+	rejectIf(len(c.Peers) > 0 && len(c.Join) > 0,
+		"%v and %v are mutually exclusive: use %[1]v to bootstrap a cluster and %[2]v to enter one", setting.ClusterPeers, setting.ClusterJoin)
+	rejectIf(c.Observer && len(c.Peers) > 0, "%v must use %v instead of %v", setting.ClusterObserver, setting.ClusterJoin, setting.ClusterPeers)
 
 	seen := make(map[string]bool, len(c.Peers))
 	for _, p := range c.Peers {
-		rejectIf(p.ID == "" || p.Address == "", "peer %q at %q needs an ID and an address", p.ID, p.Address)
-		rejectIf(seen[p.ID], "duplicate peer %q", p.ID)
+		rejectIf(p.ID == "" || p.Address == "", "peer %q at %q needs an ID and an address in %v", p.ID, p.Address, setting.ClusterPeers)
+		rejectIf(seen[p.ID], "duplicate peer %q in %v", p.ID, setting.ClusterPeers)
 		seen[p.ID] = true
 	}
 
 	errs.checkTimeouts(cmp.Or(c.Heartbeat, DefaultHeartbeat), cmp.Or(c.Election, DefaultElection), cmp.Or(c.Lease, DefaultLease))
-	rejectIf(id != "" && len(c.Peers) > 0 && !seen[id], "Peers must include this node, %q: set its node ID to one of theirs", id)
+	rejectIf(id != "" && len(c.Peers) > 0 && !seen[id], "%v must include this node, %q: set its node ID to one of theirs", setting.ClusterPeers, id)
 	rejectIf(c.lacksCredentials() && !c.Insecure && !c.allowsLocalSecret(),
-		"Secret or TLS is required unless Bind is a loopback address; give all nodes the same Secret")
-	rejectIf(c.Secret != "" && len(c.Secret) < minSecretBytes, "Secret is %d bytes long, must be at least %d", len(c.Secret), minSecretBytes)
-	rejectIf(c.Secret == "" && len(c.AcceptSecrets) > 0, "AcceptSecrets requires Secret")
+		"%v is required unless %v is a loopback address; give all nodes the same %v", setting.ClusterCredentials, setting.ClusterBind, setting.ClusterSecret)
+	rejectIf(c.Secret != "" && len(c.Secret) < minSecretBytes, "%v is %d bytes long, must be at least %d", setting.ClusterSecret, len(c.Secret), minSecretBytes)
+	rejectIf(c.Secret == "" && len(c.AcceptSecrets) > 0, "%v requires %v", setting.ClusterAcceptSecrets, setting.ClusterSecret)
 	for i, secret := range c.AcceptSecrets {
-		rejectIf(len(secret) < minSecretBytes, "AcceptSecrets[%d] is %d bytes long, must be at least %d", i, len(secret), minSecretBytes)
+		rejectIf(len(secret) < minSecretBytes, "%v[%d] is %d bytes long, must be at least %d", setting.ClusterAcceptSecrets, i, len(secret), minSecretBytes)
 	}
 
 	if c.TLS != nil {
@@ -157,8 +159,9 @@ func (c *Config) Validate(id string) error {
 
 	if c.Bind != "" && c.Network == nil {
 		host, _, err := net.SplitHostPort(c.Bind)
-		rejectIf(err != nil, "Bind must be host:port, got %q", c.Bind)
-		rejectIf(err == nil && c.Advertise == "" && isUnspecified(host), "Advertise is required because Bind %q has no specific host", c.Bind)
+		rejectIf(err != nil, "%v must be host:port, got %q", setting.ClusterBind, c.Bind)
+		rejectIf(err == nil && c.Advertise == "" && isUnspecified(host),
+			"%v is required because %v %q has no specific host", setting.ClusterAdvertise, setting.ClusterBind, c.Bind)
 	}
 
 	return errors.Join(errs...)
@@ -168,7 +171,7 @@ type validationErrors []error
 
 func (v *validationErrors) addIf(invalid bool, format string, args ...any) {
 	if invalid {
-		*v = append(*v, fmt.Errorf("configuration: "+format, args...))
+		*v = append(*v, fmt.Errorf("configuration: %w", setting.Errorf(format, args...)))
 	}
 }
 

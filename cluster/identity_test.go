@@ -166,7 +166,7 @@ func TestRemove_RefusalSaysHowToRejoin(t *testing.T) {
 		self := slices.IndexFunc(c.peers, func(p cluster.Peer) bool { return p.ID == removed })
 		c.start(removed, cluster.Config{Bind: c.peers[self].Address, Peers: c.peers})
 		_, err := c.nodes[removed].AskNode(deadline(t), leader.Status().ID, []byte("x"))
-		if !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "empty data directory and with Join") {
+		if !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "empty data directory and with --cluster-join") {
 			t.Errorf("AskNode() = %v, want %v and how to rejoin", err, cluster.ErrNotMember)
 		}
 		c.stop(removed)

@@ -38,9 +38,9 @@ func (c *Config) resolveSecret(log *slog.Logger) error {
 		c.Secret, err = loadOrCreateSecret(path)
 	}
 	if err != nil {
-		return fmt.Errorf("neither Secret nor TLS is set, and the default secret file for this OS user cannot be loaded or created: %w", err)
+		return fmt.Errorf("CLUSTER_SECRET (in Go, Secret or TLS) is not set, and the default secret file for this OS user cannot be loaded or created: %w", err)
 	}
-	log.Warn("neither Secret nor TLS is set; using a generated secret that admits only this user's nodes on this machine", keyPath, path)
+	log.Warn("no CLUSTER_SECRET (in Go, Secret or TLS) is set; using a generated secret that admits only this user's nodes on this machine", keyPath, path)
 	return nil
 }
 

@@ -126,7 +126,7 @@ func fencedError(reason string) error {
 }
 
 // rejoinHint tells a former member how to return to its cluster.
-const rejoinHint = "to rejoin, start it with an empty data directory and with Join or Peers naming a current member, because without them it creates a second cluster"
+const rejoinHint = "to rejoin, start it with an empty data directory and with --cluster-join or --cluster-peers (in Go, Join or Peers) naming a current member, because without them it creates a second cluster"
 
 // beforeBootstrap calls Setup.BeforeBootstrap if the node has no data, and loads
 // any state that the hook restored.

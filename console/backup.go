@@ -16,7 +16,7 @@ type backupHTTPHandler struct {
 	active   sync.Mutex // allows one download at a time, since each is staged on disk
 }
 
-var errBackupDisabled = fmt.Errorf("%w: backup downloads require AllowBackup in console.Config", errForbidden)
+var errBackupDisabled = fmt.Errorf("%w: backup downloads require --console-allow-backup (in Go, Config.AllowBackup)", errForbidden)
 
 func (h *backupHTTPHandler) download(q *apiRequest, _ noContent) (*streamResponse, error) {
 	if !q.scope.unrestricted() {

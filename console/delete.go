@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/auditfilter"
 )
 
-var errDeleteDisabled = fmt.Errorf("%w: deleting runs requires AllowDelete in console.Config", errForbidden)
+var errDeleteDisabled = fmt.Errorf("%w: deleting runs requires --console-allow-delete (in Go, Config.AllowDelete)", errForbidden)
 
 func (h *runHTTPHandler) delete(q *apiRequest, in runPathParams) (noContent, error) {
 	return noContent{}, h.sched.DeleteRun(q.ctx(), in.ID)

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-var errResolveDisabled = fmt.Errorf("%w: resolving runs requires AllowResolve in console.Config", errForbidden)
+var errResolveDisabled = fmt.Errorf("%w: resolving runs requires --console-allow-resolve (in Go, Config.AllowResolve)", errForbidden)
 
 type resolveInput struct {
 	runPathParams

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/sandbox"
+	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 // A Webhook receives the console's alerts; see [WithWebhook].
@@ -85,7 +86,11 @@ type Notification struct {
 func WithWebhook(w Webhook) scheduler.Option {
 	u, err := url.Parse(w.URL)
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return internals.InvalidOption(fmt.Errorf("WithWebhook: URL must be an absolute http or https URL: %w", scheduler.ErrInvalid))
+		name := setting.WebhookURL
+		if w.Slack {
+			name = setting.SlackWebhookURL
+		}
+		return internals.InvalidOption(setting.Errorf("%v must be an absolute http or https URL: %w", name, scheduler.ErrInvalid))
 	}
 	if w.Delay < 0 {
 		return internals.InvalidOption(fmt.Errorf("WithWebhook: Delay must not be negative, got %v: %w", w.Delay, scheduler.ErrInvalid))

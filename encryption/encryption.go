@@ -7,11 +7,10 @@
 package encryption
 
 import (
-	"fmt"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/backup/crypt/agecipher"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 // WithBackupKeys encrypts everything that [scheduler.WithBackups], package offsite and
@@ -30,7 +29,7 @@ func WithBackupKeys(keys ...string) scheduler.Option {
 	root := bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 	parsed, err := agecipher.Parse(keys...)
 	if err != nil {
-		return root.InvalidOption(fmt.Errorf("WithBackupKeys: %w", err))
+		return root.InvalidOption(setting.Errorf("%v: %w", setting.BackupKeys, err))
 	}
 	return root.BackupKeys(parsed)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/s3"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/sandbox"
+	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
@@ -88,7 +89,7 @@ func withUploader(cfg Config) scheduler.Option {
 	policy, policyErr := cfg.policy()
 	bucket, err := s3.New(cfg.URL, cfg.Credentials, cfg.Transport)
 	if err := cmp.Or(err, policyErr); err != nil {
-		return root.InvalidOption(fmt.Errorf("off-site backups: %w", err))
+		return root.InvalidOption(setting.Errorf("%v: %w", setting.OffsiteBackups, err))
 	}
 	return root.Offsite(func() backup.OffsiteUploader { return objstore.NewUploader(bucket, policy) })
 }

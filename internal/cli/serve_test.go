@@ -121,6 +121,38 @@ func TestServe_RejectsInvalidSettings(t *testing.T) {
 	}
 }
 
+func TestServe_ErrorsNameFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const member = "--cluster-addr 127.0.0.1:0 --node-id a "
+	for _, c := range []struct{ variable, args, want string }{
+		{"", "--cluster-addr :0", "CLUSTER_SECRET is required unless --cluster-addr is a loopback address"},
+		{"", "--cluster-addr :0", `--cluster-advertise is required because --cluster-addr ":0"`},
+		{"", "--cluster-addr Bind%v", `--cluster-addr must be host:port, got "Bind%v"`},
+		{"CLUSTER_ADDR=7000", "", "CLUSTER_ADDR must be host:port"},
+		{"CLUSTER_ADDR=7000", "--cluster-addr 7001", "--cluster-addr must be host:port"},
+		{"ESCAPEMENT_CLUSTER_SECRET=short", member, "Error: ESCAPEMENT_CLUSTER_SECRET is 5 bytes long"},
+		{"CLUSTER_ACCEPT_SECRETS=short", member, "CLUSTER_ACCEPT_SECRETS requires CLUSTER_SECRET"},
+		{"", member + "--cluster-peers a=", "an address in --cluster-peers"},
+		{"", member + "--cluster-peers a= --cluster-join 127.0.0.1:0", "use --cluster-peers to bootstrap a cluster and --cluster-join to"},
+		{"", member + "--cluster-peers a= --cluster-join 127.0.0.1:0 --cluster-observer", "--cluster-observer must use --cluster-join"},
+		{"", "--restore-if-empty", "Error: --restore-if-empty requires --backup-dir or --backup-url\n"},
+		{"", "--backup-dir b --backup-interval 1ms", "Error: --backup-interval must be at least 1s"},
+		{"", "--backup-dir b --backup-keep 0", "Error: --backup-keep must be at least 1"},
+		{"", "--backup-url bucket", "Error: --backup-url: "},
+		{"ESCAPEMENT_BACKUP_KEYS=x", "", "Error: ESCAPEMENT_BACKUP_KEYS: "},
+		{"ESCAPEMENT_BACKUP_KEYS=x", "--check b", "Error: ESCAPEMENT_BACKUP_KEYS: "},
+		{"WEBHOOK_URL=x", "", "Error: WEBHOOK_URL must be"},
+		{"SLACK_WEBHOOK_URL=x", "", "Error: SLACK_WEBHOOK_URL must be"},
+		{"WORKER_TOKEN=x", "--hub 127.0.0.1:0 --site \x01", "Error: --hub: site name (--site"},
+	} {
+		name, value, _ := strings.Cut(c.variable, "=")
+		code, out := runCLI(t.Context(), map[string]string{name: value}, "", strings.Fields("serve --http-addr 127.0.0.1:0 "+c.args)...)
+		if code != 2 || !strings.Contains(out, c.want) {
+			t.Errorf("%s %s: got exit code %d and %q, want 2 and %q", c.variable, c.args, code, out, c.want)
+		}
+	}
+}
+
 func TestServe_WorkerNeedsCommands(t *testing.T) {
 	code, out := runCLI(t.Context(), map[string]string{"WORKER_TOKEN": "token"}, "", "serve", "--mode", "worker", "--nodes", "127.0.0.1:1")
 	if code != 2 || !strings.Contains(out, "pass --commands") {

@@ -13,7 +13,7 @@ const (
 	LateAfterRetry   = "run %v of task %q succeeded in a retry, but an earlier attempt may have done the work too: see the run's late result, and undo any duplicate. This alert ends after a day, or if you delete the run (which needs AllowDelete, or CONSOLE_ALLOW_DELETE)"
 	LateDuringRetry  = "run %v of task %q is being retried, but an earlier attempt may have done the work: see the run's late result, then cancel the run and resolve it (resolving needs AllowResolve, or CONSOLE_ALLOW_RESOLVE)"
 
-	SkippedForWorker = "schedule %q has skipped %d ticks in a row: disconnected worker %q keeps run %v until its lease ends (restart that worker under the same name, or give it a lower Patience)"
+	SkippedForWorker = "schedule %q has skipped %d ticks in a row: disconnected worker %q keeps run %v until its lease ends (restart that worker under the same name, or give it a lower --patience; in Go, Config.Patience)"
 
 	MoreSilentWorkers = "additional silent workers: %d"
 	MoreLateResults   = "additional runs with a late result: %d"

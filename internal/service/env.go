@@ -51,6 +51,18 @@ func MayBeForJobs(name string) bool { return slices.Contains(lenientAliases, nam
 // Err returns the errors so far that must prevent a start.
 func (e *Env) Err() error { return errors.Join(e.errs...) }
 
+// Label returns the flag of a setting. It returns the variable instead if that supplied
+// the value, or if the setting has no flag.
+func (e *Env) Label(name string) string {
+	_, isFlag := e.Flags[name]
+	fromVariable := !isFlag && e.Get(name) != ""
+	i := slices.IndexFunc(Variables, func(v Variable) bool { return v.Name == name })
+	if fromVariable || i < 0 {
+		return e.variable(name)
+	}
+	return "--" + Variables[i].Flag()
+}
+
 // variable returns the name of the variable that supplies a setting.
 func (e *Env) variable(name string) string {
 	hasAlias := slices.Contains(strictAliases, name) || MayBeForJobs(name)

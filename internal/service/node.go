@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/encryption"
+	"github.com/escapement-go/scheduler/internal/setting"
 	"github.com/escapement-go/scheduler/offsite"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -41,7 +42,7 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	}
 	s, err := scheduler.New(opts...)
 	if err != nil {
-		return err
+		return setting.Relabel(err, cfg.env)
 	}
 
 	mux.Handle("GET /readyz", builtinRoute{s.ReadinessHandler()})

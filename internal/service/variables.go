@@ -1,10 +1,15 @@
 package service
 
+import "strings"
+
 // A Variable describes an environment variable that [LoadConfig] reads.
 type Variable struct {
 	Name  string // without [Prefix]
 	Usage string // a word in backquotes names the value; a Boolean has none
 }
+
+// Flag returns the name of the variable's flag, without the leading dashes.
+func (v Variable) Flag() string { return strings.ToLower(strings.ReplaceAll(v.Name, "_", "-")) }
 
 // Variables lists the settings that may also be flags. It omits credentials, since any
 // user can read the arguments of a process.

@@ -116,7 +116,7 @@ func (s *service) checkConn(ctx context.Context) error {
 func (s *service) authenticate(ctx context.Context) error {
 	if !s.insecure && !isSecure(ctx) {
 		return status.Error(codes.PermissionDenied, "node requires TLS for connections from other machines: "+
-			"configure credentials on both sides, or use remote.Insecure()")
+			"configure credentials on both sides, or start the node with --grpc-insecure (in Go, remote.Insecure)")
 	}
 	return s.tokens.verify(ctx)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/sandbox"
+	"github.com/escapement-go/scheduler/internal/setting"
 	"github.com/escapement-go/scheduler/internal/site"
 	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
@@ -47,7 +48,7 @@ func AcceptSites(schedules string) ServerOption {
 // Patience, Dir or Codec.
 func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 	_, err := newFailoverConn(cfg)
-	err = errors.Join(err, runspec.CheckName("site name (Config.Name)", cfg.Name))
+	err = errors.Join(err, runspec.CheckName("site name (--site; in Go, Config.Name)", cfg.Name))
 	if cfg.Patience != 0 {
 		err = errors.Join(err, fmt.Errorf("Config.Patience does not apply, because a site's leases never expire: %w", scheduler.ErrInvalid))
 	}
@@ -58,7 +59,7 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 		err = errors.Join(err, fmt.Errorf("Config.Codec does not apply; a site uses WithCodec: %w", scheduler.ErrInvalid))
 	}
 	if err != nil {
-		return root.InvalidOption(fmt.Errorf("remote.WithHub: %w", err))
+		return root.InvalidOption(setting.Errorf("%v: %w", setting.Hub, err))
 	}
 
 	return root.Sandboxed(root.Site(cfg.Name, opts, hubLink(cfg)), func(box *sandbox.Sandbox) scheduler.Option {

@@ -107,7 +107,7 @@ reboot_after_handover() {
   [ -s a/status ] || fail "the old node started after a reboot"
 
   ssh a 'systemctl restart escapement && eventually test -s status'
-  grep 'empty data directory and with Join' a/service.log
+  grep 'empty data directory and with --cluster-join' a/service.log
   restart a DATA_DIR=rejoined
   seed
   check a b
@@ -128,7 +128,7 @@ hand_over() {
 start_fails() {
   configure a "${@:2}"
   ssh a 'rm service.log && systemctl restart escapement && eventually test -s status'
-  grep "$1.*set Join" a/service.log
+  grep "$1.*set --cluster-join" a/service.log
 }
 
 start_empty_after_handover() {

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/cli/exit"
 	"github.com/escapement-go/scheduler/internal/reload"
 	"github.com/escapement-go/scheduler/internal/service"
+	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 // checkFlags have no variables, so that no environment turns a deployment into a check.
@@ -66,7 +67,7 @@ func (a *app) check(ctx context.Context, svc *Service, cfg *service.Config, env 
 		opts = append(opts, scheduler.WithDataDir(os.TempDir())) // some options require one; it is never opened
 		build, err := scheduler.New(slices.Concat(opts, svc.Handlers, svc.Declarations)...)
 		if err != nil {
-			return exit.WithCode(err, exit.Usage)
+			return exit.WithCode(setting.Relabel(err, env), exit.Usage)
 		}
 		result, err := build.Check(ctx, flags.source, scheduler.WithAcceptedFindings(flags.accepted...))
 		if err != nil && result.Findings == nil {

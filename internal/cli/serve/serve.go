@@ -93,7 +93,7 @@ SLACK_WEBHOOK_URL.
 	standard.BoolVar(&recordExit, "record-exit", false, "only record an out-of-memory kill, as systemd's ExecStopPost")
 	check.register(standard)
 	for _, v := range slices.Concat(serveVariables, mailVariables, service.Variables) {
-		name := strings.ToLower(strings.ReplaceAll(v.Name, "_", "-"))
+		name := v.Flag()
 		if strings.Contains(v.Usage, "`") {
 			standard.String(name, "", v.Usage)
 		} else {

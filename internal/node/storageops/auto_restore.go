@@ -161,7 +161,7 @@ func DescribeHandover(source backup.RestoreSource, h *backup.RestoreTimeline) st
 }
 
 // rejoinRemedy is the advice for a node that would duplicate the cluster that it left.
-const rejoinRemedy = "set Join to a current member, or give this node another backup location to create a separate cluster"
+const rejoinRemedy = "set --cluster-join (in Go, Join) to a current member, or give this node another backup location to create a separate cluster"
 
 // successorCheckTimeout allows for listing the backups and watching their heartbeats.
 const successorCheckTimeout = 30 * time.Second

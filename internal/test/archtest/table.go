@@ -98,6 +98,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/runspec", Pure: true, May: []string{"store", "internal/storebridge/..."}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
+		{Path: "internal/setting", Pure: true},
 		{Path: "internal/version"},
 		{Path: "internal/textparse", Pure: true},
 		{Path: "internal/httpbind"},
@@ -280,7 +281,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/payload", "internal/usage", "internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/dial", "internal/dirlock", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/setting", "internal/payload", "internal/usage", "internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/dial", "internal/dirlock", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

@@ -76,7 +76,7 @@ func TestLongStart_ReportsSecretMismatch(t *testing.T) {
 		id := w.Followers()[0]
 		w.Stop(id)
 		s := w.NewNode(id, cluster.Config{Peers: w.Peers(), Secret: "a secret the others do not have"})
-		if err := s.Start(w.Timeout(10 * time.Second)); err == nil || !strings.Contains(err.Error(), "do not have the same Secret") {
+		if err := s.Start(w.Timeout(10 * time.Second)); err == nil || !strings.Contains(err.Error(), "do not have the same CLUSTER_SECRET") {
 			t.Errorf("Start() = %v, want a secret mismatch", err)
 		}
 	})
