@@ -19,17 +19,38 @@ type App struct {
 	db      *sql.DB
 	box     *outbox.Box
 	mailURL string
-	jobsDir string
 	now     func() time.Time // a test passes its scheduler's clock
+
+	jobsDir    string
+	backupDir  string
+	alertURL   string
+	generation uint64 // increases with each deploy
 }
 
 // Options returns the scheduler's settings, for production and for tests.
+// docs/production.md explains them.
 func (a *App) Options() []scheduler.Option {
-	return []scheduler.Option{
+	opts := []scheduler.Option{
 		scheduler.WithDataDir(a.jobsDir),
 		remote.WithStandby(), // a deploy may start the new process before it stops the old one
-		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return a.box.Relay(ctx, a.db, s) }),
+		scheduler.WithBackups(a.backupDir, time.Hour, 48),
+		scheduler.WithRetention(scheduler.Retention{
+			FailedMaxAge: 90 * 24 * time.Hour,
+			// The defaults, since a zero field means no limit.
+			MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000, MaxTicks: 20_000_000, MaxBytes: 8 << 30,
+		}),
+		scheduler.WithApp("webapp", a.generation),
+		scheduler.WithPrune(),
+		scheduler.WithStrictInputs(),
+		scheduler.WithStrictValues(),
+		scheduler.WithCrashReports(),
 	}
+	if a.alertURL != "" {
+		opts = append(opts, console.WithWebhook(console.Webhook{URL: a.alertURL, Source: "webapp"}))
+	}
+
+	relay := func(ctx context.Context, s *scheduler.Scheduler) error { return a.box.Relay(ctx, a.db, s) }
+	return append(opts, scheduler.WithBackground(relay))
 }
 
 // Routes returns the service's API and the console.

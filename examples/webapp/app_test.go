@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"os"
@@ -40,6 +41,43 @@ func TestTrial_RetriesMailAndSendsItOnce(t *testing.T) {
 		s.Advance(3 * day)
 		s.WantRuns(t, "trial.reminder", 1)
 		f.mail.want(t, "ann@example.com: Welcome", "ann@example.com: Your trial ends soon")
+	})
+}
+
+func TestTrial_RetriedWorkflowSendsMailOnce(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		f.mail.losesReplies.Store(true)
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		s.Advance(2 * day)
+
+		f.mail.losesReplies.Store(false)
+		failed := scheduler.RunFilter{Tasks: []string{"trial"}, States: []scheduler.RunState{scheduler.Failed}}
+		if n, err := s.RetryMany(t.Context(), failed); n != 1 || err != nil {
+			t.Fatalf("retried %d workflows with error %v, want 1", n, err)
+		}
+		s.Advance(3 * day)
+		s.WantRuns(t, "trial", 1)
+		f.mail.want(t, "ann@example.com: Welcome", "ann@example.com: Your trial ends soon")
+	})
+}
+
+func TestWelcome_AlertsAndOutlastsLongOutage(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		s.Advance(time.Hour)
+		if n := f.alerts.Load(); n > 0 {
+			t.Errorf("got %d alerts before the outage, want none", n)
+		}
+
+		f.mail.down.Store(true)
+		f.post(t, "/welcomes", "ann@example.com", http.StatusAccepted)
+		s.Advance(20 * time.Hour) // the default retries never last this long
+		if f.alerts.Load() == 0 {
+			t.Error("got no alert during the outage")
+		}
+
+		f.mail.down.Store(false)
+		s.Advance(2 * time.Hour)
+		f.mail.want(t, "ann@example.com: Welcome")
 	})
 }
 
@@ -104,4 +142,14 @@ func TestConsole_RequiresPassword(t *testing.T) {
 	runApp(t, func(t *testing.T, _ *schedulertest.Scheduler, f *fixture) {
 		f.post(t, "/admin/jobs/api/v1/schedules/report/pause", "", http.StatusUnauthorized)
 	})
+}
+
+func TestRun_RefusesEmptyPassword(t *testing.T) {
+	t.Setenv("CONSOLE_PASSWORD", "")
+	t.Chdir(t.TempDir())
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // so that a regression starts no server
+	if err := run(ctx); !errors.Is(err, errNoPassword) {
+		t.Errorf("got error %v, want %v", err, errNoPassword)
+	}
 }

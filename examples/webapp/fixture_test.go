@@ -22,6 +22,8 @@ type fixture struct {
 	app  *App
 	url  string
 	mail fakeMail
+
+	alerts atomic.Int64 // requests to the webhook
 }
 
 // runApp runs a parallel test against the whole application, with production's options.
@@ -36,7 +38,12 @@ func runApp(t *testing.T, test func(*testing.T, *schedulertest.Scheduler, *fixtu
 	f := new(fixture)
 	provider := httptest.NewServer(&f.mail)
 	defer provider.Close()
-	f.app = &App{db: db, box: box, mailURL: provider.URL, jobsDir: "data/jobs"} // redirected by schedulertest
+	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { f.alerts.Add(1) }))
+	defer webhook.Close()
+	f.app = &App{
+		db: db, box: box, mailURL: provider.URL, alertURL: webhook.URL, generation: 1,
+		jobsDir: "data/jobs", backupDir: "data/backups", // redirected by schedulertest
+	}
 
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		f.app.now = s.Now
@@ -90,7 +97,8 @@ func (f *fixture) post(t *testing.T, path, email string, want int) {
 
 // fakeMail is a mail provider that sends one message per idempotency key.
 type fakeMail struct {
-	down atomic.Bool
+	down         atomic.Bool
+	losesReplies atomic.Bool // it sends the message, but the caller gets an error
 
 	mu         sync.Mutex
 	keys, sent []string
@@ -107,6 +115,9 @@ func (m *fakeMail) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if key := r.Header.Get("Idempotency-Key"); !slices.Contains(m.keys, key) {
 		m.keys = append(m.keys, key)
 		m.sent = append(m.sent, r.FormValue("to")+": "+r.FormValue("subject"))
+	}
+	if m.losesReplies.Load() {
+		w.WriteHeader(http.StatusGatewayTimeout)
 	}
 }
 

@@ -14,11 +14,13 @@ import (
 
 const remindAfter = 2 * 24 * time.Hour
 
+var retryForADay = scheduler.Retry(scheduler.Backoff{Initial: 10 * time.Second, Jitter: 0.1, Attempts: 34})
+
 // Each takes an account's mail address.
 var (
-	Trial    = scheduler.NewJob[string]("trial")
-	Welcome  = scheduler.NewJob[string]("trial.welcome", scheduler.Timeout(time.Minute))
-	Reminder = scheduler.NewJob[string]("trial.reminder", scheduler.Timeout(time.Minute))
+	Trial    = scheduler.NewJob[string]("trial", scheduler.StrictRetry())
+	Welcome  = scheduler.NewJob[string]("trial.welcome", scheduler.Timeout(time.Minute), retryForADay)
+	Reminder = scheduler.NewJob[string]("trial.reminder", scheduler.Timeout(time.Minute), retryForADay)
 )
 
 // AddJobs registers the handlers and the schedule with a scheduler that has not started.
@@ -27,7 +29,7 @@ func (a *App) AddJobs(s *scheduler.Scheduler) error {
 		scheduler.WithFunc(Trial, trial),
 		scheduler.WithFunc(Welcome, a.welcome),
 		scheduler.WithFunc(Reminder, a.remind),
-		scheduler.WithCron("report", "0 6 * * *", a.report,
+		scheduler.WithCron("report", "0 6 * * *", a.report, scheduler.Timeout(time.Minute), retryForADay,
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll}, scheduler.Overlap(scheduler.OverlapQueue(30))),
 	)
 }
@@ -67,8 +69,8 @@ func (a *App) report(ctx context.Context) error {
 	return err
 }
 
-// sendMail posts to the mail provider. A handler can run twice, so the run's ID is the
-// request's idempotency key.
+// sendMail posts to the mail provider. A handler can run twice, so the request has an
+// idempotency key. Unlike a step's run ID, that key survives a retry of the workflow.
 func (a *App) sendMail(ctx context.Context, to, subject string) error {
 	if a.mailURL == "" {
 		slog.Info("mail not sent, since MAIL_URL is not set", "to", to, "subject", subject)
@@ -81,7 +83,7 @@ func (a *App) sendMail(ctx context.Context, to, subject string) error {
 		return err
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	request.Header.Set("Idempotency-Key", scheduler.Current(ctx).Run().ID.String())
+	request.Header.Set("Idempotency-Key", scheduler.Current(ctx).IdempotencyKey().String())
 
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -22,10 +23,13 @@ import (
 )
 
 var (
-	addr    = flag.String("addr", "localhost:8080", "address to listen on")
-	dataDir = flag.String("data", "data", "directory for the scheduler and SQLite")
-	once    = flag.Bool("once", false, "exit as soon as the scheduler is ready")
+	addr       = flag.String("addr", "localhost:8080", "address to listen on")
+	dataDir    = flag.String("data", "data", "directory for the scheduler and SQLite")
+	generation = flag.Uint64("generation", 1, "number of this deploy; raise it for a rollback too")
+	once       = flag.Bool("once", false, "exit as soon as the scheduler is ready")
 )
+
+var errNoPassword = errors.New("set CONSOLE_PASSWORD to protect the console")
 
 func main() {
 	flag.Parse()
@@ -37,13 +41,26 @@ func main() {
 }
 
 func run(ctx context.Context) error {
+	// Without a password, a proxy on this machine would open the console to anyone.
+	password := os.Getenv("CONSOLE_PASSWORD")
+	if password == "" && !*once {
+		return errNoPassword
+	}
+
 	db, box, err := openDatabase(ctx, os.Getenv("DATABASE_URL"), *dataDir)
 	if err != nil {
 		return fmt.Errorf("open database: %w", err)
 	}
 	defer db.Close()
 
-	app := &App{db: db, box: box, mailURL: os.Getenv("MAIL_URL"), jobsDir: filepath.Join(*dataDir, "jobs"), now: time.Now}
+	app := &App{
+		db: db, box: box, mailURL: os.Getenv("MAIL_URL"), now: time.Now,
+
+		jobsDir:    filepath.Join(*dataDir, "jobs"),
+		backupDir:  cmp.Or(os.Getenv("BACKUP_DIR"), filepath.Join(*dataDir, "backups")),
+		alertURL:   os.Getenv("WEBHOOK_URL"),
+		generation: *generation,
+	}
 	s, err := scheduler.New(app.Options()...)
 	if err != nil {
 		return err
@@ -60,7 +77,7 @@ func run(ctx context.Context) error {
 		defer stopJobs()
 		select {
 		case <-s.Ready():
-			return serve(ctx, app.Routes(s, os.Getenv("CONSOLE_PASSWORD")))
+			return serve(ctx, app.Routes(s, password))
 		case <-ctx.Done():
 			return nil
 		}
