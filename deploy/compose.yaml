@@ -8,7 +8,7 @@ x-service: &service
   read_only: true
   tmpfs: ["/tmp:mode=1777"] # Docker mounts it as root
   cap_drop: [ALL]
-  stop_grace_period: 20s # DRAIN_TIMEOUT plus 15 s
+  stop_grace_period: 30s # DRAIN_TIMEOUT plus 25 s
 
 x-node-environment: &node-environment
   CLUSTER_ADDR: ":7400"
