@@ -302,6 +302,8 @@ func IsPermanent(err error) bool { return worker.IsPermanent(err) }
 func RetryAfter(err error, d time.Duration) error { return worker.RetryAfter(err, d) }
 
 // Snooze returns an error that reschedules the run after d without counting as a failure.
+// It does not reset the count of failures, so a run that snoozes indefinitely needs
+// [Unlimited] attempts. To repeat a job, prefer a schedule with [After].
 func Snooze(d time.Duration) error { return worker.Snooze(d) }
 
 // IsSnooze reports whether err was created by [Snooze]. Middleware can use it to

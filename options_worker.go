@@ -79,7 +79,8 @@ func WithConcurrency(n int) Option {
 }
 
 // WithDrainTimeout sets how long [Scheduler.Run] waits for handlers at shutdown.
-// The default, 5 seconds, fits within Docker's 10-second grace period.
+// The default is 5 seconds. The rest of a shutdown is usually brief, but allow it 25
+// more seconds before the process is killed.
 func WithDrainTimeout(d time.Duration) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if d < 0 {

@@ -118,7 +118,7 @@ func (id *RunID) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// A Run is a snapshot of one execution of a task.
+// A Run is a snapshot of one invocation of a task, which may take several attempts.
 type Run struct {
 	ID       RunID         `json:"id"`
 	Task     string        `json:"task"`

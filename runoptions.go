@@ -248,12 +248,13 @@ func ForTenant(name string) RunOption {
 // NoTimeout, passed to [Timeout], disables a scheduled run's default timeout.
 const NoTimeout time.Duration = store.NoTimeout
 
-// Timeout cancels each attempt's context after d, with cause [ErrTimeout].
+// Timeout cancels each attempt's context after d, with cause [ErrTimeout]. A handler
+// that ignores its context keeps its slot and blocks its schedule until it returns; see
+// [HeartbeatTimeout].
 //
-// By default, only runs created by a schedule time out, so that a hung handler cannot
-// block the schedule. The default limit lasts until the schedule has come due three more
-// times, and is at least an hour. With a [Custom] trigger, it is one day. If the schedule
-// has fewer than three ticks left, there is no default timeout.
+// By default, only runs created by a schedule time out. The default limit lasts until the
+// schedule has come due three more times, and is at least an hour. With a [Custom] trigger,
+// it is one day. If the schedule has fewer than three ticks left, there is no default timeout.
 func Timeout(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckPositive("timeout", d))

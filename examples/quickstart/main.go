@@ -73,7 +73,7 @@ func run(ctx context.Context, dir string, once bool) error {
 		return err
 	}
 	defer func() {
-		// ctx is already done. Drain within Docker's 10-second grace period.
+		// ctx is already done. The drain needs its own deadline.
 		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer cancel()
 		if err := s.Shutdown(drain); err != nil {

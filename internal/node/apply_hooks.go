@@ -94,7 +94,7 @@ func (rec *eventTelemetryReporter) recordTick(e *store.Event) {
 	rec.tel.Tick(e.Tick.Outcome)
 	rec.alerts.addForTick(e.Schedule, e.Tick)
 	if e.Tick.Outcome == store.TickSkipped && e.Schedule.Skips == store.ManySkips {
-		rec.log.Warn("schedule skipped 3 ticks in a row because a run is unfinished; consider a timeout",
+		rec.log.Warn("schedule skipped 3 ticks in a row because a run is unfinished; check that it has a timeout, and that its handler returns when its context is done",
 			keySchedule, e.Schedule.ID, keyRun, e.Tick.Run, keySince, e.Tick.Run.Time())
 	}
 }

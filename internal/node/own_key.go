@@ -27,6 +27,6 @@ func WarnOfOwnKey(ctx context.Context, holders ...store.RunID) {
 		own = append(own, step.Parent, step.Root)
 	}
 	if slices.ContainsFunc(holders, func(id store.RunID) bool { return !id.IsZero() && slices.Contains(own, id) }) {
-		x.Logger().WarnContext(ctx, "no run was enqueued, because the enqueuing run holds the unique key; to repeat a run, snooze it or use a schedule")
+		x.Logger().WarnContext(ctx, "no run was enqueued, because the enqueuing run holds the unique key; to repeat a run, use a schedule, or snooze it with unlimited attempts")
 	}
 }

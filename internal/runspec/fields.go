@@ -59,7 +59,7 @@ var AllFields = []RunOptionField{
 	},
 	{
 		"expire_after", anywhere, "90s", limitCodec(false, func(t *RunTemplate) *int64 { return &t.ExpireAfter }),
-		`A run expires if it has not started within this duration. "none" overrides the task's setting.`,
+		`A run expires if it has not started this long after its enqueue (including any delay) or its tick. "none" overrides the task's setting.`,
 	},
 	{
 		"exclusive", anywhere, true, boolCodec(func(t *RunTemplate) *bool { return &t.Exclusive }),

@@ -32,7 +32,7 @@ type namedError struct {
 func (e *namedError) Unwrap() error { return e.error }
 
 // Errorf is like [fmt.Errorf], but [Relabel] can replace the arguments of type [Name].
-// Relabel drops the text around the error, so it must be complete by itself. Within one
+// Relabel drops the text around the error, so it must be self-contained. Within one
 // option, join it only with other results of Errorf.
 func Errorf(format string, args ...any) error {
 	return &namedError{fmt.Errorf(format, args...), format, args}
@@ -45,7 +45,7 @@ type relabeledError struct {
 
 func (e *relabeledError) Unwrap() error { return e.original }
 
-// Relabel formats an error of scheduler.New, which joins those of its options, with the
+// Relabel formats an error of scheduler.New, which joins its options' errors, with the
 // labels of src. An option's error is unchanged if src supplied none of the settings that
 // it names, since the option then came from Go code. The result wraps err.
 func Relabel(err error, src Source) error {

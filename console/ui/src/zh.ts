@@ -175,7 +175,7 @@ export const zh = {
   'Command': '命令',
   'Go back': '返回',
   'No runs yet': '暂无运行',
-  'A run is one execution of a task. To enqueue one:': '运行是任务的一次执行。入队方式：',
+  'A run is one invocation of a task. To enqueue one:': '运行是任务的一次调用。入队方式：',
   Input: '输入',
   'Insert empty fields': '插入空字段',
   'Use current options': '使用当前选项',

@@ -24,7 +24,7 @@ class _CommonOptions(TypedDict, total=False):
     total_timeout: Duration | None
     """Time limit for the whole run, including retries, or None. Unlimited by default."""
     expire_after: Duration | None
-    """A run expires if it has not started within this duration. None overrides the task's setting."""
+    """A run expires if it has not started this long after its enqueue (including any delay) or its tick. None overrides the task's setting."""
     exclusive: bool
     """Prevents attempts from overlapping during a network partition."""
     at_most_once: bool

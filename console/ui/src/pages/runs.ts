@@ -398,7 +398,7 @@ const none = () =>
     pageHead(t('Runs'), null, can('enqueue') && button(t('New run'), () => openEnqueue(), { icon: 'plus', kind: 'primary' })),
     empty(
       t('No runs yet'),
-      t('A run is one execution of a task. To enqueue one:'),
+      t('A run is one invocation of a task. To enqueue one:'),
       'run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})',
       'POST api/v1/runs\n\n{"name": "email.send", "payload": {"To": "a@example.com"}, "timeout": "30s"}',
     ),
