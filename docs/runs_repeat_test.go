@@ -39,7 +39,7 @@ func TestRepeat_ScheduleOutlivesErrors(t *testing.T) {
 	)
 }
 
-func TestRepeat_SnoozeNeedsUnlimitedAttempts(t *testing.T) {
+func TestLongRepeat_SnoozeNeedsUnlimitedAttempts(t *testing.T) {
 	var limited, unlimited atomic.Int64
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		defaultAttempts := scheduler.Retry(scheduler.Backoff{Max: time.Minute})
