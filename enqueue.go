@@ -120,6 +120,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	if err := s.encodeInputs(ctx, e); err != nil {
 		return nil, res, opError(err, "enqueue %q", calls[0].Task())
 	}
+	reviewReplay(ctx, calls, e)
 
 	e.SkipDuplicates = skipDuplicates
 	if res, err = componentsOf(s).node.Runs.Submit(ctx, calls[0].Task(), e); err != nil {

@@ -77,6 +77,8 @@ func (f Finding) String() string {
 //     effect because the schedule or calendar exists
 //   - under the rule "value", the values that changed when this node stored them; see
 //     [WithStrictValues]
+//   - under the rule "effect", as notes, the probably unintended effects that this node has
+//     logged since it started, such as a run that expires before it is due
 //
 // It applies the rules for tasks and inputs to a sample of the pending runs too: the oldest
 // 100,000, and the inputs of 1,000 per task, or 20 if a codec has encoded them.

@@ -288,7 +288,7 @@ func TotalTimeout(d time.Duration) RunOption {
 }
 
 // ExpireAfter marks the run [Expired] if it has not started within d of being
-// enqueued. By default, runs do not expire.
+// enqueued, so d must include the delay of [In] or [At]. By default, runs do not expire.
 //
 // For a schedule's tick, d counts from the scheduled time, and a tick more than d late
 // is recorded as missed. For a schedule's manual, backfilled and retried runs, d counts

@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -156,7 +157,7 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // unless they are paused by [PauseOnFailure]. It is safe to repeat after an error.
 // Set f.States or f.Retrying, or delayed runs will also start immediately. Runs with
 // [Run].OutcomeUnknown are skipped too: check whether each one took effect before you
-// retry it.
+// retry it. A failed step is retried only through its workflow, which f must match.
 //
 // The finished runs of a key in an ordered queue are retried in the order in which they
 // were enqueued, and f.Limit takes the oldest of them. A finished run is skipped if a
@@ -171,7 +172,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	var mu sync.Mutex // guards the variables below; retries run concurrently
 	unresumable, last, lastErr := 0, RunID{}, error(nil)
 	retry := func(ctx context.Context, id RunID) error {
-		err := s.RetryNow(ctx, id)
+		err := retrySelected(ctx, s, &f, id)
 		if errors.Is(err, nodeerr.ErrNotResumable) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -180,9 +181,18 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 		return err
 	}
 
+	var steps usage.SkippedSteps
 	n, err := changeMany(ctx, s, f, nil, "retry", (*node.RunService).RetryBatches, retry, func(r *Run) bool {
-		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running && r.PausedUntil.IsZero() || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
+		if r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) { // steps are retried through their parent
+			steps.Add(store.RunID(r.ID), store.RunState(r.State))
+			return true
+		}
+		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running && r.PausedUntil.IsZero()
 	})
+	if err == nil && n+unresumable == 0 {
+		c := componentsOf(s)
+		steps.Report(c.cfg.Usage, f.query(c.node.Replica.Now()), c.node.Runs.Find)
+	}
 	if err == nil && unresumable > 0 {
 		err = fmt.Errorf("scheduler: retry runs: %d of the matching runs cannot be retried, including run %v: %w", unresumable, last, lastErr)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/usage"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -56,7 +57,42 @@ func newReviewedEnqueue(ctx context.Context, client any, calls []Call, maxPayloa
 	if err := reviewCalls(ctx, c, calls); err != nil {
 		return nil, err
 	}
-	return newEnqueue(ctx, calls, maxPayload, fromLocalHandler)
+	e, err := newEnqueue(ctx, calls, maxPayload, fromLocalHandler)
+	if err == nil {
+		reviewReplay(ctx, calls, e)
+	}
+	return e, err
+}
+
+// reviewReplay warns if a workflow's replay creates one of the runs of e again.
+func reviewReplay(ctx context.Context, calls []Call, e *store.Enqueue) {
+	position, between := workflow.BetweenSteps(ctx)
+	if !between {
+		return
+	}
+	for i := range e.Runs {
+		if n := &e.Runs[i]; n.ID.IsZero() && n.Unique == "" && n.Debounce == nil {
+			reporterOf(ctx, nil).WorkflowEnqueue(worker.Current(ctx).Run(), position, calls[i].Task(), calls[i].input)
+			return
+		}
+	}
+}
+
+// retrySelected is [Scheduler.RetryNow] for a run that f selected. It warns if that ends
+// a delay although f names no state.
+func retrySelected(ctx context.Context, s *Scheduler, f *RunFilter, id RunID) error {
+	if len(f.States) > 0 || f.Retrying {
+		return s.RetryNow(ctx, id)
+	}
+
+	n := componentsOf(s).node
+	before := n.Runs.InMemory(store.RunID(id))
+	wall, elapsed := n.Replica.Now()
+	err := s.RetryNow(ctx, id)
+	if err == nil && usage.IsDelayed(before, wall, elapsed) {
+		s.reporter().Effect(before.Spec.Task, message.UsageDelaySkipped, before.Spec.Task)
+	}
+	return err
 }
 
 // newReviewedDefinition is [newDefinition] followed by [reviewCall].
@@ -190,7 +226,11 @@ func lintUsage(c *schedulerConfig, declared []Option) (found []Finding, errs []e
 	r := c.Usage.DryRun()
 	errs = reportOptions(r, all)
 	for _, w := range r.Warnings() {
-		found = append(found, Finding{Finding: cron.Finding{Severity: Warning, Rule: cron.Rule(w.Rule), Text: w.Text}})
+		severity := Warning
+		if w.Rule == usage.RuleEffect {
+			severity = Note
+		}
+		found = append(found, Finding{Finding: cron.Finding{Severity: severity, Rule: cron.Rule(w.Rule), Text: w.Text}})
 	}
 	return found, errs
 }

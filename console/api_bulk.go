@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/usage"
 )
 
 type bulkActionQuery struct {
@@ -13,6 +14,7 @@ type bulkActionQuery struct {
 	Options string `query:"options"` // for change, the new options in JSON, as in the body of runs/{id}/change
 
 	allowed func(*scheduler.Run) bool // reuses earlier authorization decisions; may be nil
+	steps   *usage.SkippedSteps       // collects the skipped steps; may be nil
 }
 
 type scheduleBulkQuery struct {

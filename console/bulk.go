@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -166,6 +167,9 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 				reason = "superseded"
 			}
 		}
+		if reason == skipFollowsParent {
+			in.steps.Add(store.RunID(r.ID), store.RunState(r.State))
+		}
 		if reason != "" {
 			skipped[reason]++
 			continue
@@ -254,7 +258,8 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 
 	detached := q.http.WithContext(context.WithoutCancel(q.ctx())) // the operation outlives the request
 	allowed := h.config.runAuthorizer(detached, bulkActions[action].action)
-	preview, err := h.preview(q, bulkActionQuery{runsFilter: in.runsFilter, Action: action, allowed: allowed})
+	var steps usage.SkippedSteps
+	preview, err := h.preview(q, bulkActionQuery{runsFilter: in.runsFilter, Action: action, allowed: allowed, steps: &steps})
 	if err != nil {
 		return Operation{}, err
 	}
@@ -272,11 +277,25 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 	if err != nil {
 		return Operation{}, err
 	}
+	warnings := preview.warnings()
+	if action == "retry" && preview.Will == 0 {
+		warnings = append(warnings, h.reportSteps(&steps, &f.RunFilter)...)
+	}
+
 	op := newOperation(q, id, action, &in)
 	op.state.Expected = preview.Will
 	f.payloads, f.allowed = q.redact.payloadReader(detached), allowed
 	started, err := h.launch(q, op, func() error { return h.runner.applyAll(op, f) })
-	return started.withWarnings(preview.warnings()), err
+	return started.withWarnings(warnings), err
+}
+
+// reportSteps logs and returns a warning if a bulk retry selects steps instead of their workflows.
+func (h *bulkActionHTTPHandler) reportSteps(steps *usage.SkippedSteps, f *scheduler.RunFilter) []Warning {
+	text := steps.Report(internals.Usage(h.sched), internals.Query(h.sched, f), internals.Node(h.sched).Runs.Find)
+	if text == "" {
+		return nil
+	}
+	return []Warning{{"only_steps", text}}
 }
 
 // launch registers op and calls apply in the background, unless a duplicate request came first.

@@ -127,6 +127,9 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 		for _, o := range preview.Outdated {
 			a.client.warn(o.Text)
 		}
+		if verb == "Retry" && preview.Will == 0 && slices.ContainsFunc(preview.Left, func(l console.LeftAlone) bool { return l.Reason == "step" }) {
+			a.notef("Failed steps are retried only with their workflow. Select the workflow's task instead.")
+		}
 		return a.print(preview, tables...)
 	}
 	question := describePauses(&preview) + describeOptions(&preview) + fmt.Sprintf("%s %d of %d matching %s?", verb, preview.Will, preview.Matching, noun)

@@ -28,6 +28,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.permits.notify(events)
 	n.Storage.Applied(events)
 	n.countScheduleEdits(events)
+	n.usage.Applied(st, b, results, events)
 	chansync.Notify(n.trouble.applied)
 	timeskip.Of(n.cfg.Clock).NoteChange()
 

@@ -22,6 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/taskinfo"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -58,6 +59,7 @@ type Node struct {
 	logs         *runLogService
 	alerts       *alertQueue // nil if no callbacks are configured
 	events       *eventTelemetryReporter
+	usage        *usage.Monitor
 	diagnostics  *diagnosticsCollector
 	trouble      *troubleMonitor
 	stepTasks    stepTaskCounter
@@ -126,6 +128,7 @@ func New(cfg Config) (*Node, error) {
 	}, r, n.Peers, n.lifecycle, n.log)
 	n.alerts = newAlertQueue(&n.cfg, n.Runs, n.log)
 	n.events = &eventTelemetryReporter{tel: tel, alerts: n.alerts, log: n.log}
+	n.usage = usage.NewMonitor(cfg.Usage, n.Runs.Find)
 	n.background = newBackgroundTaskGroup(cfg.Background, n.log)
 	return n, nil
 }
@@ -216,6 +219,7 @@ func (n *Node) Start(ctx context.Context) error {
 // has begun. The caller must then close it.
 func (n *Node) finishStart(ctx context.Context, err error) error {
 	err = n.lifecycle.finishStart(err, func() {
+		n.usage.Start(n.Go) // only now, since earlier entries may be from a release that was since corrected
 		n.serveStandbys()
 		if n.alerts != nil {
 			n.alerts.start(ctx) // only now, since callbacks may call the scheduler

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 const (
 	RuleValue  = "value"
 	RuleOption = "option"
+	RuleEffect = "effect" // a note, since the effect may be intended
 )
 
 // maxWarnings limits the warnings of one format, since an application may derive the names
@@ -47,6 +49,9 @@ type Reporter struct {
 	mu       sync.Mutex
 	log      *slog.Logger // nil before Start
 	warnings []Warning
+	causes   map[cause]bool // of warnings
+	counts   map[string]int // of warnings, by format
+	enqueues *enqueueHistory
 }
 
 // Start logs the warnings so far, and later ones as they occur.
@@ -87,6 +92,20 @@ func (r *Reporter) Option(name, format string, args ...any) {
 	r.warn(RuleOption, cause{format: format, name: name}, args...)
 }
 
+// Effect warns of what a call has caused, once for each format and name. r may be nil.
+func (r *Reporter) Effect(name, format string, args ...any) {
+	if r != nil {
+		r.warn(RuleEffect, cause{format: format, name: name}, args...)
+	}
+}
+
+// isNew reports whether [Reporter.Effect] would warn, which saves the cost of a check.
+func (r *Reporter) isNew(name, format string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.isNewLocked(cause{format: format, name: name})
+}
+
 func (r *Reporter) warn(rule string, c cause, args ...any) {
 	r.mu.Lock()
 	if !r.isNewLocked(c) {
@@ -96,24 +115,21 @@ func (r *Reporter) warn(rule string, c cause, args ...any) {
 	c.name = strings.Clone(c.name)
 	w, log := Warning{rule, fmt.Sprintf(c.format, args...), c}, r.log
 	r.warnings = append(r.warnings, w)
+	if r.causes == nil {
+		r.causes, r.counts = make(map[cause]bool), make(map[string]int)
+	}
+	r.causes[c] = true
+	r.counts[c.format]++
 	r.mu.Unlock()
 
+	w.collect()
 	if log != nil {
 		w.logTo(log)
 	}
 }
 
 func (r *Reporter) isNewLocked(c cause) bool {
-	alike := 0
-	for _, w := range r.warnings {
-		if w.cause == c {
-			return false
-		}
-		if w.cause.format == c.format {
-			alike++
-		}
-	}
-	return alike < maxWarnings
+	return !r.causes[c] && r.counts[c.format] < maxWarnings
 }
 
 // Warnings returns the warnings in the order of their first occurrence.
@@ -124,7 +140,11 @@ func (r *Reporter) Warnings() []Warning {
 }
 
 // DryRun returns a copy of r that logs nothing.
-func (r *Reporter) DryRun() *Reporter { return &Reporter{Strict: r.Strict, warnings: r.Warnings()} }
+func (r *Reporter) DryRun() *Reporter {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return &Reporter{Strict: r.Strict, warnings: slices.Clone(r.warnings), causes: maps.Clone(r.causes), counts: maps.Clone(r.counts)}
+}
 
 func (w Warning) logTo(log *slog.Logger) {
 	log.Warn("probable mistake in the application", keyRule, w.Rule, keyProblem, w.Text)
