@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the programs in examples/ and ai/examples/ and runs each with -once.
-# Each must exit with status 0 within two minutes.
+# Each must exit with status 0 within two minutes. Neither they nor the Example
+# functions may cause a warning of docs/reference/warnings.md.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -15,6 +16,15 @@ for module in . ai; do
 done
 $GO -C examples/webapp build -o "$work/bin/" .
 
+export TEST_ESCAPEMENT_EFFECTS_FILE=$work/warnings
+: >"$TEST_ESCAPEMENT_EFFECTS_FILE"
+for module in . ai; do
+  mapfile -t packages < <($GO -C $module list -f '{{.Dir}}' ./... | while read -r dir; do
+    if grep -qs '^func Example' "$dir"/*_test.go; then echo "$dir"; fi
+  done)
+  $GO -C $module test -count 1 -run '^Example' "${packages[@]}"
+done
+
 failed=
 for program in "$work"/bin/*; do
   name=${program##*/}
@@ -24,6 +34,9 @@ for program in "$work"/bin/*; do
   (cd "$work/$name" && $limit "$program" -once </dev/null) || failed+=" $name"
 done
 
+if grep . "$TEST_ESCAPEMENT_EFFECTS_FILE" >&2; then
+  failed+=" (warnings)"
+fi
 if [ -n "$failed" ]; then
   echo "failed:$failed" >&2
   exit 1

@@ -8,10 +8,11 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-func TestMain(m *testing.M) { testmain.Run(m) }
+func TestMain(m *testing.M) { testmain.Run(m, usage.ForbidEffects()) }
 
 func TestLongWorkflows_PassCheckUnchanged(t *testing.T) {
 	opts := append(apitest.SelfCheck(t),

@@ -274,7 +274,7 @@ func TestEnqueue_WarnsOfMisspelledQueue(t *testing.T) {
 	})
 }
 
-func TestEnqueue_WarnsOfReplay(t *testing.T) {
+func TestLongEnqueue_WarnsOfReplay(t *testing.T) {
 	pause := func(ctx context.Context, name string) error { return scheduler.Sleep(ctx, name, 2*time.Minute) }
 	type sender = func(ctx context.Context, in string) error
 	for name, handler := range map[string]func(context.Context, sender) error{

@@ -92,7 +92,7 @@ func (r *Reporter) Option(name, format string, args ...any) {
 	r.warn(RuleOption, cause{format: format, name: name}, args...)
 }
 
-// Effect warns of what a call has caused, once for each format and name. r may be nil.
+// Effect warns of the unintended effect of a call, once for each format and name. r may be nil.
 func (r *Reporter) Effect(name, format string, args ...any) {
 	if r != nil {
 		r.warn(RuleEffect, cause{format: format, name: name}, args...)

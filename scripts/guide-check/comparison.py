@@ -22,6 +22,15 @@ GENERATED = re.compile(
 # Only the types of these fields are compared.
 UNSTABLE = {"applied", "fence", "level", "worker"}
 
+# A log line, in text or JSON, with a warning of docs/reference/warnings.md.
+EFFECT = re.compile(r'\brule=effect\b|"rule": ?"effect"')
+
+
+def effect_warnings(directory: Path) -> list[str]:
+    """Returns the warnings about unintended effects of a deployment and its neighbors."""
+    logs = [path.read_text(errors="replace") for path in directory.rglob("log") if path.is_file()]
+    return [line for log in logs for line in log.splitlines() if EFFECT.search(line)]
+
 
 def differences(old: Any, new: Any, path: str = "") -> Iterator[str]:
     """Yields what a reader of the JSON value `old` would miss in `new`, which may add fields."""
@@ -75,3 +84,5 @@ def _compare(setup: Setup, release: str, directory: Path) -> None:
     assert control.result(), "the setup observed nothing"
     changes = list(differences(control.result(), upgraded.result()))
     assert not changes, "\n".join(changes)
+    warnings = effect_warnings(directory / "upgraded")
+    assert not warnings, "\n".join(warnings)

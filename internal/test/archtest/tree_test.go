@@ -91,7 +91,7 @@ func TestTree_LongTestsUseTestMain(t *testing.T) {
 		source, err := fs.ReadFile(root, name)
 		dir := path.Dir(name)
 		long[dir] = long[dir] || bytes.Contains(source, []byte("\nfunc "+thorough.LongPrefix))
-		skipped[dir] = skipped[dir] || bytes.Contains(source, []byte("testmain"+".Run(m)"))
+		skipped[dir] = skipped[dir] || bytes.Contains(source, []byte("testmain"+".Run(m"))
 		return err
 	})
 	if err != nil {

@@ -113,7 +113,7 @@ func TestNoWarning_BulkRetries(t *testing.T) {
 	})
 }
 
-func TestNoWarning_WorkflowEnqueuesOnce(t *testing.T) {
+func TestLongNoWarning_WorkflowEnqueuesOnce(t *testing.T) {
 	type sender = func(context.Context, ...scheduler.RunOption) error
 	pause := func(ctx context.Context, name string) error { return scheduler.Sleep(ctx, name, 2*time.Minute) }
 	step := func(ctx context.Context, name string, f func(context.Context) error) error {
