@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/testmain"
+	"github.com/escapement-go/scheduler/internal/usage"
 )
 
-func TestMain(m *testing.M) { testmain.Run(m) }
+func TestMain(m *testing.M) { testmain.Run(m, usage.ForbidEffects()) }
