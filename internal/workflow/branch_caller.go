@@ -32,6 +32,7 @@ const (
 	errCallInCondition branchMisuseError = "the condition of WaitUntil may only read variables"
 	errOutsideChange   branchMisuseError = "an inline step, timer or plain goroutine canceled a branch's context or made a WaitUntil condition true, which a replay would not repeat; do that in the handler or a branch"
 	errNestedNext      branchMisuseError = "an inline step of a workflow with branches cannot call Next, since it runs in no fixed order; name the wait with Receive"
+	errOuterContext    branchMisuseError = "an inline step of a workflow with branches must pass on the context that its function received, not that of the handler or a branch"
 	errNeedsBranch     branchMisuseError = "a branch is not a step, so neither a step nor the result of a graph can depend on it; wait for it first"
 	errTooManyWaits    branchMisuseError = "a workflow with branches can record at most 65,536 waits; use child workflows or ContinueAsNew"
 )
@@ -88,7 +89,7 @@ func (t *StepTracker) callerBranches() *branchSet {
 }
 
 // route is callerBranches for a call that an inline step may also make. It returns an
-// error for a plain goroutine of a workflow with branches.
+// error for a plain goroutine of a workflow with branches, and if ctx does not identify the step.
 func (t *StepTracker) route(ctx context.Context) (*branchSet, error) {
 	if s := t.callerBranches(); s != nil || t.branches.Load() == nil {
 		return s, nil
@@ -97,6 +98,9 @@ func (t *StepTracker) route(ctx context.Context) (*branchSet, error) {
 	defer t.mu.Unlock()
 	if t.scopes.current(ctx) == nil {
 		return nil, t.NoteMisuse(errNotOnBranch)
+	}
+	if ctx.Value(stepScopeContextKey{}) == nil {
+		return nil, t.NoteMisuse(errOuterContext)
 	}
 	return nil, nil
 }

@@ -15,7 +15,8 @@ import (
 
 // This file ends an attempt that has branches. Unless the run is suspended, the inline
 // steps in progress finish first. The branches of those that succeed continue to their
-// next wait, so that they can declare an Undo step. Then each branch exits at its wait.
+// next wait, so that they can declare an Undo step; see [branchProgress]. Then each branch
+// exits at its wait.
 
 const keyBranch = "branch"
 
@@ -89,6 +90,7 @@ func (s *branchSet) mustWrite(do func(logCtx context.Context) error) {
 // exit ends the current branch of an attempt that is stopping.
 func (s *branchSet) exit() {
 	t := s.tracker
+	s.freezeProgress()
 	if s.current != s.handler {
 		runtime.Goexit()
 	}
@@ -128,6 +130,7 @@ func (s *branchSet) drain() {
 
 // nextToDrain is [branchSet.next] for an attempt that is stopping.
 func (s *branchSet) nextToDrain() *branchWait {
+	s.freezeProgress()
 	s.declaredAtStop = cmp.Or(s.declaredAtStop, s.tracker.countDeclared())
 	for !s.leavesNoTrace() {
 		s.keepWork(false)
@@ -195,7 +198,8 @@ func (s *branchSet) keepWork(flush bool) {
 	t := s.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.endProvisionalLocked()
+	s.clearUncommittedLocked()
+	t.listUnreceivedLocked()
 	t.draining = true
 	if !flush {
 		t.discardLocked()
@@ -223,6 +227,7 @@ func (t *StepTracker) JoinBranches(ctx context.Context, err error) error {
 	if s.failure != nil || t.attempt.Left() {
 		s.exit()
 	}
+	s.endTurn()
 	if !succeeded {
 		return err
 	}
@@ -303,64 +308,6 @@ func (s *branchSet) logIgnoredErrors(ctx context.Context) {
 	}
 }
 
-// blameBranches makes a manual retry repeat the failures that branches have returned and
-// the workflow has not moved past, even if the handler's error wraps only one of them.
-func (s *branchSet) blameBranches() {
-	t := s.tracker
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	var failed, canceled []error
-	for _, b := range s.started {
-		switch recent := b.declared >= s.declaredAtStop; {
-		case recent && b.canceled:
-			canceled = append(canceled, b.err)
-		case recent || b.failedUnobserved():
-			failed = append(failed, b.err)
-		}
-	}
-	t.outcomes.ofBranches = t.outcomes.wrappedBy(errors.Join(failed...))
-	t.outcomes.ofCanceled = t.outcomes.wrappedBy(errors.Join(canceled...))
-}
-
-// storeCauses precedes a suspension. If the run is then canceled, no attempt blames the
-// branches whose failure nothing has received, so they are blamed in advance. The first
-// write of the next attempt withdraws that.
-//
-// An error that came straight from an inline function is ambiguous, as in [StepTracker.Finish].
-// Only a replay can attribute it.
-func (s *branchSet) storeCauses() (ambiguous bool) {
-	if s.outcomes.replaying() { // a later turn may have received them
-		return false
-	}
-	var failed []error
-	for _, b := range s.started {
-		if b.failedUnobserved() {
-			failed = append(failed, b.err)
-		}
-	}
-
-	t := s.tracker
-	s.write(func(ctx context.Context) error {
-		var causes []store.RunID
-		for _, i := range t.outcomes.wrappedBy(errors.Join(failed...)) {
-			ambiguous = ambiguous || t.outcomes.failures[i].original
-			for _, step := range t.outcomes.failures[i].steps {
-				causes = append(causes, step.id)
-			}
-		}
-		causes = causes[:min(len(causes), maxCauses)]
-		if ambiguous || slices.Equal(causes, t.outcomes.savedCauses) {
-			return nil
-		}
-
-		ctx, cancel := FinalContext(ctx)
-		defer cancel()
-		t.outcomes.causes, t.outcomes.dirty = causes, true
-		return t.flushLocked(ctx)
-	})
-	return ambiguous
-}
-
 // CloseBranches must be called on the handler's goroutine before [StepTracker.Exit].
 // It returns when the goroutines of the branches have exited.
 func (t *StepTracker) CloseBranches() {
@@ -384,7 +331,8 @@ func (t *StepTracker) CloseBranches() {
 	}
 
 	t.mu.Lock()
-	s.endProvisionalLocked()
+	s.clearUncommittedLocked()
+	t.listUnreceivedLocked()
 	t.draining = false
 	t.mu.Unlock()
 	s.steps.close()

@@ -28,7 +28,7 @@ func (t *StepTracker) Go(ctx context.Context, name string, f BranchFunc) (store.
 	}
 
 	b := &branch{name: fmt.Sprintf("branch %q", name), index: len(s.started) + 1, id: id, resume: make(chan struct{}), parked: make(chan struct{})}
-	b.scope, b.cancel = s.wakeups.newScope(context.WithValue(ctx, branchContextKey{}, b))
+	b.scope, b.cancel = s.wakeups.newScope(ctx)
 	s.started, s.byID[id] = append(s.started, b), b
 	s.live++
 
@@ -37,14 +37,6 @@ func (t *StepTracker) Go(ctx context.Context, name string, f BranchFunc) (store.
 	s.watchCurrent()
 	s.admit()
 	return id, nil
-}
-
-type branchContextKey struct{}
-
-// branchOf returns the branch from whose context ctx derives, or nil for the handler's.
-func branchOf(ctx context.Context) *branch {
-	b, _ := ctx.Value(branchContextKey{}).(*branch)
-	return b
 }
 
 // reserveBranch gives a branch the name under which a race records it as the winner.
@@ -94,8 +86,11 @@ func (s *branchSet) complete(b *branch, result any, err error) {
 		s.fail(fmt.Errorf("%s: %w", b.name, err))
 		return
 	}
+	if err != nil && !b.canceled {
+		s.setUnreceived(b, err)
+	}
 	s.commitFailure()
-	s.partial.noteWait()
+	s.endTurn()
 
 	b.rank, b.after, b.declared = len(s.started)-s.live+1, s.outcomes.latest, s.tracker.countDeclared()
 	b.result, b.err = result, err
@@ -129,6 +124,9 @@ func (t *StepTracker) Join(ctx context.Context, id store.RunID) (any, error) {
 	}
 	if !b.returned() {
 		return nil, context.Cause(ctx)
+	}
+	if b.failedUnobserved() {
+		s.setUnreceived(b, nil)
 	}
 	if !b.observed {
 		b.observed, b.declared = true, t.countDeclared()

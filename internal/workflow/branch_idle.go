@@ -209,8 +209,7 @@ func (s *branchSet) suspendIfIdle() {
 	if s.calls.unrecorded+len(s.calls.external) > 0 || open == 0 || open > store.MaxNeeds {
 		return
 	}
-	ambiguous := s.storeCauses()
-	if ambiguous || s.steps.stale { // the latter if a step has just finished
+	if s.steps.stale { // a step has just finished
 		s.suspend(s.tracker.replayAtOnce())
 	}
 	s.suspend(runIDs(s.steps.records()))

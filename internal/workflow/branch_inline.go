@@ -16,12 +16,11 @@ import (
 // own while the other branches continue.
 //
 // A result is stored as soon as possible. An error is buffered only in the branch's
-// turn, and is provisional until that turn ends: if the branch fails instead of moving
+// turn, and is uncommitted until that turn ends: if the branch fails instead of moving
 // on, no other branch has seen the error, and the next attempt can call the function again.
 type inlineCall struct {
 	wait  *branchWait
 	step  store.NewStep
-	from  *branch // [branchOf] its context
 	scope *inlineStepScope
 	call  func() error // sets value and err; its own error ends the attempt
 
@@ -33,7 +32,7 @@ type inlineCall struct {
 // inline is [StepTracker.Inline] for a branch.
 func (s *branchSet) inline(ctx context.Context, name string, fn InlineStepFunc) (InlineStepResult, error) {
 	t, canceled := s.tracker, s.isCanceled(ctx)
-	c := &inlineCall{from: branchOf(ctx), step: store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}}
+	c := &inlineCall{step: store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}}
 	var record *store.Run
 	err := t.locked(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
@@ -78,7 +77,6 @@ func (s *branchSet) inline(ctx context.Context, name string, fn InlineStepFunc) 
 func (s *branchSet) startInlineLocked(ctx context.Context, c *inlineCall) {
 	t := s.tracker
 	c.scope = t.scopes.enterWithin(nil, c.step.Step.Name)
-	c.scope.origin = c.from
 	t.executing++
 	s.calls.executing++
 	s.calls.unrecorded++
@@ -171,8 +169,9 @@ func (s *branchSet) receiveInline(ctx context.Context, c *inlineCall, record *st
 	}
 
 	t.mu.Lock()
-	if w.listed || !s.stopped || !s.outcomes.replaying() { // a last turn must not displace recorded ones
-		s.fail(s.recordInlineLocked(w))
+	s.progress.beginTurn(w)
+	if !s.progress.unlisted {
+		s.fail(s.recordLocked(w))
 	}
 	if record == nil && !isUnstored(w.outcome) {
 		t.notePassedLocked(w.outcome.Step.Number)
@@ -195,7 +194,8 @@ func (s *branchSet) receiveFailure(ctx context.Context, c *inlineCall) (InlineSt
 	t := s.tracker
 	s.calls.unrecorded--
 	s.mustWrite(func(context.Context) error {
-		s.provisional, t.holdsInlineCalls = c.step.Run.ID, true
+		s.uncommitted, t.holdsInlineCalls = c.step.Run.ID, true
+		s.progress.failure, s.progress.beforeFailure = c.step.Run.ID, s.progress.lastStep
 		return s.recordLocked(c.wait)
 	})
 	return t.failInline(ctx, c.scope, c.step, c.value, c.err)
@@ -228,7 +228,7 @@ func (t *StepTracker) releaseFailuresLocked(scope *inlineStepScope) {
 	scope.held = nil
 }
 
-// awaitVerdictLocked delays a call from an inline step while a branch has a provisional
+// awaitVerdictLocked delays a call from an inline step while a branch has an uncommitted
 // failure, which the call's write would store.
 func (t *StepTracker) awaitVerdictLocked(ctx context.Context) {
 	for t.holdsInlineCalls && t.scopes.current(ctx) != nil {
@@ -236,19 +236,19 @@ func (t *StepTracker) awaitVerdictLocked(ctx context.Context) {
 	}
 }
 
-func (s *branchSet) endProvisionalLocked() {
-	s.provisional, s.tracker.holdsInlineCalls = store.RunID{}, false
+func (s *branchSet) clearUncommittedLocked() {
+	s.uncommitted, s.tracker.holdsInlineCalls = store.RunID{}, false
 	s.tracker.inlineReturned.Broadcast()
 }
 
-// commitFailure stores the provisional failure, if any, before another branch runs.
+// commitFailure stores the uncommitted failure, if any, before another branch runs.
 func (s *branchSet) commitFailure() {
-	id := s.provisional
+	id := s.uncommitted
 	if id.IsZero() || s.stopping() {
 		return
 	}
 	s.write(func(ctx context.Context) error {
-		s.endProvisionalLocked()
+		s.clearUncommittedLocked()
 		runs, err := s.tracker.readStepsLocked(ctx, []store.RunID{id})
 		if err == nil {
 			s.outcomes.noteReceived(runs[0])
@@ -257,11 +257,11 @@ func (s *branchSet) commitFailure() {
 	})
 }
 
-// shouldRetry reports whether err, which the current branch has returned, follows a
-// provisional failure that another attempt can repeat.
+// shouldRetry reports whether err, which the current branch has returned, follows an
+// uncommitted failure that another attempt can repeat.
 func (s *branchSet) shouldRetry(err error) bool {
 	t := s.tracker
-	if s.provisional.IsZero() || worker.IsPermanent(err) || IsContinuation(err) {
+	if s.uncommitted.IsZero() || worker.IsPermanent(err) || IsContinuation(err) {
 		return false
 	}
 	failures := t.run.Failures
@@ -275,7 +275,7 @@ func (s *branchSet) shouldRetry(err error) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	isStored := func(i int) bool { return !t.outcomes.failures[i].original }
-	return t.batch.has(s.provisional) && !slices.ContainsFunc(t.outcomes.wrappedBy(err), isStored)
+	return t.batch.has(s.uncommitted) && !slices.ContainsFunc(t.outcomes.wrappedBy(err), isStored)
 }
 
 // drainOrder returns the successful inline steps that their branches have yet to receive.

@@ -40,7 +40,7 @@ func (q *outcomeQueue) init(order *releaseOrder) {
 // steps collide once in a hundred runs. The step that is awaited later then gets another.
 func (q *outcomeQueue) baseKey(id store.RunID) uint32 {
 	for key := outcomeKey(id, 0); ; key += collisionStride {
-		if owner, taken := q.owners[key]; key != 0 && key != partialTurnKey && (!taken || owner == id) {
+		if owner, taken := q.owners[key]; key != 0 && (!taken || owner == id) {
 			q.owners[key] = id
 			return key
 		}

@@ -15,7 +15,8 @@ import (
 //  1. Waits that workflow code has ended: joins, conditions and cancellations. A
 //     replay derives their order again; see [wakeupQueue].
 //  2. Outcomes that the run has recorded, in that order; see [outcomeQueue].
-//  3. New outcomes, by when they finished. They are added to the recorded order.
+//  3. New outcomes: those of provisional turns (see [branchProgress]), and then the
+//     others by when they finished. They are added to the recorded order.
 //
 // Open runs depend on the first rule, so it is a storage format. When no branch
 // can continue, the set stores their new steps in one write, starts their inline
@@ -38,9 +39,12 @@ type branchSet struct {
 	watchdog *branchWatchdog
 
 	exclusive   *branchWait // no other wait returns before it
-	provisional store.RunID // the failed inline step that the current branch has just received
+	uncommitted store.RunID // the failed inline step that the current branch has just received
 	progressed  bool        // a new step has succeeded, which resets the run's failure count
-	partial     partialTurn
+
+	// The tracker's lock guards these, because the writes of inline steps store them too.
+	progress   branchProgress
+	unreceived unreceivedErrors
 
 	stopped bool  // no wait returns any more, except for the inline steps in progress
 	failure error // why, unless the handler has ended or its context is done
@@ -121,13 +125,15 @@ func (t *StepTracker) useBranches(ctx context.Context, feature string) (*branchS
 	if !t.attempt.OnOwnGoroutine() {
 		return nil, t.abort(ctx, t.NoteMisuse(errHandlerMoved))
 	}
-	if err := t.RequireLevel(ctx, format.ReleaseOrder.Level(), feature); err != nil {
-		return nil, t.abort(ctx, err)
+	if err := t.requireBranchLevel(ctx, feature); err != nil {
+		return nil, err
 	}
 
 	s := &branchSet{tracker: t, handler: &branch{name: "the handler"}, byID: make(map[store.RunID]*branch)}
 	s.current = s.handler
 	s.outcomes.init(&t.order)
+	s.progress.init(&t.order, t.run.Waits().Branches)
+	s.unreceived.byBranch = make(map[*branch]error)
 	s.calls.init()
 	s.steps.init(t, &s.calls, &s.outcomes)
 	s.wakeups.init(t.attempt.Context().Done(), s.calls.notify)
@@ -145,6 +151,19 @@ func (t *StepTracker) useBranches(ctx context.Context, feature string) (*branchS
 	s.watchdog.identify(s.watchdog.conditions)
 	s.admit()
 	return s, nil
+}
+
+// requireBranchLevel makes the run wait, without using its attempts, until an upgrade has
+// reached every node. A check of older data replays the run as it will execute then.
+func (t *StepTracker) requireBranchLevel(ctx context.Context, feature string) error {
+	err := t.RequireLevel(ctx, format.Branches.Level(), feature)
+	switch {
+	case !errors.Is(err, store.ErrFormatLevel):
+		return err
+	case t.probe != nil:
+		return nil
+	}
+	return t.AbortMismatch(err)
 }
 
 // adoptBranchesLocked passes the order of the attempt's waits to s.
@@ -168,6 +187,8 @@ func (t *StepTracker) adoptBranchesLocked(ctx context.Context, s *branchSet) err
 	t.order.enabled.Store(false)
 	t.history.turnsAhead = s.outcomes.replaying
 	t.batch.dropped = make(lazySet[store.RunID])
+	t.outcomes.causes, t.outcomes.unreceived = t.outcomes.savedCauses, t.outcomes.savedCauses
+	t.progress = &s.progress
 	t.branches.Store(s)
 	return nil
 }
@@ -184,7 +205,6 @@ func (s *branchSet) admit() {
 
 // admitWait is admit for a wait that ctx can end.
 func (s *branchSet) admitWait(ctx context.Context) {
-	s.partial.noteWait()
 	s.admit()
 	if s.tracker.attempt.Bounded(ctx) {
 		s.refuse(errWaitDeadline)
@@ -212,7 +232,7 @@ func (s *branchSet) newWait(scope *cancelScope) *branchWait {
 // park lets the other branches run until w is over. If the attempt ends first, it
 // exits the caller.
 func (s *branchSet) park(w *branchWait) {
-	s.partial.noteWait()
+	s.endTurn()
 	s.commitFailure()
 	if b := w.branch; b != s.handler {
 		b.parked <- struct{}{}
@@ -280,6 +300,10 @@ func (s *branchSet) choose() *branchWait {
 		return s.chooseRecorded()
 	}
 
+	if w = s.nextProvisional(); w != nil {
+		return w
+	}
+
 	if s.steps.mayHideOutcome() {
 		s.write(s.steps.refreshLocked)
 		return nil
@@ -339,7 +363,6 @@ func (s *branchSet) holdFor(w *branchWait) *branchWait {
 
 // recordLocked adds the outcome of w to the order, before workflow code sees it.
 func (s *branchSet) recordLocked(w *branchWait) error {
-	s.partial = partialTurn{}
 	if r := w.outcome; r.State == store.Succeeded && !w.race && !isUnstored(r) {
 		s.progressed = s.progressed || r.Step.Number > s.tracker.history.total && !r.Step.Marker
 	}

@@ -1,62 +1,36 @@
 package workflow
 
-import (
-	"context"
-	"math"
-)
-
-// A turn that is taken while an attempt drains is partial: its branch exits at the next wait,
-// and wakes no other. Later turns and their cleanup steps are therefore no evidence that the
-// run has passed the code in between, which [StepTracker.Version] must treat as new.
-
-// partialTurnKey follows a partial turn in the release log, until an attempt takes that
-// turn in full. It is a storage format.
-const partialTurnKey = math.MaxUint32
-
-// A partialTurn describes the replay of a partial turn. It is zero in any other turn.
-type partialTurn struct {
-	replaying bool
-	exceeded  bool // the code has passed the point at which the turn ended
-}
-
-// noteWait is called wherever a branch of a draining attempt would end.
-func (p *partialTurn) noteWait() { p.exceeded = p.replaying }
-
-// recordInlineLocked is [branchSet.recordLocked] for an inline step, whose turn may be partial.
-func (s *branchSet) recordInlineLocked(w *branchWait) error {
-	if err := s.recordLocked(w); err != nil {
-		return err
-	}
-	s.tracker.order.withLog(func(l *releaseLog) {
-		wasPartial := w.listed && l.due() == partialTurnKey
-		switch {
-		case wasPartial && s.stopped:
-			l.add(partialTurnKey, l.next)
-		case wasPartial:
-			l.skip()
-			s.partial.replaying = true
-		case s.stopped && !w.listed:
-			l.add(partialTurnKey, unlisted)
-		}
-	})
-	return nil
-}
+import "context"
 
 // mayHavePassedLocked is [stepHistory.mayHavePassed] for a caller that may be a branch.
 func (t *StepTracker) mayHavePassedLocked() bool {
-	s := t.callerBranches()
-	return t.history.mayHavePassed() && (s == nil || !s.partial.exceeded)
+	if s := t.callerBranches(); s != nil {
+		return s.progress.mayHavePassed(&t.history)
+	}
+	return t.history.mayHavePassed()
 }
 
-// storeVersionLocked stores the marker of a version. A partial turn does so even during a
-// shutdown, because its replay would take a missing marker for older code.
+// storeVersionLocked stores the marker of a version. If the attempt is ending, a branch
+// continues even without it, because it may have yet to declare an Undo step.
 func (t *StepTracker) storeVersionLocked(ctx context.Context, name string, version []byte) error {
-	if t.draining && t.callerBranches() != nil {
-		var cancel context.CancelFunc
-		ctx, cancel = FinalContext(ctx)
-		defer cancel()
+	s := t.callerBranches()
+	if s == nil || !s.stopping() {
+		t.addMarkerLocked(name, version)
+		err := t.flushLocked(ctx)
+		if s == nil || !t.checkInterruptedLocked(err) {
+			return err
+		}
+	}
+
+	ctx, cancel := FinalContext(ctx)
+	defer cancel()
+	t.discardLocked()
+	if !t.batch.has(t.history.id(name)) {
+		t.addMarkerLocked(name, version)
+	}
+	if err := t.flushLocked(ctx); err != nil {
+		s.progress.freeze() // progress past a missing marker would stand for older code
 		t.discardLocked()
 	}
-	t.addMarkerLocked(name, version)
-	return t.flushLocked(ctx)
+	return nil
 }

@@ -87,7 +87,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	}
 
 	wrapped := t.outcomes.wrappedBy(err)
-	if len(wrapped) == 0 {
+	if _, ofBranches := errors.AsType[branchMisuseError](err); ofBranches || len(wrapped) == 0 {
 		t.recordMisuseLocked(ctx)
 	}
 	causes := wrapped
@@ -177,6 +177,9 @@ func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 	t.batch.keepsNested = t.draining && !t.attempt.Ended() && t.interruption == nil
 	dropped := t.batch.discard()
 	t.order.withLog(func(l *releaseLog) { l.retract(dropped) })
+	if t.progress != nil {
+		t.progress.retract(dropped)
+	}
 	return dropped
 }
 

@@ -35,6 +35,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 		return err
 	}
 	t.recordOmittedLocked(ctx)
+	t.listUnreceivedLocked()
 	for t.hasBufferedLocked() || t.outcomes.dirty || t.orderUnsavedLocked() {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded
@@ -50,7 +51,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 			if add.Waits == nil {
 				add.Waits = &store.WaitUpdate{Causes: t.outcomes.causes}
 			}
-			add.Waits.Order = order
+			add.Waits.Order, add.Waits.Branches = order, t.progressUpdateLocked()
 		}
 
 		if !resend && !t.withoutLease && add.Waits != nil {

@@ -213,6 +213,9 @@ func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n 
 			return err
 		}
 		n.Error = cmp.Or(errorKey(stepErr).Text, "error without a text")
+		if t.branches.Load() != nil {
+			stepErr = &inlineStepError{stepErr}
+		}
 
 		t.addInlineLocked(scope, n)
 		if t.callerBranches() == nil { // a branch stores its failure at the end of its turn

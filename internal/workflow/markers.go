@@ -152,6 +152,11 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 		if version, ok = t.versions[change]; ok {
 			return nil
 		}
+		if t.attempt.Ended() && t.callerBranches() != nil { // see storeVersionLocked
+			var cancel context.CancelFunc
+			logCtx, cancel = FinalContext(logCtx)
+			defer cancel()
+		}
 		name := retryplan.InternalName("version", change)
 		found, err := t.reserveNameLocked(logCtx, name, inserted)
 		if err != nil {

@@ -31,6 +31,8 @@ type stepFailureTracker struct {
 	ofBranches []int // those that branches returned, and that nothing has handled
 	ofCanceled []int // those that canceled branches returned
 
+	unreceived []store.RunID // the causes that stand for [unreceivedErrors]
+
 	handled     store.StepSet   // steps stored as handled
 	savedCauses []store.RunID   // the stored value of causes
 	unsaved     lazySet[uint32] // numbers of handled steps, not stored yet
@@ -153,7 +155,12 @@ func (t *stepFailureTracker) wrappedBy(err error) (indexes []int) {
 		return nil
 	}
 	counts := make(map[any]int)
-	walkErrors(err, func(e error) { counts[errorIdentity(e)]++ })
+	walkErrors(err, func(e error) {
+		counts[errorIdentity(e)]++
+		if step, ok := e.(*inlineStepError); ok { //nolint:errorlint // the walk unwraps
+			counts[errorIdentity(step.error)]-- // it is not that of another step
+		}
+	})
 	for i, f := range slices.Backward(t.failures) {
 		key := errorIdentity(f.err)
 		if n, ok := counts[key]; n > 0 || ok && !f.original {
@@ -216,6 +223,7 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 			t.causes = append(t.causes, step.id)
 		}
 	}
+	t.keepUnreceived(dropped)
 	t.dirty = len(t.unsaved) > 0 || !slices.Equal(t.causes, t.savedCauses)
 }
 

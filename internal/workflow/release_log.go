@@ -23,7 +23,7 @@ type releaseLog struct {
 	next      int              // the position in stored that is due
 	released  []uint32         // by this attempt
 	saved     int              // length of the prefix of released that the run has
-	retracted bool             // the run has outcomes that were removed from released
+	outdated  bool             // the run needs an update even so, as when outcomes were removed
 	closed    bool             // further outcomes are not recorded
 	version   uint32
 
@@ -77,7 +77,7 @@ func (l *releaseLog) lists(key uint32) bool {
 }
 
 // skip removes the outcome that is due.
-func (l *releaseLog) skip() { l.next, l.retracted = l.next+1, true }
+func (l *releaseLog) skip() { l.next, l.outdated = l.next+1, true }
 
 func (l *releaseLog) noteReplaced(key uint32) {
 	if positions := l.positions[key]; len(positions) > 0 {
@@ -118,12 +118,15 @@ func (l *releaseLog) retract(dropped lazySet[store.RunID]) {
 	}
 	isDropped := func(key uint32) bool { return keys[key] }
 	if first := slices.IndexFunc(l.released, isDropped); first >= 0 {
-		l.retracted = l.retracted || first < l.saved
+		l.outdated = l.outdated || first < l.saved
 		l.released, l.saved = slices.DeleteFunc(l.released, isDropped), min(l.saved, first)
 	}
 }
 
-func (l *releaseLog) unsaved() bool { return l.saved < len(l.released) || l.retracted }
+// markUnsaved causes an update, for the sake of what is stored with it.
+func (l *releaseLog) markUnsaved() { l.outdated = true }
+
+func (l *releaseLog) unsaved() bool { return l.saved < len(l.released) || l.outdated }
 
 // update returns the change to store, or nil, and the argument for commit.
 func (l *releaseLog) update() (_ *store.ReleaseOrder, released int) {
@@ -135,4 +138,4 @@ func (l *releaseLog) update() (_ *store.ReleaseOrder, released int) {
 }
 
 // commit records that an update was stored.
-func (l *releaseLog) commit(released int) { l.saved, l.retracted = max(l.saved, released), false }
+func (l *releaseLog) commit(released int) { l.saved, l.outdated = max(l.saved, released), false }

@@ -20,7 +20,6 @@ type workflowWaitSequencer struct {
 type inlineStepScope struct {
 	name   string // of the step
 	parent *inlineStepScope
-	origin *branch // [branchOf] the context of the outermost step
 	exited bool
 	held   []store.NewStep // see [StepTracker.holdFailureLocked]
 	// positions counts the waits made during the call. A replay skips the call,
@@ -36,9 +35,6 @@ func (s *workflowWaitSequencer) enter(ctx context.Context, name string) *inlineS
 
 func (s *workflowWaitSequencer) enterWithin(parent *inlineStepScope, name string) *inlineStepScope {
 	scope := &inlineStepScope{name: name, parent: parent}
-	if parent != nil {
-		scope.origin = parent.origin
-	}
 	s.active = append(s.active, scope)
 	return scope
 }
@@ -68,15 +64,7 @@ func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	if !calledInScope() {
 		return nil
 	}
-
-	// The function uses the context of the handler or a branch instead of its own.
-	origin := branchOf(ctx)
-	for _, scope := range slices.Backward(s.active) {
-		if scope.origin == origin {
-			return scope
-		}
-	}
-	return s.active[len(s.active)-1]
+	return s.active[len(s.active)-1] // the function uses the handler's context instead of its own
 }
 
 // othersActive reports whether a [StepTracker.Inline] call is in progress that the

@@ -43,6 +43,7 @@ type StepTracker struct {
 	mu          chansync.Locker        // guards all below; held during calls to the log
 	declared    map[store.RunID]string // step names used by this attempt
 	history     stepHistory
+	progress    *branchProgress // nil unless the handler has had branches
 	inheritance stepInheritance
 	batch       uncommittedStepBuffer
 	outcomes    stepFailureTracker
@@ -167,6 +168,11 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		}
 		t.history.noteRepeatedNeeds(r, n.Step.Needs, t.declared)
 	}
+	if n.Step.When != store.StepNow && t.callerBranches() != nil {
+		if found.record, err = t.confirmCleanupLocked(ctx, found.record, &n); err != nil {
+			return found, err
+		}
+	}
 	if err := t.guardInputLocked(ctx, found, &n, spec, plain); err != nil || found.record != nil {
 		return found, err
 	}
@@ -197,7 +203,9 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		t.addLocked(n, spec)
 	}
 	if t.draining && t.callerBranches() != nil {
-		t.discardLocked()
+		if dropped := t.discardLocked(); !dropped[found.id] && n.Step.When != store.StepNow {
+			t.progress.noteCleanup(n.Step.Name)
+		}
 	}
 	if t.batch.full() {
 		return found, t.flushLocked(ctx)
@@ -230,6 +238,9 @@ func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order 
 		return stepLookupResult{}, err
 	}
 	t.noteDeclaredLocked(name)
+	if order == sequential && t.callerBranches() != nil {
+		t.progress.noteStep(&t.history, name)
+	}
 
 	found, err := t.history.find(ctx, id, name, order, policy)
 	t.inheritance.noteDeclared(id, policy, found.record)

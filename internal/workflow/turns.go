@@ -117,7 +117,7 @@ func (t *StepTracker) saveOrderLocked(ctx context.Context) error {
 		return nil
 	}
 	update, commit := t.orderUpdateLocked()
-	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Order: update})
+	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Order: update, Branches: t.progressUpdateLocked()})
 	if err == nil {
 		commit()
 	}

@@ -125,6 +125,23 @@ func TestLongCheck_ReplaysBranches(t *testing.T) {
 	}
 }
 
+func TestLongDeploy_BranchesContinueAfterUpgrade(t *testing.T) {
+	dir, f := t.TempDir(), &fixture{t: t}
+	opts := append(f.handlers(staggered), silent, scheduler.WithDataDir(dir))
+	synctest.Test(t, func(t *testing.T) {
+		old := apitest.Start(t, append(opts, apitest.WithMaxLevel(8))...)
+		id := apitest.Enqueue(t, old, subject, 0, apitest.ExactBackoff(time.Second, 1)).ID()
+		time.Sleep(10 * time.Minute)
+		apitest.NoError(t, old.Shutdown(t.Context()))
+		f.wantEffects()
+
+		s := apitest.Start(t, opts...)
+		time.Sleep(time.Hour)
+		apitest.WantEqual(t, "state", apitest.Get(t, s, id).State, scheduler.Succeeded)
+		f.wantEffects("1", "2", "3")
+	})
+}
+
 func TestGo_ReplayWithTradedInputsStartsOver(t *testing.T) {
 	run(t, func(ctx context.Context, f *fixture) (string, error) {
 		payees := []string{"ann", "bob"}

@@ -102,13 +102,40 @@ func TestRetryNow_AfterCancelRepeatsFailedBranch(t *testing.T) {
 					f.failTimes("pay", 1)
 					f.start(after)
 					f.cancelAndRetry()
-					if after == time.Second { // not suspended yet, and a canceled attempt cannot store causes
-						f.wantError("refused")
-						f.retry()
-					}
 					f.wantResult("")
 					f.wantEffects("pay", "pay!")
 				})
+			})
+		}
+	}
+}
+
+func TestRetryNow_AfterCancelDuringInlineStep(t *testing.T) {
+	for name, pay := range map[string]func(context.Context, *fixture) error{
+		"task":   func(ctx context.Context, _ *fixture) error { return perform(ctx, "pay") },
+		"inline": func(ctx context.Context, f *fixture) error { return scheduler.Permanent(f.inline(ctx, "pay", 0)) },
+		"moved past": func(ctx context.Context, f *fixture) error {
+			return errors.Join(f.inline(ctx, "pay", 0), scheduler.Sleep(ctx, "pause", time.Second))
+		},
+		"inner branch": func(ctx context.Context, f *fixture) error {
+			return each(ctx, func(ctx context.Context, name string) error { return scheduler.Permanent(f.inline(ctx, name, 0)) }, "pay")
+		},
+	} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, " ", restarts), func(t *testing.T) {
+				run(t, func(ctx context.Context, f *fixture) (string, error) {
+					billing := spawn(ctx, "billing", func(ctx context.Context) error { return pay(ctx, f) })
+					return "", errors.Join(outlast(ctx, "upload", 0), scheduler.Sleep(ctx, "settle", 30*time.Second), join(ctx, billing))
+				}, func(f *fixture) {
+					f.failTimes("pay", 1)
+					f.start(5 * time.Second)
+					if restarts {
+						f.Outage(time.Second)
+					}
+					f.cancelAndRetry()
+					f.wantResult("")
+					f.wantEffects("pay", "pay!")
+				}, scheduler.WithDataDir("data"))
 			})
 		}
 	}

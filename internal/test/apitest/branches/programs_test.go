@@ -103,6 +103,9 @@ func (p *program) inline(ctx context.Context, name string, fails func() bool) er
 		}
 		return sent, nil
 	})
+	if err == nil {
+		witness.Step(ctx, name+" cleanup", witnessInput{Digest: p.digest}, scheduler.Finally())
+	}
 	return p.compare(ctx, name, sent, stored, err)
 }
 
@@ -146,8 +149,20 @@ func (p *program) sequence(ctx context.Context, path string, depth int) error {
 			return err
 		}
 		p.see(name)
+		if random.IntN(3) == 0 {
+			p.checkVersion(ctx, name)
+		}
 	}
 	return nil
+}
+
+// checkVersion checks that no interruption makes the run look like one of older code. A manual
+// retry may, since it reaches new code before recorded steps.
+func (p *program) checkVersion(ctx context.Context, name string) {
+	version, err := scheduler.Version(ctx, name, 1)
+	if retryplan.Generation(worker.Current(ctx).Run()) == 0 {
+		_ = p.compare(ctx, "version "+name, 1, uint32(version), err) // only an invalid call has an error
+	}
 }
 
 // operation performs a random wait, whose error the program handles.

@@ -308,24 +308,26 @@ func TestRetryNow_RepeatsFailureInsideInlineStep(t *testing.T) {
 	})
 }
 
-func TestInlineError_NestedWithBranchContextIsRetried(t *testing.T) {
-	for _, flaky := range []string{"1", "2", "3"} {
-		run(t, func(ctx context.Context, f *fixture) (string, error) {
-			work := func(ctx context.Context, name string) error {
+// The context identifies the enclosing step, which decides whether a nested error is stored.
+func TestStep_NestedWithOuterContextIsRefused(t *testing.T) {
+	for _, ofHandler := range []bool{false, true} {
+		run(t, func(handlerCtx context.Context, f *fixture) (string, error) {
+			return "", each(handlerCtx, func(ctx context.Context, name string) error {
+				outer := ctx
+				if ofHandler {
+					outer = handlerCtx
+				}
 				return apitest.ErrOf(scheduler.Step(ctx, "around "+name, func(context.Context) (int, error) {
 					time.Sleep(minutes(name) / 60)
-					return 0, f.inline(ctx, name, 5*time.Second)
+					return 0, f.inline(outer, name, 5*time.Second)
 				}))
-			}
-			others := spawn(ctx, "others", func(ctx context.Context) error { return each(ctx, work, "1", "2") })
-			if err := work(ctx, "3"); err != nil {
-				return "", err
-			}
-			return "", join(ctx, others)
+			}, "1", "2", "3")
 		}, func(f *fixture) {
-			f.failTimes(flaky, 1)
-			f.start(time.Hour)
-			f.wantResult("")
+			f.failTimes("1", 1)
+			f.start(time.Minute)
+			f.wantError("the context that its function received")
+			f.wantEffects()
+			apitest.WantLines(f.t, "problems", problemKinds(f.t, f.Scheduler.Scheduler), "workflow_misuse")
 		})
 	}
 }
