@@ -18,7 +18,7 @@ func (w *world) checkOrder() {
 			if same, _ := keyScope(b.first()); a.run == b.run || same != in || a.last().view.Queue != in.queue {
 				continue
 			}
-			since := min(instantOf(a.first().view.Created), instantOf(b.first().view.Created))
+			since := min(w.chainCreated(a), w.chainCreated(b))
 			if !steady(&w.trace, span{since, max(a.last().from, b.first().from)}, func(s *settings) bool { return s.queues[in.queue].Ordered }) {
 				continue
 			}
@@ -37,6 +37,16 @@ func (w *world) checkOrder() {
 			}
 		}
 	}
+}
+
+// chainCreated returns when the first run of l's ContinueAsNew chain was created. A chain stays
+// active, so two that began before their queue became ordered may overlap until they end.
+func (w *world) chainCreated(l *life) instant {
+	created := l.first().view.Created
+	for r := w.predecessor(l.run); r != nil; r = w.predecessor(r) {
+		created = r.last.Created
+	}
+	return instantOf(created)
 }
 
 // precedes reports whether a certainly joined the line before b did.

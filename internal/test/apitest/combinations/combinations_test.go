@@ -25,6 +25,7 @@ var traceCheckers = map[string]func(*world){
 	"active":         (*world).checkActive,
 	"at most once":   (*world).checkAtMostOnce,
 	"attempts":       (*world).checkAttempts,
+	"branches":       (*world).checkBranches,
 	"breakers":       (*world).checkBreakers,
 	"broadcasts":     (*world).checkBroadcasts,
 	"checkpoints":    (*world).checkCheckpoints,
@@ -92,25 +93,28 @@ func TestCombinations_FirstSeed(t *testing.T) { runSeed(t, 1) }
 
 // wantedCoverage lists events that the default seeds must produce, because their checkers
 // would otherwise pass without checking anything.
-var wantedCoverage = []string{"awaited replies", "stored replies", "stored rejections", "replayed Now and Signal.Step", "omitted log lines", "broken workers", "moves", "deletions", "expiries", "changed runs"}
+var wantedCoverage = []string{"awaited replies", "stored replies", "stored rejections", "replayed Now and Signal.Step", "omitted log lines", "broken workers", "moves", "deletions", "expiries", "changed runs", "replayed branches"}
 
 // These seeds have found bugs. Changing how plans are drawn changes what they do, so
 // each bug also has a test of its own.
 func TestLongCombinations_RegressionSeeds(t *testing.T) {
-	seeds := []uint64{
-		24,            // a resuming handler reserves the permit that a cleanup step needs
-		79,            // a debounced follow-up is overtaken in an ordered queue
-		81,            // a rebuilt ready queue keeps discarded heaps
-		87,            // several unawaited steps deadlock on MaxActive
-		315,           // the dispatcher spins while a costly run lacks tokens and a worker
-		453,           // the shards of a broadcast deadlock on ordered keys; a cycle passes through a follow-up
-		1798259166403, // a new limit makes workflows active while their steps await admission
-		1798259166832, // a wait cycle includes a debounce key
-		1798260632210, // a run that a worker releases loses its start deadline
-	}
-	for _, seed := range seeds {
+	for _, seed := range seedsWithoutBranches {
 		runSeed(t, seed)
 	}
+}
+
+// seedsWithoutBranches found their bugs with sequential workflows, and keep those.
+var seedsWithoutBranches = []uint64{
+	24,            // a resuming handler reserves the permit that a cleanup step needs
+	79,            // a debounced follow-up is overtaken in an ordered queue
+	81,            // a rebuilt ready queue keeps discarded heaps
+	87,            // several unawaited steps deadlock on MaxActive
+	226,           // two ContinueAsNew chains began before their queue became ordered
+	315,           // the dispatcher spins while a costly run lacks tokens and a worker
+	453,           // the shards of a broadcast deadlock on ordered keys; a cycle passes through a follow-up
+	1798259166403, // a new limit makes workflows active while their steps await admission
+	1798259166832, // a wait cycle includes a debounce key
+	1798260632210, // a run that a worker releases loses its start deadline
 }
 
 func runSeed(t *testing.T, seed uint64) (coverage map[string]int) {

@@ -277,6 +277,7 @@ func (w *world) workflow(ctx context.Context, p *process, in input) (result, err
 func (w *world) runSteps(ctx context.Context, x *execution) error {
 	var previous []interface{ ID() scheduler.RunID }
 	var later []func() error
+	group := &branchGroup{world: w, execution: x}
 	if err := w.beginWorkflow(ctx, x); err != nil {
 		return err
 	}
@@ -284,14 +285,13 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 		w.logPosition(ctx, x)
 		name := fmt.Sprint("step ", i)
 		var await func() error
-		var future scheduler.Future[result] // of a task step; await is then nil
+		finish := func() error { return w.waitForStep(x, await) }
 		switch s.kind {
 		case "inline":
-			_, err := scheduler.Step(ctx, name, func(ctx context.Context) (bool, error) { return pass(ctx, 200*time.Millisecond), ctx.Err() })
-			if err != nil {
+			finish = func() error {
+				_, err := scheduler.Step(ctx, name, func(ctx context.Context) (bool, error) { return pass(ctx, 200*time.Millisecond), ctx.Err() })
 				return err
 			}
-			continue
 		case "sleep":
 			await = func() error { return scheduler.Sleep(ctx, name, s.delay) }
 		case "signal":
@@ -314,18 +314,22 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 				continue
 			}
 			previous = []interface{ ID() scheduler.RunID }{f}
-			future = f
+			finish = func() error { return w.awaitStep(ctx, x, s, f) }
 		}
 
-		finish := func() error { return w.wait(x, await) }
-		if await == nil {
-			finish = func() error { return w.awaitStep(ctx, x, s, future) }
-		}
-		if s.async {
+		switch {
+		case x.call.branches:
+			group.start(ctx, name, finish)
+		case s.async && s.kind != "inline":
 			later = append(later, finish)
-		} else if err := finish(); err != nil {
-			return err
+		default:
+			if err := finish(); err != nil {
+				return err
+			}
 		}
+	}
+	if err := group.join(ctx); err != nil {
+		return err
 	}
 	for _, finish := range later {
 		w.logPosition(ctx, x)
@@ -350,7 +354,7 @@ func declare(ctx context.Context, x *execution, name string, s step, previous []
 
 func (w *world) awaitStep(ctx context.Context, x *execution, s step, f scheduler.Future[result]) error {
 	var got result
-	err := w.wait(x, func() (err error) {
+	err := w.waitForStep(x, func() (err error) {
 		got, err = f.Wait(ctx)
 		return err
 	})

@@ -82,6 +82,7 @@ type call struct {
 	child     *call // enqueued by each act
 	await     bool  // whether the act waits for the child
 	steps     []step
+	branches  bool  // see [branchGroup]
 	continues *call // see [scheduler.Task.ContinueAsNew]
 }
 
@@ -164,6 +165,7 @@ func newPlan(seed uint64) *plan {
 	p.drawOutages(seed)
 	p.drawSite(seed)
 	p.drawRunChanges(seed)
+	p.drawBranches(seed)
 	return p
 }
 
@@ -441,6 +443,9 @@ func (c *call) String() string {
 	parts := []string{fmt.Sprintf("#%d %s %v", c.n, c.task, strings.TrimPrefix(fmt.Sprint(map[string]any(c.opts)), "map"))}
 	if c.legacy {
 		parts = append(parts, "legacy")
+	}
+	if c.branches {
+		parts = append(parts, "branches")
 	}
 	if c.child != nil {
 		parts = append(parts, fmt.Sprintf("child=#%d await=%t", c.child.n, c.await))

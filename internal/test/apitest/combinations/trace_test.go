@@ -98,8 +98,9 @@ type execution struct {
 	resumed int // the checkpoint that it read
 	saved   int // the checkpoint that it stored
 
-	appended bool // Append accepted all its chunks
-	replay   replayTrace
+	appended  bool // Append accepted all its chunks
+	replay    replayTrace
+	sequences []replayedSequence
 
 	busy    []span // the periods outside of waits
 	acted   bool   // it has used up an act of the script
@@ -257,6 +258,14 @@ func (r *run) changesOf() (all []change) {
 	return all
 }
 
+// predecessor returns the run that continued as r, or nil.
+func (t *trace) predecessor(r *run) *run {
+	if at := slices.IndexFunc(t.order, func(o *run) bool { return o.last.ContinuedAs == r.id }); at >= 0 {
+		return t.order[at]
+	}
+	return nil
+}
+
 // A life is the part of a run between two changes.
 type life struct {
 	run        *run
@@ -297,7 +306,9 @@ func (t *trace) timeline(runs []*run) string {
 	involved := make(map[*run]bool)
 	for _, r := range runs {
 		for ; r != nil; r = r.parent {
-			involved[r] = true
+			for link := r; link != nil; link = t.predecessor(link) {
+				involved[link] = true
+			}
 		}
 	}
 
