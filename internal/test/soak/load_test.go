@@ -83,6 +83,7 @@ func (l *load) start(ctx context.Context) {
 	}
 
 	if l.ID == nodeIDs[0] {
+		l.startScenarios(ctx, running)
 		go l.resetBreakers(ctx) // also while the last runs finish, so until the process exits
 	}
 
@@ -104,6 +105,9 @@ func (l *load) start(ctx context.Context) {
 func (l *load) stop(ctx context.Context) {
 	l.stopActions()
 	l.actions.Wait()
+	if l.ID == nodeIDs[0] {
+		l.finishBacklogs(ctx)
+	}
 	if l.node != nil {
 		l.record("delete schedule", insist(ctx, func(ctx context.Context) error { return l.node.DeleteSchedule(ctx, l.scheduleID()) }))
 	}

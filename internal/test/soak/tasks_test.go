@@ -45,6 +45,10 @@ func handlers(rnd *rand.Rand) []scheduler.Option {
 		scheduler.WithHandler(job, runJob),
 		scheduler.WithBatch(batched, pick(rnd, 2, 8, 50), upTo(rnd, 300*time.Millisecond), runBatch),
 		scheduler.WithHandler(workflow, runWorkflow),
+		scheduler.WithHandler(mailTask, sendMail),
+		scheduler.WithHandler(exportTask, runExport),
+		scheduler.WithHandler(payrollTask, runPayroll),
+		scheduler.WithHandler(transferTask, runTransfer),
 	}
 }
 
