@@ -38,7 +38,9 @@ import (
 //
 // After the first call of Go or WaitUntil, plain goroutines get [ErrInvalid] from steps
 // and waits, and a wait whose context has a deadline fails the attempt: race a [Timer]
-// instead. Use [Version] to add or remove a wait while runs are open.
+// instead. The function of an inline step must pass on the context that it receives.
+// Use [Version] to add or remove a wait while runs are open. Below format level 9, the run
+// waits at that first call until every node is upgraded.
 //
 // Errors, in the future: [ErrDuplicate]; [ErrInvalid], also if the caller is not a
 // handler or a branch.
