@@ -3,8 +3,8 @@ package usage_test
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"runtime"
-	"strings"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -17,7 +17,11 @@ const manyQueues = 100_000
 func numbered(i int) string { return fmt.Sprint("customer-", i) }
 
 func lettered(i int) string {
-	return "customer-" + strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, fmt.Sprintf("%06[1]d%06[1]d", i))
+	name, random := []byte("customer-"), rand.New(rand.NewPCG(uint64(i), 0))
+	for range 8 {
+		name = append(name, byte('a'+random.IntN(26)))
+	}
+	return string(name)
 }
 
 // stateWithQueues returns a state in which "email" and n other queues have limits.

@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -25,8 +26,22 @@ const defaultQueue = "default"
 type queueNameChecker struct {
 	reporter   *Reporter
 	state      *store.State
-	configured map[uint64][]string // queues that have or had settings, by [digitsOf]
-	checked    string              // the queue of the previous run
+	configured map[uint64][]queueName // queues that have or had settings, by [digitsOf]
+	checked    string                 // the queue of the previous run
+}
+
+// A queueName has a summary that rules out most other names without comparing them.
+type queueName struct {
+	text   string
+	parity uint64 // a bit for each character that occurs an odd number of times
+}
+
+func newQueueName(text string) queueName {
+	n := queueName{text: text}
+	for i := range len(text) {
+		n.parity ^= 1 << (text[i] % 64)
+	}
+	return n
 }
 
 // use indexes the queues of st when it is new: at the start, and after a snapshot is installed.
@@ -34,7 +49,7 @@ func (c *queueNameChecker) use(st *store.State) {
 	if st == c.state {
 		return
 	}
-	c.state, c.configured = st, map[uint64][]string{noDigits: nil}
+	c.state, c.configured = st, map[uint64][]queueName{noDigits: nil}
 	for q := range st.AllQueues() {
 		c.update(&q.Queue)
 	}
@@ -46,8 +61,8 @@ func (c *queueNameChecker) update(q *store.Queue) {
 	digits := digitsOf(q.Name)
 	group, exists := c.configured[digits]
 	hasRoom := len(group) < maxGroupSize && (exists || len(c.configured) < maxNameGroups)
-	if hasRoom && q.Name != store.Locks && hasSettings(*q) && !slices.Contains(group, q.Name) {
-		c.configured[digits] = append(group, q.Name)
+	if hasRoom && q.Name != store.Locks && hasSettings(*q) && !slices.Contains(group, newQueueName(q.Name)) {
+		c.configured[digits] = append(group, newQueueName(q.Name))
 	}
 }
 
@@ -59,15 +74,16 @@ func (c *queueNameChecker) check(spec *store.Spec) {
 	}
 	c.checked = name
 
+	parity := newQueueName(name).parity
 	for _, other := range c.configured[digitsOf(name)] {
-		if !isTypo(name, other) {
+		if bits.OnesCount64(parity^other.parity) > 2 || !isTypo(name, other.text) { // an edit flips at most two bits
 			continue
 		}
 		if own := c.state.Queue(name).Queue; own.Declared != 0 || hasSettings(own) {
 			return
 		}
-		if hasSettings(c.state.Queue(other).Queue) {
-			c.reporter.Effect(name, message.UsageQueueMisspelled, spec.Task, name, other)
+		if hasSettings(c.state.Queue(other.text).Queue) {
+			c.reporter.Effect(name, message.UsageQueueMisspelled, spec.Task, name, other.text)
 			return
 		}
 	}
