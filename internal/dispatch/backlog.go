@@ -130,6 +130,7 @@ func (d *Dispatcher) Backlog(q BacklogQuery) *Backlog {
 
 	explained := taskSet(longest[:min(len(longest), q.Limit, maxExplainedQueues)])
 	heads := make(map[[2]string]*runHeap) // by explained queue and gate
+	free := make(freeSlotCache)
 	unschedulable := make(map[string]UnschedulableRun)
 	for p := range d.ready.selected(q) {
 		name := p.at.queue
@@ -144,7 +145,11 @@ func (d *Dispatcher) Backlog(q BacklogQuery) *Backlog {
 		}
 		for h := range p.heaps() {
 			first := h.first(now)
-			g := queue.add(d.ready.heldBy(h, now), len(h.entries), first)
+			gate := d.ready.heldBy(h, now)
+			if gate == "worker" && p.queue.Rate.N > 0 && free.hasSlotFor(p) {
+				gate = "queue_rate" // its next token is about to be used
+			}
+			g := queue.add(gate, len(h.entries), first)
 			if g.First == first && explained[name] {
 				heads[[2]string{name, g.Gate}] = h
 			}
@@ -172,6 +177,19 @@ func (d *Dispatcher) Backlog(q BacklogQuery) *Backlog {
 	return b
 }
 
+// A freeSlotCache records during one scan which groups have a worker with a free slot.
+type freeSlotCache map[*workerGroup]bool
+
+// hasSlotFor is false if the runs of p need resources too.
+func (c freeSlotCache) hasSlotFor(p *pendingRunPartition) bool {
+	free, known := c[p.group]
+	if !known {
+		free = slices.ContainsFunc(p.group.workers, func(w *workerState) bool { return w.held < min(w.effectiveSlots, w.capacity) })
+		c[p.group] = free
+	}
+	return free && len(p.at.uses()) == 0
+}
+
 // newBacklog returns a backlog with an empty entry for each queue within limit, and the
 // names of those queues, longest wait first.
 func newBacklog(waits map[string]QueueWait, limit int) (b *Backlog, longest []string) {
@@ -182,7 +200,7 @@ func newBacklog(waits map[string]QueueWait, limit int) (b *Backlog, longest []st
 	compare := func(a, b queue) int { return a.first.compare(b.first) }
 
 	// Keep one more than limit, and discard the others in batches.
-	var ranked []queue
+	ranked := make([]queue, 0, min(len(waits), 2*max(limit, 0)+1))
 	var cutoff BlockedRun
 	for name, w := range waits {
 		if w.First.compare(cutoff) > 0 {
@@ -196,11 +214,12 @@ func newBacklog(waits map[string]QueueWait, limit int) (b *Backlog, longest []st
 	}
 	slices.SortFunc(ranked, compare)
 
-	b = &Backlog{Queues: make(map[string]QueueBacklog)}
+	b = new(Backlog)
 	if limit > 0 && len(ranked) > limit {
 		b.Omitted, b.OmittedWait = len(waits)-limit, ranked[limit].first.Wait
 		ranked = ranked[:limit]
 	}
+	b.Queues, longest = make(map[string]QueueBacklog, len(ranked)), make([]string, 0, len(ranked))
 	for _, q := range ranked {
 		b.Queues[q.name] = QueueBacklog{}
 		longest = append(longest, q.name)

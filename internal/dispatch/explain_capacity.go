@@ -3,7 +3,6 @@ package dispatch
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
@@ -49,7 +48,7 @@ func (l *runStartCandidate) busy() string {
 		accepting[w.session] = !w.draining()
 	}
 	holder := l.largestHolder(func(has *leaseState) bool { return accepting[has.session] })
-	switch sole := l.soleTenant(); {
+	switch sole := l.soleTenant(accepting); {
 	case slots == 0: // all are draining or starting
 		return fmt.Sprintf(message.NoWorkerAccepting, l.at.task)
 	case sole != nil && slots == 1:
@@ -66,10 +65,11 @@ func (l *runStartCandidate) busy() string {
 
 // soleTenant returns the tenant that holds every busy slot on the workers that could
 // execute this run. It returns nil if there is none, or if that tenant is unnamed or
-// is the run's own.
-func (l *runStartCandidate) soleTenant() (t *tenantState) {
+// is the run's own. The keys of sessions are those workers.
+func (l *runStartCandidate) soleTenant(sessions map[uint64]bool) (t *tenantState) {
 	for _, has := range l.tracker.leases {
-		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {
+		_, eligible := sessions[has.session]
+		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !eligible {
 			continue // occupies none of those slots
 		}
 		if has.tenant == l.tenant || has.tenant.name() == "" || t != nil && t != has.tenant {
