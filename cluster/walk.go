@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
@@ -41,6 +42,9 @@ func Walk[T any](n *Node, list func(st *store.State) iter.Seq[T]) iter.Seq[T] {
 		r.mu.RLock()
 		defer r.mu.RUnlock()
 		for rec := range list(r.state) {
+			if len(page) == cap(page) { // append would allocate five times the final size
+				page = slices.Grow(page, min(7*len(page), walkPageSize.Get()-len(page)))
+			}
 			if page = append(page, rec); len(page) == walkPageSize.Get() && !yieldPage() {
 				return
 			}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
+	"sync"
 
 	"github.com/tinylib/msgp/msgp"
 
@@ -191,7 +193,7 @@ func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := newBlockReader(body)
+	r, err := newBlockReader(nil, body)
 	run := new(encodedRun)
 	for more := err == nil; more; {
 		if more, err = r.next(run); more && bytes.Equal(run.id, id) {
@@ -205,7 +207,14 @@ func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 }
 
 func unpackBlock(runs []encodedRun, body []byte) ([]encodedRun, error) {
-	r, err := newBlockReader(body)
+	specs := specLists.Get().(*[][]byte)
+	r, err := newBlockReader(*specs, body)
+	defer func() {
+		clear(r.specs)
+		*specs = r.specs
+		specLists.Put(specs)
+	}()
+
 	for more := err == nil; more; {
 		var run encodedRun
 		if more, err = r.next(&run); more {
@@ -215,13 +224,17 @@ func unpackBlock(runs []encodedRun, body []byte) ([]encodedRun, error) {
 	return runs, err
 }
 
+// specLists recycles [blockReader].specs, which is long if each run has its own tenant or queue.
+var specLists = sync.Pool{New: func() any { return new([][]byte) }}
+
 type blockReader struct {
 	specs     [][]byte
 	remaining uint64 // unread runs
 	b         []byte
 }
 
-func newBlockReader(b []byte) (r blockReader, err error) {
+// newBlockReader uses the capacity of specs, if it suffices.
+func newBlockReader(specs [][]byte, b []byte) (r blockReader, err error) {
 	_, b, err = cutFilter(b)
 	if err != nil {
 		return r, err
@@ -231,7 +244,7 @@ func newBlockReader(b []byte) (r blockReader, err error) {
 		return r, errMalformedBlock
 	}
 
-	r.specs = make([][]byte, count)
+	r.specs = slices.Grow(specs[:0], int(count))[:count]
 	for i := range r.specs {
 		rest, err := msgp.Skip(b)
 		if err != nil {

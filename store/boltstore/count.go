@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 
+	"github.com/escapement-go/scheduler/internal/runcount"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -16,6 +17,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 	scanner := newRunScanner(q, s.files)
 	scanner.tallies = &s.tallies
 	scanner.counter = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(specCache[runCountGroupKey, *store.Counted])}
+	scanner.counter.sink = runcount.SinkOf(ctx)
 
 	var unreadable error
 	for !scanner.done {
@@ -27,7 +29,9 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 				unreadable = cmp.Or(unreadable, f.err)
 				continue
 			}
-			scanner.counter.tally.Of(by.GroupOf(f.run, q.Wall, q.Elapsed)).AddRun(1, f.run)
+			if counted := scanner.counter.counterOf(by.GroupOf(f.run, q.Wall, q.Elapsed)); counted != nil {
+				counted.AddRun(1, f.run)
+			}
 		}
 	}
 
@@ -41,6 +45,7 @@ type runCounter struct {
 	by      store.Field
 	exclude []store.Unflushed
 	tally   store.Tally
+	sink    runcount.Sink // may be nil
 
 	groups specCache[runCountGroupKey, *store.Counted] // caches lookups in tally, whose string keys are slow
 }
@@ -66,6 +71,18 @@ func (c *runCounter) excludes(id []byte) bool {
 	return false
 }
 
+// maxGroupsWithSink is the size of the tally from which runs go to the sink, if there is one.
+const maxGroupsWithSink = 1000
+
+// counterOf returns the counter for a run of g, or nil after adding that run to the sink.
+func (c *runCounter) counterOf(g store.Group) *store.Counted {
+	if c.sink == nil || len(c.tally) < maxGroupsWithSink {
+		return c.tally.Of(g)
+	}
+	c.sink.Add(g, 1)
+	return nil
+}
+
 // add counts r in c.tally from its summary (r.brief), without decoding it. If the
 // summary is not enough, add counts nothing and returns false, and the caller must
 // decode the run. spec is the result of [runReader.names].
@@ -78,9 +95,12 @@ func (c *runCounter) add(r *encodedRun, spec *store.Spec) bool {
 	key := runCountGroupKey{spec, r.brief.Phase(c.q.Wall, c.q.Elapsed), c.by.Time(keyTime(r.id))}
 	counted := c.groups[key]
 	if counted == nil {
-		counted = c.tally.Of(c.by.Of(store.Group{
+		counted = c.counterOf(c.by.Of(store.Group{
 			Time: key.time, Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: key.state,
 		}))
+		if counted == nil {
+			return true
+		}
 		if spec == r.decodedSpec {
 			c.groups.put(key, counted)
 		}

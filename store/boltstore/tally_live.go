@@ -135,11 +135,15 @@ func (s *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts,
 	return t, nil
 }
 
+// maxLiveGroups is like maxGroups. These counts are rebuilt after every change, so it stops
+// short of the size at which their maps would double once more.
+const maxLiveGroups = maxGroups * 3 / 4
+
 // dropLargeGroupings abandons the groupings that have too many groups to cache, and returns
 // how many others are left.
 func (c *unfinishedRunCounts) dropLargeGroupings() (left int) {
 	for i, groups := range c.groups {
-		if len(groups) > maxGroups {
+		if len(groups) > maxLiveGroups {
 			c.groups[i] = nil
 		} else if groups != nil {
 			left++

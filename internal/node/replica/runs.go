@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/runcount"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -115,6 +116,20 @@ func (r *RunReader) Count(ctx context.Context, q *store.Query, by store.Field) (
 		return r.Count(ctx, q, by)
 	}
 	return tally, nodeerr.StorageError(err)
+}
+
+// CountInto is like [RunReader.Count], but passes only the numbers of runs to sink. It needs much
+// less memory if there are many groups.
+func (r *RunReader) CountInto(ctx context.Context, q *store.Query, by store.Field, sink runcount.Sink) error {
+	tally, err := countRuns(runcount.WithSink(ctx, sink), r.replica.raft, r.replica.storage, q, by)
+	if r.replica.raft.Repair(ctx, err) {
+		sink.Reset()
+		return r.CountInto(ctx, q, by, sink)
+	}
+	for g, runs := range tally {
+		sink.Add(g, runs.N)
+	}
+	return nodeerr.StorageError(err)
 }
 
 // BlockingStep returns the workflow step that the oldest unfinished run of a

@@ -54,7 +54,7 @@ var Escapement = ImportPolicy{
 		// Its parts never import it, and the two kinds of operations do not import each other.
 		{Path: "internal/node/nodeerr", May: []string{"cluster", "dag", "store", "store/boltstore"}},
 		{Path: "internal/node/replica", May: []string{
-			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/detach", "internal/dispatch", "internal/runspec", "internal/suggest",
+			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/detach", "internal/dispatch", "internal/runcount", "internal/runspec", "internal/suggest",
 		}},
 		{Path: "internal/node/failing", May: []string{"cluster", "store", "internal/node/replica"}},
 		{Path: "internal/node/upcoming", May: []string{"store", "internal/dispatch"}},
@@ -105,7 +105,8 @@ var Escapement = ImportPolicy{
 		{Path: "internal/inputlimit", May: []string{"store"}},
 
 		// Components.
-		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts", "internal/schedtable", "internal/storebridge/..."}},
+		{Path: "internal/runcount", May: []string{"store"}},
+		{Path: "store/boltstore", May: []string{"store", "internal/runcount", "internal/backup/parts", "internal/schedtable", "internal/storebridge/..."}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
