@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"fmt"
+	"iter"
 	"log/slog"
 	"maps"
 	"math"
@@ -245,13 +246,17 @@ func (a *timerQueue) timers(st *store.State) map[timerEntry]bool {
 			}
 		}
 	}
-	for q := range a.ticks.all() {
-		for t := range q.dueBy(math.MaxInt64) {
+	addTicks := func(timers iter.Seq[tickTimer]) {
+		for t := range timers {
 			if a.schedules.armed(t.number) == t.due {
 				all[scheduleTimer(t.number, tickDue)] = true
 			}
 		}
 	}
+	for q := range a.ticks.all() {
+		addTicks(q.dueBy(math.MaxInt64))
+	}
+	addTicks(a.throttle.timers())
 	for _, p := range a.ready.partitions.all() {
 		for w := range p.heaps() {
 			for i := range w.entries {

@@ -76,6 +76,10 @@ type Config struct {
 	// for [Dispatcher.Declared]. It is called under locks.
 	HoldsForDeclarations func(*store.State) bool
 
+	// MemoryShort, if set, reports whether memory would be short if the heap grew by the given
+	// bytes; see [tickThrottle]. It is called under locks.
+	MemoryShort func(growth uint64) bool
+
 	// Voters, if set, returns the cluster's voters. It is called without locks, and only
 	// while runs that may crash their process are waiting.
 	Voters func() []Voter

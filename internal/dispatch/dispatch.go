@@ -111,6 +111,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
 	d.tracker.beginTerm(st, d.cfg.now().elapsed)
 	d.index.failures.byTask, d.trials.delayed = nil, nil
+	d.timers.throttle.nextCheck = 0 // the clock may differ between terms
 	d.pruner.next = d.cfg.now().elapsed + pruneEvery
 	d.rebuildLocked(st, leading)
 	if leading {

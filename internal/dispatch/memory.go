@@ -19,10 +19,13 @@ const (
 // MemoryWhenDue estimates by how many bytes the heap would grow if this node were the leader and
 // all pending runs were due. It takes constant time. The caller holds the state's read lock.
 func (d *Dispatcher) MemoryWhenDue(st *store.State) uint64 {
-	pending := storeops.Table.PendingVariety(st)
 	d.mu.Lock()
 	defer d.unlockQuery()
+	return d.memoryWhenDueLocked(st)
+}
 
+func (d *Dispatcher) memoryWhenDueLocked(st *store.State) uint64 {
+	pending := storeops.Table.PendingVariety(st)
 	missing := func(needed, present int) uint64 { return uint64(max(needed-present, 0)) }
 	return tenantBytes*missing(pending.Tenants, len(d.fair.tenants)) +
 		queueBytes*missing(pending.Queues, len(d.limits.queues)) +

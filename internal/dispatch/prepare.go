@@ -57,6 +57,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	d.tracker.endOrphans(e)
 	d.tracker.endRevoked(e)
 	d.tracker.failLost(e)
+	d.updateThrottle(e)
 	d.timers.decide(e)
 	d.ready.dropLocks(e)
 	d.shards.cancelLost(e)

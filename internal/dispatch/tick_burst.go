@@ -8,7 +8,8 @@ import (
 )
 
 // A tickBurst tracks a period in which more ticks are due than fit in a log entry, as when
-// every customer has a schedule at 09:00. The zero value means that there is none.
+// every customer has a schedule at 09:00, or in which a [tickThrottle] postpones some.
+// The zero value means that there is none.
 type tickBurst struct {
 	since, last int64 // when its first and its latest entry were built, elapsed ns
 	served      int64 // when all lanes were last served, elapsed ns

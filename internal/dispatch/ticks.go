@@ -93,7 +93,9 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 		a.held = append(a.held, deferredTick{clock, due, sc.ID})
 		return
 	}
-	a.decideTick(e, sc)
+	if a.admitTick(e, sc) {
+		a.decideTick(e, sc)
+	}
 }
 
 // mayQueue reports whether the next tick of sc may have to yield to a run or to earlier ticks.

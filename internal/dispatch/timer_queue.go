@@ -38,6 +38,7 @@ type timerQueue struct {
 	toRecompute []uint64                        // schedule numbers whose next tick must be recomputed
 	minted      uint64                          // run IDs created for ticks
 	burst       tickBurst
+	throttle    tickThrottle
 	startup     declarationHold
 	triggers    triggerCache
 	queries     pendingTriggerEvaluations
@@ -82,8 +83,9 @@ const (
 )
 
 func (a *timerQueue) reset() {
+	a.throttle.dropTimers()
 	*a = timerQueue{
-		cfg: a.cfg, ready: a.ready, burst: a.burst, startup: a.startup,
+		cfg: a.cfg, ready: a.ready, burst: a.burst, throttle: a.throttle, startup: a.startup,
 		expiries:  make(map[store.RunID]engine.Handle),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
@@ -118,6 +120,9 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	}
 	if wait := a.burst.resumeAt - now.elapsed; wait > 0 {
 		sleep = min(sleep, wait)
+	}
+	if len(a.throttle.backlogs) > 0 {
+		sleep = min(sleep, a.throttle.nextCheck-now.elapsed)
 	}
 	for _, h := range a.held {
 		sleep = min(sleep, h.due-now.on(h.clock))
@@ -208,6 +213,9 @@ func (a *timerQueue) count() (n int) {
 	for q := range a.ticks.all() {
 		n += q.n
 	}
+	for _, b := range a.throttle.backlogs {
+		n += len(b.ticks)
+	}
 	return n
 }
 
@@ -217,6 +225,7 @@ func (a *timerQueue) clear(now clockReading) {
 		wheel.Reset(now.on(store.Clock(i)))
 	}
 	a.ticks = tickLanes{}
+	a.throttle.dropTimers()
 	clear(a.expiries)
 	a.deadlines = heldDeadlines{}
 	a.schedules.disarm()
@@ -236,12 +245,12 @@ type queuedTickStartTimer struct {
 func (a *timerQueue) decide(e *logEntryBuilder) {
 	a.releaseMissed(e)
 	a.burst.pace(e, a.cfg.Flush)
-	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt {
+	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt && len(a.throttle.backlogs) == 0 {
 		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy
 	}
 	starts, expired, full := a.popTimers(e)
 	full = a.popTicks(e, len(starts)) || full
-	a.burst.update(e, full)
+	a.burst.update(e, full || len(a.throttle.backlogs) > 0)
 	a.decideHeld(e)
 
 	// On-time ticks take precedence over catch-up ticks.

@@ -161,6 +161,7 @@ var (
 	HandlerStuck             = define("handler_stuck", Warning, Task, message.HandlerStuck)
 	QueueStalled             = define("queue_stalled", Warning, Queue, message.QueueStalled)
 	ManyQueues               = define("many_queues", Warning, Cluster, message.ManyQueues)
+	TicksPostponed           = define("ticks_postponed", Warning, Task, message.TicksPostponed)
 	BreakerProbing           = define("breaker_tripped", Warning, Queue, message.BreakerProbing)
 	BreakerTripped           = define("breaker_tripped/redacted", Warning, Queue, message.RedactedBreaker)
 	KeyBreakersTripped       = define("key_breakers_tripped", Warning, Queue, message.KeyBreakersTripped)

@@ -28,6 +28,7 @@ type diagnosticsCollector struct {
 
 // A dispatchInspector is the read-only side of a [dispatch.Dispatcher].
 type dispatchInspector interface {
+	PostponedTicks() map[string]int
 	BlockedTicks() []dispatch.QuotaBlockedSchedule
 	FailingWorkers() []dispatch.FailingWorker
 	QuarantinedTasks(*store.State) []dispatch.QuarantinedTask
@@ -62,7 +63,7 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 	}
 
 	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describePausedWorkflows(), d.describeQueues(), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
-		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describeUnschedulable(), d.describeSkips(), d.describeOlderRuns(), health.Summarize(noUpstream, health.MoreMissingUpstream),
+		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describePostponedTicks(), d.describeUnschedulable(), d.describeSkips(), d.describeOlderRuns(), health.Summarize(noUpstream, health.MoreMissingUpstream),
 		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
 }
 

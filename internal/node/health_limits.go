@@ -2,6 +2,7 @@ package node
 
 import (
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -36,6 +37,16 @@ func (d *diagnosticsCollector) describeQueues() []health.Problem {
 		many = append(many, health.ManyQueues.New("", manyQueues))
 	}
 	return slices.Concat(health.Summarize(starved, health.MoreStarvedQueues), health.Summarize(tripped, health.MoreBreakers), many)
+}
+
+// describePostponedTicks reports the tasks whose ticks wait for memory. There are few, since
+// each has a large backlog.
+func (d *diagnosticsCollector) describePostponedTicks() (problems []health.Problem) {
+	byTask := d.dispatch.PostponedTicks()
+	for _, task := range slices.Sorted(maps.Keys(byTask)) {
+		problems = append(problems, health.TicksPostponed.New(task, task, byTask[task]))
+	}
+	return problems
 }
 
 // describeStarvedQueue reports a queue in which MaxActive defeats KeyBreaker. A run

@@ -75,6 +75,7 @@ func (n *Node) openLog(ctx context.Context) error {
 		Compile:     n.Triggers.compile,
 		PlanPeriods: n.Triggers.planPeriods,
 		Query:       n.Triggers.evaluator.Begin,
+		MemoryShort: memoryShortForTicks,
 		Random:      rand.Uint64,
 		Repaired:    n.tel.DispatcherRebuilt,
 		Steady:      clock.Steady(n.cfg.Clock),

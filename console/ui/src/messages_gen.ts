@@ -401,6 +401,7 @@ export const formats = {
   SchedulesStranded: "schedules of task %q keep a value of %s that no process declares (%d, such as %q). Unless their workers are only stopped, make them follow the task: escapement schedules follow %q (preview it with --dry-run)",
   OtherRequirements: "other runs of the task have other unmet requirements",
   ManyQueues: "there are at least %d queues, and each costs memory and slows down monitoring; to separate customers, use keys or tenants within a few queues",
+  TicksPostponed: "memory is short, so due ticks of task %q wait until its pending runs start (about %d); give the nodes more memory, or spread the ticks",
   TaskNoHandler: "no live worker has a handler for this task",
   QueueStalled: "queue %q is stalled: it has had free capacity for %v but has not started due run %v",
   DispatcherRebuilt: "the dispatcher was rebuilt after an internal error (rebuilds: %d, last %v ago): %s",

@@ -226,6 +226,7 @@ export const messagesZh: Record<MessageID, string> = {
   SlotsHeld: '任务 {a} 占用 worker {d} 的 {c} 个槽位中的 {b} 个已超过十分钟（最早的运行：{e}）；可为其设置超时或带并发上限的队列',
   SlotsTimingOut: '队列 {b} 的任务 {a} 占用了 {d} 个槽位中的 {c} 个且不断超时，而队列 {e} 在等待槽位；可为其队列设置更低的并发上限，或调大 worker 的并发数',
   OtherRequirements: '此任务的其他运行还有别的要求未满足',
+  TicksPostponed: '内存不足，任务 {a} 已到期的触发（约 {b} 次）需等到其待执行的运行开始后才会处理；请为节点增加内存，或错开触发时间',
   ManyQueues: '现有至少 {a} 个队列，每个队列都会占用内存并拖慢监控；如需区分客户，请在少量队列中使用键或租户',
   WorkflowOversized: '工作流 {a} 不断添加步骤：运行 {b} 已有 {c} 个，上限为 {d} 个；请结束其循环，或使用 ContinueAsNew 或子工作流',
   ScheduleKeepsFailing: '其计划已被报告为持续失败',

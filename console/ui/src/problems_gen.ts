@@ -110,6 +110,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'handler_stuck': 'HandlerStuck',
   'queue_stalled': 'QueueStalled',
   'many_queues': 'ManyQueues',
+  'ticks_postponed': 'TicksPostponed',
   'breaker_tripped': 'BreakerProbing',
   'breaker_tripped/redacted': 'RedactedBreaker',
   'key_breakers_tripped': 'KeyBreakersTripped',
