@@ -29,11 +29,15 @@ type alertRuleInput struct {
 	schedules     []Schedule                     // those that may need attention, with their recent ticks
 	groups        map[string]scheduleGroup       // by task, if schedules has only a sample
 	next          []NextTick
-	queues        []Queue // those in backlog, and those with a tripped breaker
+	queues        []Queue // those with the longest waits, and those with a tripped breaker
 	backlog       dispatch.Backlog
 	unschedulable []Run // one run for each task that no worker can run
 	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
 	proposals     []unreviewedAIProposal
+
+	reader          *queueReader
+	allWaiting      []string // every waiting queue, longest wait first; nil if brief, or if queues has them all
+	remainingAlerts []Need   // of those that queues lacks; only for notifications
 
 	unknown    map[string]storebridge.UnknownOutcomeGroup // by task
 	blockers   map[string]backlogBlocker                  // by queue

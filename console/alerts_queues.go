@@ -16,6 +16,8 @@ import (
 // backlogAlertAge is the time that a run may be ready before its queue raises an alert.
 const backlogAlertAge = time.Minute
 
+const queueAlertLevel = "warn"
+
 // A backlogBlocker is the gate that causes a queue's backlog, with the tenant and key of the
 // oldest run that it blocks. Each is empty if it is unknown or outside the caller's scope.
 type backlogBlocker struct {
@@ -49,7 +51,7 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 			return err
 		}
 	}
-	in.backlog = reader.waiting.backlog
+	in.reader, in.backlog = reader, reader.waiting.backlog
 	for _, r := range reader.waiting.unschedulable {
 		in.unschedulable = append(in.unschedulable, q.runSummary(*r))
 	}
@@ -60,11 +62,14 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 			tripped = append(tripped, listingRank{name: queue.Name, waiting: reader.counts[queue.Name].waiting()})
 		}
 	}
-	if in.brief || in.backlog.Omitted > 0 {
+	if in.brief {
 		slices.SortFunc(tripped, listingRank.compare)
 		tripped = tripped[:min(len(tripped), maxListedQueues)]
 	}
-	names := slices.Collect(maps.Keys(in.backlog.Queues))
+	names := reader.waiting.namesByWait()
+	if len(names) > maxListedQueues {
+		in.allWaiting, names = names, slices.Clone(names[:maxListedQueues])
+	}
 	for _, queue := range tripped {
 		names = append(names, queue.name)
 	}
@@ -81,13 +86,22 @@ func (h *overviewHTTPHandler) loadBlockers(q *apiRequest, in *alertRuleInput) er
 		if !in.isBacklogged(queue) {
 			continue
 		}
-		b, err := h.findBlocker(q, queue, in.backlog.Queues[queue.Name].Gates)
-		if err := q.allowPartial(err); err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+		b, err := h.loadBlocker(q, in, queue)
+		if err != nil {
 			return err
 		}
 		in.blockers[queue.Name] = b
 	}
 	return nil
+}
+
+// loadBlocker returns the zero value if the blocked run is gone.
+func (h *overviewHTTPHandler) loadBlocker(q *apiRequest, in *alertRuleInput, queue *Queue) (backlogBlocker, error) {
+	b, err := h.findBlocker(q, queue, in.backlog.Queues[queue.Name].Gates)
+	if errors.Is(err, scheduler.ErrNotFound) {
+		return b, nil
+	}
+	return b, q.allowPartial(err)
 }
 
 func (h *overviewHTTPHandler) findBlocker(q *apiRequest, queue *Queue, gates []dispatch.GateBacklog) (backlogBlocker, error) {
@@ -116,29 +130,34 @@ func (h *overviewHTTPHandler) findBlocker(q *apiRequest, queue *Queue, gates []d
 }
 
 func queueAlerts(in *alertRuleInput) (alerts []Need) {
-	for _, q := range in.queues {
-		if !in.isBacklogged(&q) {
-			continue
+	for i := range in.queues {
+		if q := &in.queues[i]; in.raisesQueueAlert(q) {
+			alerts = append(alerts, newQueueAlert(q, in.blockers[q.Name]))
 		}
-		held := q.Gates["crash_hold"] > 0 && len(q.Gates) == 1
-		if held || slices.ContainsFunc(in.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
-			continue // the task has its own alert
-		}
-
-		b := in.blockers[q.Name]
-		b.gate = cmp.Or(b.gate, mainGate(&q))
-		n := Need{
-			Kind: "queue", Level: "warn", Since: q.Oldest.Due, Title: "Backlog in " + q.Name,
-			Text:   fmt.Sprintf("%s Waiting runs: %d.", describeGate(&q, b), q.Waiting),
-			Values: NeedAbout{Queue: q.Name, Run: q.Oldest.ID, Count: q.Waiting, Limit: q.Limit, Wait: q.Longest, Gate: b.gate, Subject: b.subject()},
-		}
-		if b.holder != "" {
-			n.Text += " " + strings.ToUpper(b.holder[:1]) + b.holder[1:] + "."
-			n.Message = &NeedMessage{Text: b.holder}
-		}
-		alerts = append(alerts, n)
 	}
-	return alerts
+	return append(alerts, in.remainingAlerts...)
+}
+
+// raisesQueueAlert reports whether q has a backlog, other than of a task that has its own alert.
+func (in *alertRuleInput) raisesQueueAlert(q *Queue) bool {
+	held := q.Gates["crash_hold"] > 0 && len(q.Gates) == 1
+	return in.isBacklogged(q) && !held && !slices.ContainsFunc(in.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID })
+}
+
+func newQueueAlert(q *Queue, b backlogBlocker) Need {
+	if b.gate == "" {
+		b.gate = mainGate(q)
+	}
+	n := Need{
+		Kind: "queue", Level: queueAlertLevel, Since: q.Oldest.Due, Title: "Backlog in " + q.Name,
+		Text:   fmt.Sprintf("%s Waiting runs: %d.", describeGate(q, b), q.Waiting),
+		Values: NeedAbout{Queue: q.Name, Run: q.Oldest.ID, Count: q.Waiting, Limit: q.Limit, Wait: q.Longest, Gate: b.gate, Subject: b.subject()},
+	}
+	if b.holder != "" {
+		n.Text += " " + strings.ToUpper(b.holder[:1]) + b.holder[1:] + "."
+		n.Message = &NeedMessage{Text: b.holder}
+	}
+	return n
 }
 
 // omittedQueueAlerts raises one alert for the queues that in.backlog omits.
@@ -154,10 +173,13 @@ func omittedQueueAlerts(in *alertRuleInput) []Need {
 	}}
 }
 
-// mayOmitBacklog reports whether a queue could lack its alert only because others have waited longer.
+// mayOmitBacklog reports whether a queue could lack its alert only because others have waited
+// longer, or because its oldest run started before it could be read.
 func (in *alertRuleInput) mayOmitBacklog(sched *scheduler.Scheduler, queue string) bool {
-	_, listed := in.backlog.Queues[queue]
-	return !listed && in.backlog.OmittedWait >= backlogAlertAge && internals.Node(sched).Replica.Queue(queue).Waiting > 0
+	if backlog, listed := in.backlog.Queues[queue]; listed {
+		return backlog.First.Wait >= backlogAlertAge && in.reader.started[queue]
+	}
+	return in.backlog.OmittedWait >= backlogAlertAge && internals.Node(sched).Replica.Queue(queue).Waiting > 0
 }
 
 // mainGate returns the gate that blocks most of q's due runs, or "" if the user may not see it.
@@ -183,24 +205,39 @@ func describeGate(q *Queue, b backlogBlocker) string {
 		key += fmt.Sprintf(" of tenant %q", b.tenant)
 	}
 
-	texts := map[string]string{
-		"worker":        "All workers are busy.",
-		"isolation":     "Runs that may crash their process are being kept apart.",
-		"paused":        "The queue is paused.",
-		"breaker":       "The queue's circuit breaker has tripped.",
-		"queue_limit":   fmt.Sprintf("The queue is at its concurrency limit of %d.", q.Limit),
-		"queue_rate":    fmt.Sprintf("The queue is at its rate limit of %d per %v.", q.Rate.N, q.Rate.Per),
-		"queue_active":  fmt.Sprintf("The queue is at its limit of %s.", plural(q.MaxActive, "active run")),
-		"key_limit":     key + fmt.Sprintf(" is at its concurrency limit of %d.", q.KeyLimit),
-		"key_rate":      key + fmt.Sprintf(" is at its rate limit of %d per %v.", q.KeyRate.N, q.KeyRate.Per),
-		"key_active":    key + fmt.Sprintf(" is at its limit of %s.", plural(q.KeyMaxActive, "active run")),
-		"key_breaker":   key + " has tripped its circuit breaker.",
-		"order":         "Runs are waiting for earlier runs of their key.",
-		"tenant_paused": tenant + " is paused.",
-		"tenant_limit":  tenant + " is at its concurrency limit.",
-		"tenant_rate":   tenant + " is at its rate limit.",
-
-		"tenant_resources": tenant + " is at its resource quota.",
+	switch b.gate {
+	case "worker":
+		return "All workers are busy."
+	case "isolation":
+		return "Runs that may crash their process are being kept apart."
+	case "paused":
+		return "The queue is paused."
+	case "breaker":
+		return "The queue's circuit breaker has tripped."
+	case "queue_limit":
+		return fmt.Sprintf("The queue is at its concurrency limit of %d.", q.Limit)
+	case "queue_rate":
+		return fmt.Sprintf("The queue is at its rate limit of %d per %v.", q.Rate.N, q.Rate.Per)
+	case "queue_active":
+		return fmt.Sprintf("The queue is at its limit of %s.", plural(q.MaxActive, "active run"))
+	case "key_limit":
+		return key + fmt.Sprintf(" is at its concurrency limit of %d.", q.KeyLimit)
+	case "key_rate":
+		return key + fmt.Sprintf(" is at its rate limit of %d per %v.", q.KeyRate.N, q.KeyRate.Per)
+	case "key_active":
+		return key + fmt.Sprintf(" is at its limit of %s.", plural(q.KeyMaxActive, "active run"))
+	case "key_breaker":
+		return key + " has tripped its circuit breaker."
+	case "order":
+		return "Runs are waiting for earlier runs of their key."
+	case "tenant_paused":
+		return tenant + " is paused."
+	case "tenant_limit":
+		return tenant + " is at its concurrency limit."
+	case "tenant_rate":
+		return tenant + " is at its rate limit."
+	case "tenant_resources":
+		return tenant + " is at its resource quota."
 	}
-	return cmp.Or(texts[b.gate], "Open the oldest run to see why it waits.")
+	return "Open the oldest run to see why it waits."
 }

@@ -1,6 +1,8 @@
 package console
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -27,5 +29,24 @@ func TestLongManyQueues_AllReachNotifications(t *testing.T) {
 			kinds[alert.Kind]++
 		}
 		apitest.WantEqual(t, "alerts by kind", []int{kinds["no_worker"], kinds["queue"], kinds["more_queues"]}, []int{1, len(calls) - 1, 0})
+	})
+}
+
+func TestBacklogAlert_StaysOpenIfTheOldestRunLeavesDuringTheCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.NoError(t, apitest.ErrOf(apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 2), scheduler.Requires("host", "absent"))))
+		time.Sleep(2 * backlogAlertAge)
+
+		e := newAlertEvaluator(s)
+		q, end := e.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
+		defer end()
+		in := new(alertRuleInput)
+		apitest.NoError(t, e.overview.loadQueues(q, in))
+		apitest.WantEqual(t, "kept open with its oldest run", in.mayOmitBacklog(s, scheduler.DefaultQueue), false)
+
+		in.reader.waiting.oldest[scheduler.DefaultQueue] = nil // in the cache
+		apitest.NoError(t, e.overview.loadQueues(q, in))
+		apitest.WantEqual(t, "kept open without it", in.mayOmitBacklog(s, scheduler.DefaultQueue), true)
 	})
 }

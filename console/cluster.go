@@ -77,8 +77,13 @@ func (h *clusterHTTPHandler) status(q *apiRequest, query alertsQuery) (out Statu
 			return out, err
 		}
 	}
-	out.Alerts, out.Partial = withRemedies(q.ctx(), h.sched, q.scope, evaluateAlerts(in)), q.partial
-	return out, nil
+	out.Alerts = withRemedies(q.ctx(), h.sched, q.scope, evaluateAlerts(in))
+	if in.allWaiting != nil {
+		err = h.overview.spoolAllQueues(q, in, out.Alerts, q.spool("alerts"), nil)
+		out.Alerts = nil
+	}
+	out.Partial = q.partial
+	return out, err
 }
 
 func (h *clusterHTTPHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {

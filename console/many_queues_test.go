@@ -119,10 +119,11 @@ func TestLongManyQueues_AreSummarizedOnEveryNode(t *testing.T) {
 	})
 }
 
-func TestLongManyQueues_AreCompleteUnlessBriefOrOutOfMemory(t *testing.T) {
+func TestLongManyQueues_AreCompleteUnlessBrief(t *testing.T) {
 	const listed, all = 1000, 6000
 	withConsole(t, console.Config{}, func(w *fixture) {
-		enqueueStranded(w.T, w.s, 0, all)
+		enqueueStranded(w.T, w.s, all/2, all)
+		enqueueStranded(w.T, w.s, 0, all/2)
 		time.Sleep(time.Minute)
 		check := func(query string, queues, summaries int) {
 			w.Helper()
@@ -131,6 +132,10 @@ func TestLongManyQueues_AreCompleteUnlessBriefOrOutOfMemory(t *testing.T) {
 			w.mustDo(&o, "GET overview"+query, "")
 			w.mustDo(&status, "GET status"+query, "")
 			apitest.WantEqual(w.T, "queues", len(o.Queues), queues)
+			if !slices.IsSortedFunc(o.Queues, func(a, b console.Queue) int { return a.Oldest.Due.Compare(b.Oldest.Due) }) {
+				w.Error("the queues are not ordered by their longest wait")
+			}
+			apitest.WantEqual(w.T, "nodes", []int{len(o.Nodes), len(status.Nodes)}, []int{1, 1})
 			for _, alerts := range [][]console.Need{o.Needs, status.Alerts} {
 				got := []int{len(alertsOfKind(alerts, "no_worker")), len(alertsOfKind(alerts, "queue")), len(alertsOfKind(alerts, "more_queues"))}
 				apitest.WantEqual(w.T, "alerts by kind", got, []int{1, queues - 1, summaries})
@@ -144,7 +149,7 @@ func TestLongManyQueues_AreCompleteUnlessBriefOrOutOfMemory(t *testing.T) {
 		runtime.GC() // empties the pools
 		runtime.ReadMemStats(&heap)
 		defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(heap.HeapAlloc + 30e6)))
-		check("", listed, 1)
+		check("", all, 0)
 	})
 }
 
@@ -189,6 +194,28 @@ func TestLongHealth_WarnsOfManyQueues(t *testing.T) {
 		enqueueStranded(w.T, w.s, 0, 1)
 		apitest.WantEqual(w.T, "warning at 10,000", slices.Contains(problemsOf(w.T, w.s), "many_queues "), true)
 	})
+}
+
+func TestLongManyQueues_AreCountedOnDisk(t *testing.T) {
+	const queues = 13_000 // too many for the storage to cache their counts
+	withConsole(t, console.Config{}, func(w *fixture) {
+		var calls []scheduler.Call
+		for i := range queues {
+			calls = append(calls, slices.Repeat([]scheduler.Call{greet.With("Mei", scheduler.InQueue(customerName(i)), scheduler.In(time.Hour))}, i%3)...)
+		}
+		apitest.NoError(w.T, apitest.ErrOf(w.s.EnqueueMany(w.Context(), calls)))
+		enqueueStranded(w.T, w.s, 0, queues)
+		time.Sleep(time.Minute)
+
+		var list console.Queues
+		w.mustDo(&list, "GET queues?prefix=c&omit_tenants=true", "")
+		apitest.WantEqual(w.T, "queues", len(list.Queues), queues)
+		for i, q := range list.Queues {
+			if q.Ready != 1 || q.Later != i%3 {
+				w.Fatalf("queue %s has %d ready and %d later runs, want 1 and %d", q.Name, q.Ready, q.Later, i%3)
+			}
+		}
+	}, scheduler.WithDataDir(t.TempDir()))
 }
 
 func TestLongManyTenants_AreCountedOnDisk(t *testing.T) {

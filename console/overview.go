@@ -66,6 +66,10 @@ func (h *overviewHTTPHandler) get(q *apiRequest, in alertsQuery) (Overview, erro
 		return out, err
 	}
 	err = h.addMetrics(q, &out)
+	if err == nil && s.allWaiting != nil {
+		err = h.spoolAllQueues(q, s, out.Needs, q.spool("needs"), q.spool("queues"))
+		out.Needs, out.Queues = nil, nil
+	}
 	out.Counting = q.partial
 	return out, err
 }

@@ -1,12 +1,8 @@
 package console
 
 import (
-	"bufio"
 	"cmp"
-	"encoding/json"
-	"io"
 	"iter"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +15,7 @@ import (
 
 func (in *queuesQuery) validate() error { return checkCursorOrder(in.After, in.Busiest) }
 
-// list returns queues and tenants. It streams the response if there are many of either.
+// list returns queues and tenants.
 func (h *queueHTTPHandler) list(q *apiRequest, in queuesQuery) (out Queues, err error) {
 	reader, err := h.newReader(q)
 	if err != nil {
@@ -30,23 +26,41 @@ func (h *queueHTTPHandler) list(q *apiRequest, in queuesQuery) (out Queues, err 
 		return out, err
 	}
 
-	l := queueListing{reader: reader, finished: finished, queues: reader.selectNames(in), tenants: in.tenantNames(q, h.sched)}
-	if max(len(l.queues), len(l.tenants)) > maxListedQueues {
-		q.stream = &streamResponse{mediaType: "application/json", write: func(w io.Writer, flush func() error) error {
-			if err := l.write(w); err != nil {
-				panic(http.ErrAbortHandler) // so that a partial list does not look complete
-			}
-			return flush()
-		}}
-		return out, nil
+	if tenants := in.tenantNames(q, h.sched); len(tenants) > maxListedQueues {
+		h.spoolTenants(q.spool("tenants"), tenants)
+	} else {
+		out.Tenants = statsOf(h.sched, nil, tenants).Tenants
 	}
 
-	out.Queues, err = reader.collect(l.queues)
-	for i := range out.Queues {
-		finished.addTo(&out.Queues[i])
+	names := reader.selectNames(in)
+	if len(names) > maxListedQueues {
+		return out, reader.spoolQueues(q.spool("queues"), names, finished)
 	}
-	out.Tenants = statsOf(h.sched, nil, l.tenants).Tenants
+	out.Queues, err = reader.collect(names)
+	for i := range out.Queues {
+		out.Queues[i].Ended = finished.byMinute(out.Queues[i].Name)
+	}
 	return out, err
+}
+
+func (h *queueHTTPHandler) spoolTenants(list *spooledList, names []string) {
+	for chunk := range slices.Chunk(names, maxListedQueues) {
+		rows := statsOf(h.sched, nil, chunk).Tenants
+		for i := range rows {
+			list.add(&rows[i])
+		}
+	}
+}
+
+func (r *queueReader) spoolQueues(list *spooledList, names []string, finished queueThroughput) error {
+	if err := r.loadAllWaiting(); err != nil {
+		return err
+	}
+	return r.forEach(names, func(row *Queue) error {
+		row.Ended = finished.byMinute(row.Name)
+		list.add(row)
+		return nil
+	})
 }
 
 // selectNames returns the names of the queues to list, in order.
@@ -60,7 +74,7 @@ func (r *queueReader) selectNames(in queuesQuery) (names []string) {
 		switch {
 		case !isTrue(in.Busiest):
 		case len(r.q.scope.Tenants) > 0:
-			rank.leased, rank.waiting = r.counts[queue.Name].leased, r.counts[queue.Name].waiting()
+			rank.leased, rank.waiting = int(r.counts[queue.Name].leased), r.counts[queue.Name].waiting()
 		default:
 			rank.leased, rank.waiting = queue.Leased, queue.Waiting
 		}
@@ -72,6 +86,7 @@ func (r *queueReader) selectNames(in queuesQuery) (names []string) {
 	}
 
 	slices.SortFunc(ranks, listingRank.compare)
+	names = slices.Grow(names, len(ranks))
 	for _, rank := range ranks {
 		names = append(names, rank.name)
 	}
@@ -87,52 +102,6 @@ func queuesInScope(q *apiRequest, sched *scheduler.Scheduler) iter.Seq[store.Que
 			}
 		}
 	}
-}
-
-// A queueListing is a [Queues] response whose rows have not been built.
-type queueListing struct {
-	reader          *queueReader
-	finished        queueThroughput
-	queues, tenants []string
-}
-
-// write encodes the listing row by row.
-func (l *queueListing) write(w io.Writer) error {
-	h, q := l.reader.h, l.reader.q
-	ctx, cancel := h.shutdown.watch(q.untimed)
-	defer cancel()
-	q.http = q.http.WithContext(ctx)
-
-	buf := bufio.NewWriterSize(w, 64<<10) // a write error recurs in each later call
-	enc := json.NewEncoder(buf)
-	enc.SetEscapeHTML(false)
-	separator := ""
-	writeRow := func(row any) error {
-		_, _ = buf.WriteString(separator)
-		separator = ","
-		return enc.Encode(row)
-	}
-
-	_, _ = buf.WriteString(`{"queues":[`)
-	err := l.reader.forEach(l.queues, func(row *Queue) error {
-		l.finished.addTo(row)
-		return writeRow(row)
-	})
-	if err := cmp.Or(err, ctx.Err()); err != nil {
-		return err
-	}
-
-	separator = `],"tenants":[`
-	for names := range slices.Chunk(l.tenants, maxListedQueues) {
-		rows := statsOf(h.sched, nil, names).Tenants
-		for i := range rows {
-			if err := writeRow(&rows[i]); err != nil {
-				return err
-			}
-		}
-	}
-	_, _ = buf.WriteString("]}\n")
-	return buf.Flush()
 }
 
 // queueThroughput holds, by queue, the finished runs of the last hour.
@@ -156,9 +125,16 @@ func (h *queueHTTPHandler) throughput(q *apiRequest) (queueThroughput, error) {
 	return finished, q.allowPartial(err)
 }
 
-func (t queueThroughput) addTo(row *Queue) {
-	row.Ended = make([]int, throughputMinutes)
-	for _, c := range t[row.Name] {
-		row.Ended[c.minute] += c.runs
+var noThroughput [throughputMinutes]int
+
+// byMinute returns a read-only value for [Queue].Ended.
+func (t queueThroughput) byMinute(queue string) []int {
+	if len(t[queue]) == 0 {
+		return noThroughput[:]
 	}
+	ended := make([]int, throughputMinutes)
+	for _, c := range t[queue] {
+		ended[c.minute] += c.runs
+	}
+	return ended
 }

@@ -9,39 +9,53 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/memlimit"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
-const (
-	// maxListedQueues limits the queues of a page, and of a brief overview or status.
-	maxListedQueues = 1000
-
-	// queuesPerQuery is large, since the leader visits every waiting queue for each query.
-	queuesPerQuery = 10 * maxListedQueues
-
-	// bytesPerListedQueue estimates the memory of a queue's row, oldest run and alert, and their JSON.
-	bytesPerListedQueue = 10_000
-)
+// maxListedQueues limits the queues of a page, and of a brief overview or status.
+const maxListedQueues = 1000
 
 // A queueReader builds the rows of queues for one request, within its scope.
 type queueReader struct {
 	h       *queueHTTPHandler
 	q       *apiRequest
 	waiting waitingRuns
-	counts  map[string]queueStateCounts // by queue
+	counts  countsByQueue
+	started map[string]bool // queues with ready runs, whose oldest started before its row was built
 }
 
 // waitingRuns describes the queues with the longest waits in a scope. Its runs have no inputs.
 type waitingRuns struct {
 	backlog       dispatch.Backlog
-	oldest        map[string]*scheduler.Run // by queue; nil if none is ready and in scope
+	oldest        map[string]*scheduler.Run // by queue, if loaded; nil if none is ready and in scope
 	unschedulable []*scheduler.Run          // the oldest of each task that no worker can execute
 }
 
-type queueStateCounts struct{ ready, retrying, later, leased int }
+type queueStateCounts struct{ ready, retrying, later, leased int32 }
 
-func (c queueStateCounts) waiting() int { return c.ready + c.retrying + c.later }
+func (c queueStateCounts) waiting() int { return int(c.ready + c.retrying + c.later) }
+
+// countsByQueue is the sink of a count of unfinished runs by queue, state and cause.
+type countsByQueue map[string]queueStateCounts
+
+func (m countsByQueue) Reset() { clear(m) }
+
+func (m countsByQueue) Add(g store.Group, runs int64) {
+	name, n := cmp.Or(g.Queue, scheduler.DefaultQueue), int32(runs)
+	c := m[name]
+	switch {
+	case g.State == store.Ready:
+		c.ready += n
+	case g.State != store.Scheduled:
+		c.leased += n
+	case g.Cause != 0:
+		c.retrying += n
+	default:
+		c.later += n
+	}
+	m[name] = c
+}
 
 // newReader waits until the state is readable, and loads what all rows share.
 func (h *queueHTTPHandler) newReader(q *apiRequest) (_ *queueReader, err error) {
@@ -49,23 +63,20 @@ func (h *queueHTTPHandler) newReader(q *apiRequest) (_ *queueReader, err error) 
 		return nil, err
 	}
 
-	r, scope := &queueReader{h: h, q: q}, q.scope
+	r, scope := &queueReader{h: h, q: q, started: make(map[string]bool)}, q.scope
 	r.waiting, err = cachedIfUnrestricted(q, &h.longestWaits, shortTTL, func(ctx context.Context) (waitingRuns, error) {
 		return h.loadWaiting(ctx, scope, maxListedQueues)
 	})
 	if err := q.allowPartial(err); err != nil {
 		return nil, err
 	}
-	r.counts, err = cachedIfUnrestricted(q, &h.stateCounts, shortTTL, func(ctx context.Context) (map[string]queueStateCounts, error) { return h.countStates(ctx, scope) })
+	r.counts, err = cachedIfUnrestricted(q, &h.stateCounts, shortTTL, func(ctx context.Context) (countsByQueue, error) { return h.countStates(ctx, scope) })
 	return r, q.allowPartial(err)
 }
 
-// loadAllWaiting extends r.waiting to every queue and task, unless their rows would exceed the
-// memory limit of the process. The result is too large to cache.
+// loadAllWaiting extends r.waiting to every queue and task. The result is too large to cache.
 func (r *queueReader) loadAllWaiting() error {
-	b := &r.waiting.backlog
-	complete := b.Omitted == 0 && len(b.Unschedulable) < maxListedQueues
-	if complete || b.Omitted > 0 && memlimit.UsageWith(uint64(b.Omitted)*bytesPerListedQueue) > 1 {
+	if b := &r.waiting.backlog; b.Omitted == 0 && len(b.Unschedulable) < maxListedQueues {
 		return nil
 	}
 	const noLimit = math.MaxInt32 / 2 // with 0, no alert would name what holds the slots
@@ -93,9 +104,11 @@ func (h *queueHTTPHandler) loadWaiting(ctx context.Context, scope Scope, limit i
 		return w, err
 	}
 
-	w.oldest = make(map[string]*scheduler.Run)
-	for name, queue := range w.backlog.Queues {
-		w.oldest[name] = h.loadIfReady(ctx, scope, queue.First.ID)
+	if len(w.backlog.Queues) <= maxListedQueues {
+		w.oldest = make(map[string]*scheduler.Run)
+		for name, queue := range w.backlog.Queues {
+			w.oldest[name] = h.loadIfReady(ctx, scope, queue.First.ID)
+		}
 	}
 	for _, run := range w.backlog.Unschedulable {
 		if r := h.loadIfReady(ctx, scope, run.ID); r != nil {
@@ -128,33 +141,18 @@ func (h *queueHTTPHandler) loadIfReady(ctx context.Context, scope Scope, id stor
 
 // countStates counts the unfinished runs in scope by queue. It avoids [countRuns], whose
 // rows take several times the memory.
-func (h *queueHTTPHandler) countStates(ctx context.Context, scope Scope) (map[string]queueStateCounts, error) {
+func (h *queueHTTPHandler) countStates(ctx context.Context, scope Scope) (countsByQueue, error) {
 	f := scheduler.RunFilter{
 		Queues: scope.Queues, Tenants: scope.Tenants,
 		States: []scheduler.RunState{scheduler.Ready, scheduler.Scheduled, scheduler.Assigned, scheduler.Running},
 	}
-	groups, err := internals.Node(h.sched).Runs.Count(ctx, internals.Query(h.sched, &f), store.ByQueue|store.ByState|store.ByCause)
-	if err != nil {
-		return nil, internals.Error(err, "count runs")
+	n, size := internals.Node(h.sched), 0
+	if scope.unrestricted() {
+		n.Replica.View(func(st *store.State) { size = storeops.Table.PendingVariety(st).Queues })
 	}
-
-	counts := make(map[string]queueStateCounts, len(groups))
-	for g, runs := range groups {
-		name, n := cmp.Or(g.Queue, scheduler.DefaultQueue), int(runs.N)
-		c := counts[name]
-		switch {
-		case g.State == store.Ready:
-			c.ready += n
-		case g.State != store.Scheduled:
-			c.leased += n
-		case g.Cause != 0:
-			c.retrying += n
-		default:
-			c.later += n
-		}
-		counts[name] = c
-	}
-	return counts, nil
+	counts := make(countsByQueue, size)
+	err := n.Runs.CountInto(ctx, internals.Query(h.sched, &f), store.ByQueue|store.ByState|store.ByCause, counts)
+	return counts, internals.Error(err, "count runs")
 }
 
 // collect returns the rows of the named queues, which must be in scope. It omits those that
@@ -170,33 +168,41 @@ func (r *queueReader) collect(names []string) ([]Queue, error) {
 
 // forEach is like [queueReader.collect], but holds one row at a time.
 func (r *queueReader) forEach(names []string, visit func(*Queue) error) error {
-	for chunk := range slices.Chunk(names, queuesPerQuery) {
+	for chunk := range slices.Chunk(names, maxListedQueues) {
 		others, err := r.queryOmitted(chunk)
 		if err := cmp.Or(r.q.allowPartial(err), r.q.ctx().Err()); err != nil {
 			return err
 		}
 		for _, stats := range statsOf(r.h.sched, chunk, nil).Queues {
 			backlog, listed := r.waiting.backlog.Queues[stats.Name]
-			oldest := r.waiting.oldest[stats.Name]
 			if !listed {
 				backlog = others.Queues[stats.Name]
+			}
+			oldest, loaded := r.waiting.oldest[stats.Name]
+			if !loaded {
 				oldest = r.h.loadIfReady(r.q.ctx(), r.q.scope, backlog.First.ID)
+			}
+			if oldest == nil && !backlog.First.ID.IsZero() && r.counts[stats.Name].ready > 0 {
+				r.started[stats.Name] = true
 			}
 			if err := visit(r.row(stats, backlog, oldest)); err != nil {
 				return err
 			}
 		}
 	}
-	return nil
+	return r.q.ctx().Err() // after which rows lack their oldest run
 }
 
 // queryOmitted returns the backlog of those named queues that r.waiting may have omitted.
 func (r *queueReader) queryOmitted(names []string) (dispatch.Backlog, error) {
+	if r.waiting.backlog.Omitted == 0 {
+		return dispatch.Backlog{}, nil
+	}
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		_, listed := r.waiting.backlog.Queues[name]
 		return listed
 	})
-	if r.waiting.backlog.Omitted == 0 || len(names) == 0 {
+	if len(names) == 0 {
 		return dispatch.Backlog{}, nil
 	}
 	return r.h.queryBacklog(r.q.ctx(), dispatch.BacklogQuery{Tenants: r.q.scope.Tenants, Queues: names})
@@ -204,12 +210,12 @@ func (r *queueReader) queryOmitted(names []string) (dispatch.Backlog, error) {
 
 func (r *queueReader) row(stats scheduler.QueueStats, backlog dispatch.QueueBacklog, oldest *scheduler.Run) *Queue {
 	counts := r.counts[stats.Name]
-	row := &Queue{QueueStats: stats, Ready: counts.ready, Retrying: counts.retrying, Later: counts.later}
+	row := &Queue{QueueStats: stats, Ready: int(counts.ready), Retrying: int(counts.retrying), Later: int(counts.later)}
 	if oldest != nil {
 		row.Oldest, row.Longest = new(r.q.runSummary(*oldest)), r.h.now().Sub(oldest.Due).Round(time.Millisecond).String()
 	}
 	if len(r.q.scope.Tenants) > 0 {
-		row.Waiting, row.Leased = counts.waiting(), counts.leased
+		row.Waiting, row.Leased = counts.waiting(), int(counts.leased)
 		row.Active, row.TrippedKeys = 0, 0 // they include other tenants
 		return row
 	}

@@ -18,10 +18,8 @@ type queueHTTPHandler struct {
 	now   func() time.Time
 	stats *statsCache
 
-	shutdown *serverShutdownWatcher
-
 	longestWaits cachedValue[waitingRuns]
-	stateCounts  cachedValue[map[string]queueStateCounts]
+	stateCounts  cachedValue[countsByQueue]
 }
 
 var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside your scope", errForbidden)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -33,8 +32,9 @@ type apiRequest struct {
 	location string // of the created resource, relative to api/v1
 	version  string // resource version for the ETag, if any
 
-	stream *streamResponse // if set, replaces an output that is too large to hold
-	scan   *backgroundScan // set if the request is served in the background
+	stream  *streamResponse // if set, replaces an output that is too large to hold
+	spooled []*spooledList  // replace fields of the output
+	scan    *backgroundScan // set if the request is served in the background
 
 	budget        *cacheRefreshBudget
 	started       time.Time
@@ -86,7 +86,7 @@ func (q *apiRequest) respond(out any) {
 		s.send(q)
 		return
 	}
-	body, err := encodeJSON(out)
+	body, err := encodeBody(out, q.spooled)
 	if err != nil {
 		toProblem(fmt.Errorf("encode response: %w", err)).write(q.w)
 		return
@@ -95,8 +95,7 @@ func (q *apiRequest) respond(out any) {
 	h := q.w.Header()
 	h.Set("Content-Type", "application/json")
 	h.Set("Cache-Control", "private, no-cache")
-	sum := sha256.Sum256(body)
-	tag := `"` + q.version + "." + base64.RawURLEncoding.EncodeToString(sum[:9]) + `"`
+	tag := `"` + q.version + "." + base64.RawURLEncoding.EncodeToString(body.hash()[:9]) + `"`
 	h.Set("ETag", tag)
 	if q.http.Method == http.MethodGet && strings.Contains(q.http.Header.Get("If-None-Match"), tag) {
 		q.w.WriteHeader(http.StatusNotModified)
@@ -108,7 +107,7 @@ func (q *apiRequest) respond(out any) {
 	if q.status != 0 {
 		q.w.WriteHeader(q.status)
 	}
-	_, _ = q.w.Write(body) // the client may have disconnected
+	_ = body.write(q.w) // the client may have disconnected
 }
 
 // matchesVersion reports whether the If-Match header allows a write to a resource

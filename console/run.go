@@ -199,6 +199,9 @@ func (q *apiRequest) runDetail(r scheduler.Run) Run {
 
 // summarizeInput returns up to three scalar fields: "order=4711 amount=5".
 func summarizeInput(input json.RawMessage) string {
+	if len(input) == 0 {
+		return ""
+	}
 	dec := json.NewDecoder(bytes.NewReader(input))
 	dec.UseNumber()
 

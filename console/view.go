@@ -85,7 +85,7 @@ func newHandlers(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHa
 		scans:     &scanRunner{sched: s, config: c, scans: make(map[scanKey]*backgroundScan)},
 		ticks:     &tickHTTPHandler{sched: s, now: now, forecasting: chansync.NewMutex()},
 		workflows: &workflowHTTPHandler{sched: s, index: workflowTaskCache{sched: s, now: now, isWorkflow: make(map[string]bool)}},
-		queues:    &queueHTTPHandler{sched: s, now: now, stats: stats, shutdown: shutdown},
+		queues:    &queueHTTPHandler{sched: s, now: now, stats: stats},
 		tenants:   &tenantHTTPHandler{sched: s},
 		calendars: &calendarHTTPHandler{sched: s},
 		audit:     &auditHTTPHandler{sched: s},

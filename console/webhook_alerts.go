@@ -184,7 +184,16 @@ func (e *alertEvaluator) loadWorkload(ctx context.Context, in *alertRuleInput) e
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 
+	// Nobody could be given an error instead, and the alert more_queues states what is omitted.
+	fit, err := e.overview.notificationsFit(q)
+	if err != nil {
+		return err
+	}
+	in.brief = !fit
 	if err := e.overview.loadAlertInput(q, in); err != nil {
+		return err
+	}
+	if err := e.overview.loadRemainingAlerts(q, in); err != nil {
 		return err
 	}
 	return e.loadJobs(ctx, in)

@@ -1,0 +1,98 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/memlimit"
+)
+
+// The alert rules get the maxListedQueues queues with the longest waits, and those with a tripped
+// breaker. Any other queue can only raise a backlog alert, which depends on no other alert. So a
+// complete answer adds those queues one at a time.
+
+// forEachWaitingQueue visits the queues in in.allWaiting that have a ready run. alert is nil
+// unless the queue raises one that the rules have not. visit must retain neither pointer.
+func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleInput, visit func(row *Queue, alert *Need)) error {
+	evaluated := make(map[string]bool, len(in.queues))
+	for i := range in.queues {
+		evaluated[in.queues[i].Name] = true
+	}
+
+	var alert Need
+	return in.reader.forEach(in.allWaiting, func(row *Queue) error {
+		switch {
+		case row.Oldest == nil:
+		case evaluated[row.Name] || !in.raisesQueueAlert(row):
+			visit(row, nil)
+		default:
+			blocker, err := h.loadBlocker(q, in, row)
+			if err != nil {
+				return err
+			}
+			alert = newQueueAlert(row, blocker)
+			visit(row, &alert)
+		}
+		return nil
+	})
+}
+
+// spoolAllQueues writes evaluated and the alerts of the remaining queues to alerts, most severe
+// first. It writes the row of every waiting queue to rows, unless that is nil.
+func (h *overviewHTTPHandler) spoolAllQueues(q *apiRequest, in *alertRuleInput, evaluated []Need, alerts, rows *spooledList) error {
+	for len(evaluated) > 0 && compareLevels(evaluated[0], Need{Level: queueAlertLevel}) <= 0 {
+		alerts.add(&evaluated[0])
+		evaluated = evaluated[1:]
+	}
+	err := h.forEachWaitingQueue(q, in, func(row *Queue, alert *Need) {
+		if alert != nil {
+			alerts.add(alert)
+		}
+		if rows != nil {
+			rows.add(row)
+		}
+	})
+	for i := range evaluated {
+		alerts.add(&evaluated[i])
+	}
+	return err
+}
+
+// loadRemainingAlerts sets in.remainingAlerts, for a caller that needs all alerts as values.
+func (h *overviewHTTPHandler) loadRemainingAlerts(q *apiRequest, in *alertRuleInput) error {
+	return h.forEachWaitingQueue(q, in, func(_ *Queue, alert *Need) {
+		if alert != nil {
+			in.remainingAlerts = append(in.remainingAlerts, *alert)
+		}
+	})
+}
+
+// notificationsFit reports whether the node has the memory to track an alert for each waiting queue.
+func (h *overviewHTTPHandler) notificationsFit(q *apiRequest) (bool, error) {
+	const bytesPerAlert, maxUsage = 5000, 0.85
+	reader, err := h.queues.newReader(q)
+	if err != nil {
+		return false, err
+	}
+	omitted := uint64(reader.waiting.backlog.Omitted)
+	return omitted == 0 || memlimit.UsageWith(omitted*bytesPerAlert) < maxUsage, nil
+}
+
+// namesByWait returns the names of the waiting queues, longest wait first.
+func (w *waitingRuns) namesByWait() []string {
+	type queueWait struct {
+		name string
+		wait int64
+	}
+	waits := make([]queueWait, 0, len(w.backlog.Queues))
+	for name, queue := range w.backlog.Queues {
+		waits = append(waits, queueWait{name, int64(queue.First.Wait)})
+	}
+	slices.SortFunc(waits, func(a, b queueWait) int { return cmp.Or(cmp.Compare(b.wait, a.wait), cmp.Compare(a.name, b.name)) })
+
+	names := make([]string, len(waits))
+	for i := range waits {
+		names[i] = waits[i].name
+	}
+	return names
+}
