@@ -15,7 +15,7 @@ var verdictRule = analysisRule{"verdicts", (*ruleBasedAnalyzer).checkVerdicts}
 // checkVerdicts returns the errors and warnings that the scheduler itself reports.
 func (a *ruleBasedAnalyzer) checkVerdicts(ctx context.Context, _ *scheduleAnalysisInput) (found []Finding, err error) {
 	var status console.Status
-	err = a.console.get(ctx, consoleAccess{}, "status", &status)
+	err = a.console.get(ctx, consoleAccess{}, "status?brief=true", &status)
 	for _, n := range status.Alerts {
 		if n.Kind == ruleUnknownOutcome {
 			found = append(found, Finding{Rule: n.Kind, Severity: "fault", Task: n.Values.Task, Text: a.redact.clean(n.Title + ": " + alertDetails(&n))})

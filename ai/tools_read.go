@@ -106,7 +106,7 @@ func (ts *toolset) overview(ctx context.Context, _ Caller, _ noArguments) (any, 
 	}
 
 	var status console.Status
-	if err := ts.console.get(ctx, consoleAccess{}, "status", &status); err != nil {
+	if err := ts.console.get(ctx, consoleAccess{}, "status?brief=true", &status); err != nil {
 		return nil, err
 	}
 	health := ts.sched.Health(ctx)
