@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/worker/remote"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -40,4 +41,17 @@ func TestLongOpen_RefusesTooManyNamesUnlessStored(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLongOpenSite_RefusesTooManyNames(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		site := &pb.OpenRequest{Name: "shop", Process: 1}
+		for i := range 100_001 {
+			site.Tasks = append(site.Tasks, "n"+strconv.Itoa(i))
+		}
+		_, err := pb.NewSitesClient(w.rawConn()).OpenSite(t.Context(), &pb.OpenSiteRequest{Worker: site, Cluster: "c"})
+		if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "100001 tasks") {
+			t.Errorf("got %v, want a refusal of 100001 tasks", err)
+		}
+	}, remote.AcceptSites(""))
 }
