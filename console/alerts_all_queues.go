@@ -9,7 +9,7 @@ import (
 
 // The alert rules get the maxListedQueues queues with the longest waits, and those with a tripped
 // breaker. Any other queue can only raise a backlog alert, which depends on no other alert. So a
-// complete answer adds those queues one at a time.
+// complete response adds those queues one at a time.
 
 // forEachWaitingQueue visits the queues in in.allWaiting that have a ready run. alert is nil
 // unless the queue raises one that the rules have not. visit must retain neither pointer.

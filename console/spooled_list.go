@@ -11,7 +11,7 @@ import (
 )
 
 // A spooledList is a list in a response that is too long to hold as values or as plain JSON.
-// It is held compressed, at about a twentieth of the latter. Unlike a stream, the response is
+// It is held compressed instead. Unlike a stream, the response is
 // complete before it is sent, so it has an ETag, and a failure has a status.
 type spooledList struct {
 	field      string // the JSON name of the field that it replaces

@@ -4,6 +4,7 @@
 // webhook, a metrics scrape and an open console.
 //
 //	go run ./customers [-n schedules] [-per-tenant n] [-steps idle,pages,storm,minute,outage,fleet,restart]
+//	go run ./customers -steps limited,restart -lead 5m
 //	go run ./customers -day
 //	go run ./customers -n 3000000 -per-tenant 10 -steps cluster
 //
@@ -39,7 +40,7 @@ import (
 var (
 	number    = flag.Int("n", 0, "schedules (default 1,000,000)")
 	perTenant = flag.Int("per-tenant", 0, "schedules of each tenant (default 1)")
-	stepList  = flag.String("steps", "", "of idle, pages, scans, storm, minute, outage, fleet, restart, inputs, hold, pause and, last, cluster (default "+defaultSteps+")")
+	stepList  = flag.String("steps", "", "of idle, pages, scans, storm, limited, minute, outage, fleet, restart, inputs, hold, pause and, last, cluster (default "+defaultSteps+")")
 	day       = flag.Bool("day", false, "short for -n 10000000 -per-tenant 10 -steps "+daySteps+" -max-memory 16")
 	lead      = flag.Duration("lead", 0, "time allowed for moving schedules to one tick (default: from the time to create them)")
 	observed  = flag.Bool("console", true, "keep a console open and scrape metrics during ticks and pages")
@@ -109,7 +110,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	names := strings.Split("bulk,create,"+cmp.Or(*stepList, program.Pick(p, defaultSteps, "pages,storm")), ",")
 	if _, err := os.Stat(*dataDir); err == nil {
 		names = slices.Delete(names, 1, 2)
-	} else if *lead > 0 && (names[2] == "storm" || names[2] == "outage") {
+	} else if *lead > 0 && slices.Contains([]string{"storm", "limited", "outage"}, names[2]) {
 		names = slices.Delete(names, 1, 2) // that step can create the schedules
 	}
 	for _, name := range names {
@@ -152,7 +153,7 @@ var steps = map[string]func(*benchmark, context.Context) error{
 	"bulk": (*benchmark).bulk, "inputs": (*benchmark).inputs, "create": (*benchmark).create, "idle": (*benchmark).idle,
 	"pages": (*benchmark).pages, "storm": (*benchmark).storm, "minute": (*benchmark).minute, "outage": (*benchmark).outage,
 	"fleet": (*benchmark).fleet, "restart": (*benchmark).restart, "hold": (*benchmark).hold,
-	"scans": (*benchmark).scans, "pause": (*benchmark).pause, "cluster": (*benchmark).cluster,
+	"scans": (*benchmark).scans, "pause": (*benchmark).pause, "cluster": (*benchmark).cluster, "limited": (*benchmark).limited,
 }
 
 // run starts executable as a node, and takes the named steps.
@@ -376,8 +377,8 @@ func (b *benchmark) timePage(ctx context.Context, path string, first bool) strin
 }
 
 // tick moves one of every stride schedules to the same time, and returns the cost from
-// that time until the last has run.
-func (b *benchmark) tick(ctx context.Context, name string, stride int) (cost, error) {
+// that time until the action named await returns.
+func (b *benchmark) tick(ctx context.Context, name, await string, stride int) (cost, error) {
 	// Scattered edits cost more than consecutive ones.
 	allowed := b.defineTime*5/2/time.Duration(max(stride/4, 1)) + 5*time.Second
 	due := time.Now().Add(cmp.Or(*lead, allowed)).Truncate(time.Second)
@@ -398,13 +399,13 @@ func (b *benchmark) tick(ctx context.Context, name string, stride int) (cost, er
 	b.lastDue = due
 	b.messages.Store(0)
 	b.firstMessage.Store(nil)
-	c, err := b.doAndFlush(ctx, name, action{Name: "await", Count: edit.Count})
+	c, err := b.doAndFlush(ctx, name, action{Name: await, Count: edit.Count})
 	c.took -= early
 	return c, err
 }
 
 func (b *benchmark) storm(ctx context.Context) error {
-	c, err := b.tick(ctx, "storm", 1)
+	c, err := b.tick(ctx, "storm", "await", 1)
 	if err != nil {
 		return err
 	}
@@ -417,10 +418,35 @@ func (b *benchmark) storm(ctx context.Context) error {
 	return nil
 }
 
+// limited makes all schedules due at once behind a rate limit, so that nearly all of their
+// runs wait together. The limit and the backlog remain for later steps.
+func (b *benchmark) limited(ctx context.Context) error {
+	if err := b.node.do(ctx, action{Name: "throttle", Count: 100}); err != nil {
+		return err
+	}
+	burst, err := b.tick(ctx, "limited", "await-ticks", 1)
+	if err != nil {
+		return err
+	}
+
+	stop := b.node.observe(ctx)
+	backlog, err := b.measure(ctx, "backlog", func() error { return program.Pause(ctx, program.Pick(b.config, time.Minute, 0)) })
+	stop()
+	if err != nil {
+		return err
+	}
+	heap, err := b.liveHeap(ctx)
+
+	b.addResult("Behind a rate limit: until all have ticked, s", "", burst.took.Seconds())
+	b.addResult("Behind a rate limit: peak resident memory, MB", "2,500 per million", megabytes(max(burst.Peak, backlog.Peak)))
+	b.addResult("Behind a rate limit: heap, MB", "", megabytes(heap))
+	return err
+}
+
 // minute makes 1% of the schedules due at once, which is 14 times an average minute.
 func (b *benchmark) minute(ctx context.Context) error {
 	const stride = 100
-	c, err := b.tick(ctx, "minute", stride)
+	c, err := b.tick(ctx, "minute", "await", stride)
 	if err != nil {
 		return err
 	}
@@ -435,7 +461,7 @@ func (b *benchmark) outage(ctx context.Context) error {
 	if err := b.node.do(ctx, action{Name: "fail"}); err != nil {
 		return err
 	}
-	if _, err := b.tick(ctx, "outage", 1); err != nil {
+	if _, err := b.tick(ctx, "outage", "await", 1); err != nil {
 		return err
 	}
 

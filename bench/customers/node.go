@@ -198,6 +198,13 @@ func (n *measuredNode) do(ctx context.Context, a action) error {
 		return program.ForEach(callers, a.Count, func(i int) error {
 			return n.sched.SetTenant(ctx, tenantName(i), scheduler.Tenant{Limit: 5 + i%20})
 		})
+	case "throttle":
+		return n.sched.SetQueue(ctx, "reminders", scheduler.Queue{Rate: scheduler.Rate{N: a.Count, Per: time.Second}})
+	case "await-ticks":
+		return program.Poll(ctx, 200*time.Millisecond, func() (bool, error) {
+			stats, err := n.sched.StatsFor(ctx)
+			return stats.Live+int(n.executed.Load()) >= a.Count, err
+		})
 	case "fail":
 		n.fails.Store(true)
 		return nil

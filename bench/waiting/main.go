@@ -1,7 +1,7 @@
 // Command waiting measures the console's reads while many runs lack a worker, each with
 // its own tenant, queue or label value.
 //
-//	go run ./waiting [-n runs] [-each tenant|queue|label] [-passes n] [-profile file]
+//	go run ./waiting [-n runs] [-each tenant|queue|label] [-passes n] [-headroom MB] [-profile file]
 package main
 
 import (
@@ -27,10 +27,11 @@ import (
 )
 
 var (
-	number  = flag.Int("n", 0, "waiting runs (default 100,000)")
-	each    = flag.String("each", "tenant", "what each run has of its own: tenant, queue or label")
-	passes  = flag.Int("passes", 3, "reads of each path")
-	profile = flag.String("profile", "", "file for a CPU profile of the reads")
+	number   = flag.Int("n", 0, "waiting runs (default 100,000)")
+	each     = flag.String("each", "tenant", "what each run has of its own: tenant, queue or label")
+	passes   = flag.Int("passes", 3, "reads of each path")
+	headroom = flag.Int64("headroom", 0, "set the runtime's memory limit this many MB above its use before each read (default no limit)")
+	profile  = flag.String("profile", "", "file for a CPU profile of the reads")
 )
 
 var job = scheduler.NewJob[int]("job", scheduler.Requires("host", "absent"))
@@ -67,7 +68,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		}
 
 		fmt.Printf("%d waiting runs, each with its own %s: %d MB resident\n", n, *each, settledMemory()/1e6)
-		for _, path := range []string{"overview?brief=true", "status?brief=true", "tasks", "queues?omit_tenants=true&busiest=true&limit=500", "queues", "demand?queue=c7"} {
+		for _, path := range []string{"overview?brief=true", "status?brief=true", "overview", "status", "tasks", "queues?omit_tenants=true&busiest=true&limit=500", "queues", "demand?queue=c7"} {
 			err = errors.Join(err, measure(ctx, s, path, console.Scope{}))
 		}
 		fmt.Println("With a scope:")
@@ -76,7 +77,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 }
 
 // measure reads path from new consoles, whose caches are empty. The growth of resident
-// memory includes garbage, up to what GOGC or GOMEMLIMIT allows. After two seconds a
+// memory includes garbage, up to what GOGC or -headroom allows. After two seconds a
 // console gives a partial answer, so use an idle machine.
 func measure(ctx context.Context, s *scheduler.Scheduler, path string, scope console.Scope) error {
 	var wall, cpu []time.Duration
@@ -90,10 +91,12 @@ func measure(ctx context.Context, s *scheduler.Scheduler, path string, scope con
 		w = discardingWriter{ResponseRecorder: httptest.NewRecorder()}
 
 		before := settledMemory()
+		restore := limitMemory()
 		began, used := time.Now(), conditions.CPU()
 		handler.ServeHTTP(&w, r)
 		wall, cpu = append(wall, time.Since(began)), append(cpu, conditions.CPU()-used)
 		grew = max(grew, int64(conditions.ReadMemory().Anon)-before)
+		restore()
 		if w.Code != http.StatusOK {
 			return fmt.Errorf("%s: status %d", path, w.Code)
 		}
@@ -101,6 +104,16 @@ func measure(ctx context.Context, s *scheduler.Scheduler, path string, scope con
 	fmt.Printf("%-48s %5d ms, CPU %4d ms (%d to %d), up to %3d MB more, response of %d kB\n", path, spread.Median(wall).Milliseconds(),
 		spread.Median(cpu).Milliseconds(), slices.Min(cpu).Milliseconds(), slices.Max(cpu).Milliseconds(), grew/1e6, w.bytes/1e3)
 	return nil
+}
+
+func limitMemory() (restore func()) {
+	previous := debug.SetMemoryLimit(-1)
+	if *headroom > 0 {
+		var m runtime.MemStats
+		runtime.ReadMemStats(&m)
+		debug.SetMemoryLimit(int64(m.Sys-m.HeapReleased) + *headroom*1e6)
+	}
+	return func() { debug.SetMemoryLimit(previous) }
 }
 
 func settledMemory() int64 {
