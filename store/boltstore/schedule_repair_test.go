@@ -18,7 +18,7 @@ import (
 // repairingNode returns a node whose state can rebuild its pages, with schedules in both forms.
 func repairingNode(t *testing.T) (*scheduleNode, *scheduleWorkload) {
 	t.Helper()
-	w, n := newScheduleWorkload(2, store.Level6), newScheduleNode(t, storebridge.EnableScheduleScan)
+	w, n := newScheduleWorkload(2, store.Level6), newScheduleNode(t, enableScheduleScan)
 	n.state = store.NewEvictingState(&store.Eviction{CacheBytes: store.DefaultCacheBytes, Source: n.db})
 	n.play(w, 25)
 	n.flush()

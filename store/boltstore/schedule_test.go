@@ -99,7 +99,7 @@ func TestLongSchedules_MatchStateThatNeverPacks(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w, plain := newScheduleWorkload(seed, store.Level6), store.NewState()
 			w.extend = w.withBulkOperations
-			n, rng := newScheduleNode(t, storebridge.EnableScheduleScan), rand.New(rand.NewPCG(seed, 1))
+			n, rng := newScheduleNode(t, enableScheduleScan), rand.New(rand.NewPCG(seed, 1))
 			migrating, migrate := n.db, n.db.ScheduleMigration()
 
 			for index := uint64(1); index <= 350; index++ {
@@ -142,7 +142,7 @@ func TestLongSchedules_MatchStateThatNeverPacks(t *testing.T) {
 
 // Loading pages derives from templates what loading rows finds by decoding each schedule.
 func TestImage_ScheduleScanMatchesSchedules(t *testing.T) {
-	w, n := newScheduleWorkload(3, store.Level7), newScheduleNode(t, storebridge.EnableScheduleScan)
+	w, n := newScheduleWorkload(3, store.Level7), newScheduleNode(t, enableScheduleScan)
 	w.extend = w.withBulkOperations
 	for range 5 {
 		n.play(w, 30)
@@ -187,7 +187,7 @@ func TestSchedules_KeepTheirRowsAtLevel6(t *testing.T) {
 // pagedNode returns a node with n ordinary schedules, which are due.
 func pagedNode(t *testing.T, n int) (*scheduleNode, *scheduleWorkload) {
 	t.Helper()
-	w, node := newScheduleWorkload(1, store.Level7), newScheduleNode(t, storebridge.EnableScheduleScan)
+	w, node := newScheduleWorkload(1, store.Level7), newScheduleNode(t, enableScheduleScan)
 	node.play(w, 1)
 	for i := range n {
 		node.apply(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Next: w.now + 1, Schedule: store.Schedule{
@@ -315,7 +315,7 @@ func TestCorruption_OfSchedulePagesIsDetected(t *testing.T) {
 // upgradedNode returns a node that has just reached level 7 with all its schedules in rows.
 func upgradedNode(t *testing.T) *scheduleNode {
 	t.Helper()
-	w, n := newScheduleWorkload(2, store.Level6), newScheduleNode(t, storebridge.EnableScheduleScan)
+	w, n := newScheduleWorkload(2, store.Level6), newScheduleNode(t, enableScheduleScan)
 	n.play(w, 25)
 	n.flush()
 	w.level = store.Level7
@@ -400,3 +400,5 @@ func TestScheduleMigration_WaitsForImageAndReportsProgress(t *testing.T) {
 		}
 	})
 }
+
+func enableScheduleScan(db any) { storebridge.Bolt[dirlock.Lock](db).EnableScheduleScan() }
