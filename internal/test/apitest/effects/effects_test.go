@@ -1,4 +1,6 @@
-package usage_test
+// Package effects_test checks the warnings of internal/usage. The root package imports that
+// one, so tests there would add gRPC to the go.sum of every application.
+package effects_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package usage_test
+package effects_test
 
 import (
 	"context"
