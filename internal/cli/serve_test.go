@@ -104,15 +104,15 @@ func TestServe_RunsImportedCrontab(t *testing.T) {
 func TestServe_RejectsInvalidSettings(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for args, want := range map[string]string{
-		"serve --concurrency many":                              "CONCURRENCY must be",
-		"serve --grpc-addr :0":                                  "GRPC_ADDR requires WORKER_TOKEN",
-		"serve --cluster-observer":                              "CLUSTER_OBSERVER requires CLUSTER_JOIN",
-		"serve --otel-run-logs":                                 "OTEL_RUN_LOGS requires ESCAPEMENT_OTEL",
+		"serve --concurrency many":                              "--concurrency must be",
+		"serve --grpc-addr :0":                                  "--grpc-addr requires WORKER_TOKEN",
+		"serve --cluster-observer":                              "--cluster-observer requires --cluster-join",
+		"serve --otel-run-logs":                                 "--otel-run-logs requires --otel",
 		"serve --console-password pw":                           "unknown flag",
-		"serve --smtp-url mail:25":                              "SMTP_URL must be smtp://",
+		"serve --smtp-url mail:25":                              "--smtp-url must be smtp://",
 		"serve --smtp-url smtp://me:pw@localhost":               "set ESCAPEMENT_SMTP_PASSWORD",
-		"serve --smtp-url smtp://localhost --mail-to root":      `MAIL_TO must list addresses such as ops@example.com, got "root"`,
-		"serve --smtp-url smtp://localhost --mail-from a@b,c@d": "MAIL_FROM must be one address",
+		"serve --smtp-url smtp://localhost --mail-to root":      `--mail-to must list addresses such as ops@example.com, got "root"`,
+		"serve --smtp-url smtp://localhost --mail-from a@b,c@d": "--mail-from must be one address",
 		"serve --commands -":                                    `-: line 1: unknown field "jobs"`,
 	} {
 		if code, out := runCLI(t.Context(), nil, "jobs: []", strings.Fields(args)...); code != 2 || !strings.Contains(out, want) {
@@ -128,6 +128,13 @@ func TestServe_ErrorsNameFlags(t *testing.T) {
 		{"", "--cluster-addr :0", "CLUSTER_SECRET is required unless --cluster-addr is a loopback address"},
 		{"", "--cluster-addr :0", `--cluster-advertise is required because --cluster-addr ":0"`},
 		{"", "--cluster-addr Bind%v", `--cluster-addr must be host:port, got "Bind%v"`},
+		{"CONCURRENCY=many", "", "Error: CONCURRENCY must be"},
+		{"CONCURRENCY=1", "--concurrency many", "Error: --concurrency must be"},
+		{"", "--mode worker", "--mode=worker requires --nodes"},
+		{"MODE=worker", "", "MODE=worker requires NODES"},
+		{"CLUSTER_ADDR=127.0.0.1:0", "--standby", "--standby cannot be combined with CLUSTER_ADDR"},
+		{"", member + "--cluster-peers b=127.0.0.1:0", "is not in --cluster-peers (b)"},
+		{"", "--site-schedules sites", "--site-schedules requires --accept-sites"},
 		{"CLUSTER_ADDR=7000", "", "CLUSTER_ADDR must be host:port"},
 		{"CLUSTER_ADDR=7000", "--cluster-addr 7001", "--cluster-addr must be host:port"},
 		{"ESCAPEMENT_CLUSTER_SECRET=short", member, "Error: ESCAPEMENT_CLUSTER_SECRET is 5 bytes long"},

@@ -153,9 +153,9 @@ func LoadConfig(env *Env) (*Config, error) {
 
 	switch {
 	case mode != "node" && mode != "worker":
-		env.errorf("MODE must be node or worker, got %q", mode)
+		env.errorf("%s must be node or worker, got %q", env.Label("MODE"), mode)
 	case mode == "worker" && len(cfg.grpc.nodes) == 0:
-		env.errorf("MODE=worker requires NODES")
+		env.errorf("%s=worker requires %s", env.Label("MODE"), env.labelBeside("NODES", "MODE"))
 	}
 	cfg.statefulSet = loadStatefulSetMember(env, cfg)
 	cfg.site = loadSite(env, cfg)
@@ -166,7 +166,7 @@ func LoadConfig(env *Env) (*Config, error) {
 		cfg.capacity.fixedSlots = true
 	}
 	if cfg.standby && !cfg.Worker && cfg.cluster.Bind != "" {
-		env.errorf("STANDBY cannot be combined with CLUSTER_ADDR; restart a cluster one node at a time")
+		env.errorf("%s cannot be combined with %s; restart a cluster one node at a time", env.Label("STANDBY"), env.Label("CLUSTER_ADDR"))
 	}
 	if cfg.OTLP.RunLogs {
 		env.requiredBy("OTEL", "OTEL_RUN_LOGS")
@@ -261,15 +261,15 @@ func checkNodeID(env *Env, cfg *Config) {
 		return
 	}
 	if cfg.nodeID != "" {
-		env.errorf("node %q is not in CLUSTER_PEERS (%s): to add it to the cluster, list it there or use CLUSTER_JOIN instead; otherwise correct NODE_ID (--node-id)",
-			cfg.nodeID, strings.Join(ids, ", "))
+		env.errorf("node %q is not in %s (%s): to add it to the cluster, list it there or use %s instead; otherwise correct NODE_ID (--node-id)",
+			cfg.nodeID, env.Label("CLUSTER_PEERS"), strings.Join(ids, ", "), env.labelBeside("CLUSTER_JOIN", "CLUSTER_PEERS"))
 		return
 	}
 
 	entries, err := os.ReadDir(cfg.dataDir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "lost+found" })
 	if isNew := errors.Is(err, os.ErrNotExist) || err == nil && len(entries) == 0; isNew {
-		env.errorf("set NODE_ID (--node-id) to this node's ID in CLUSTER_PEERS, one of %s", strings.Join(ids, ", "))
+		env.errorf("set NODE_ID (--node-id) to this node's ID in %s, one of %s", env.Label("CLUSTER_PEERS"), strings.Join(ids, ", "))
 	}
 }
 

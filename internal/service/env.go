@@ -36,9 +36,8 @@ func (e *Env) Get(name string) string {
 // Reject records that a setting is unusable, for a reason such as "must be a number".
 // The caller continues with the default, since it may be only a warning.
 func (e *Env) Reject(name string, reason error) {
-	variable := e.variable(name)
-	err := fmt.Errorf("%s %w", variable, reason)
-	if _, isFlag := e.Flags[name]; !isFlag && MayBeForJobs(variable) {
+	err := fmt.Errorf("%s %w", e.Label(name), reason)
+	if _, isFlag := e.Flags[name]; !isFlag && MayBeForJobs(e.variable(name)) {
 		e.ignored = append(e.ignored, err)
 	} else {
 		e.errs = append(e.errs, err)
@@ -55,12 +54,20 @@ func (e *Env) Err() error { return errors.Join(e.errs...) }
 // the value, or if the setting has no flag.
 func (e *Env) Label(name string) string {
 	_, isFlag := e.Flags[name]
-	fromVariable := !isFlag && e.Get(name) != ""
-	i := slices.IndexFunc(Variables, func(v Variable) bool { return v.Name == name })
-	if fromVariable || i < 0 {
+	hasFlag := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name })
+	if isFlag || hasFlag && e.Get(name) == "" {
+		return "--" + Variable{Name: name}.Flag()
+	}
+	return e.variable(name)
+}
+
+// labelBeside is [Env.Label] for a setting that an error names along with other. If other
+// came from a variable, an unset setting is named as a variable too.
+func (e *Env) labelBeside(name, other string) string {
+	if _, isFlag := e.Flags[other]; !isFlag && e.Get(name) == "" {
 		return e.variable(name)
 	}
-	return "--" + Variables[i].Flag()
+	return e.Label(name)
 }
 
 // variable returns the name of the variable that supplies a setting.
@@ -104,7 +111,7 @@ func (e *Env) duration(name string, fallback time.Duration) time.Duration {
 func (e *Env) requiredBy(name string, dependents ...string) {
 	for _, dependent := range dependents {
 		if e.Get(dependent) != "" && e.Get(name) == "" {
-			e.errorf("%s requires %s", e.variable(dependent), e.variable(name))
+			e.errorf("%s requires %s", e.Label(dependent), e.labelBeside(name, dependent))
 		}
 	}
 }

@@ -41,22 +41,22 @@ func loadSite(env *Env, cfg *Config) siteConfig {
 	env.requiredBy("HUB", "SITE")
 	env.requiredBy("HUB", "HUB_ACCESS")
 	if !slices.Contains([]console.HubAccess{console.HubNone, console.HubRead, console.HubOperate}, c.access) {
-		env.errorf("HUB_ACCESS must be none, read or operate, got %q", c.access)
+		env.errorf("%s must be none, read or operate, got %q", env.Label("HUB_ACCESS"), c.access)
 	}
 	switch {
 	case c.accept && c.name != "":
-		env.errorf("a site cannot also be a hub: set either HUB or ACCEPT_SITES")
+		env.errorf("a site cannot also be a hub: set either %s or %s", env.labelBeside("HUB", "SITE"), env.Label("ACCEPT_SITES"))
 	case c.accept:
 		env.requiredBy("GRPC_ADDR", "ACCEPT_SITES")
 	case c.schedules != "":
-		env.errorf("SITE_SCHEDULES requires ACCEPT_SITES")
+		env.errorf("%s requires %s", env.Label("SITE_SCHEDULES"), env.labelBeside("ACCEPT_SITES", "SITE_SCHEDULES"))
 	case c.token == "":
 		env.requiredBy("WORKER_TOKEN", "HUB")
 	}
 
 	if c.schedules != "" {
 		if info, err := os.Stat(c.schedules); err == nil && !info.IsDir() {
-			env.errorf("SITE_SCHEDULES must be a directory with NAME.yaml or default.yaml, but %q is a file", c.schedules)
+			env.errorf("%s must be a directory with NAME.yaml or default.yaml, but %q is a file", env.Label("SITE_SCHEDULES"), c.schedules)
 		}
 	}
 	return c
