@@ -224,10 +224,10 @@ func (t *StepTracker) JoinBranches(ctx context.Context, err error) error {
 		return err
 	}
 
+	s.endTurn()
 	if s.failure != nil || t.attempt.Left() {
 		s.exit()
 	}
-	s.endTurn()
 	if !succeeded {
 		return err
 	}

@@ -31,6 +31,9 @@ type branchProgress struct {
 	current     *store.ProvisionalTurn // that is being taken or taken again, if any
 	unlisted    bool                   // current follows all recorded turns
 	unconfirmed lazySet[uint32]        // cleanup steps of turns that this attempt has not declared
+
+	pending map[uint32]*store.Run // unfinished cleanup steps; nil until a turn differs
+	held    lazySet[store.RunID]  // see [StepTracker.holdCleanupLocked]
 }
 
 // stepNameHash identifies a step in a [store.BranchProgress]. It is a storage format.
@@ -128,32 +131,6 @@ func (t *StepTracker) progressUpdateLocked() *store.BranchProgress {
 	return nil
 }
 
-const strayCleanup = "after an interruption, a branch declared an Undo or Finally step that the next attempt did not repeat; " +
-	"that step stays in effect, so do not derive its name, dependencies or presence from variables that other branches change"
-
-// confirmCleanupLocked gives the recorded step r the input of n, if r is provisional.
-func (t *StepTracker) confirmCleanupLocked(ctx context.Context, r *store.Run, n *store.NewStep) (*store.Run, error) {
-	p, step := t.progress, stepNameHash(n.Step.Name)
-	if !p.unconfirmed[step] {
-		return r, nil
-	}
-	if r != nil && (r.Step.When != n.Step.When || !sameRuns(r.Step.Needs, n.Step.Needs)) {
-		return r, nil // the end of the turn reports it
-	}
-	delete(p.unconfirmed, step)
-	if r == nil || r.State.Final() || slices.Equal(r.Input, n.Run.Input) || p.frozen {
-		return r, nil
-	}
-
-	confirmed := *r
-	confirmed.Input = n.Run.Input
-	return &confirmed, t.updateWaitsLocked(ctx, store.WaitUpdate{Cleanup: &store.CleanupInput{Step: r.ID, Input: n.Run.Input}})
-}
-
-func sameRuns(a, b []store.RunID) bool {
-	return len(a) == len(b) && !slices.ContainsFunc(a, func(id store.RunID) bool { return !slices.Contains(b, id) })
-}
-
 // endTurn is called when the current branch parks or returns. A provisional turn that has been
 // taken again is no longer stored.
 func (s *branchSet) endTurn() {
@@ -162,14 +139,11 @@ func (s *branchSet) endTurn() {
 		return
 	}
 	s.write(func(ctx context.Context) error {
-		if p.expectsCleanup() {
-			t.attempt.Logger().ErrorContext(ctx, "workflow branch did not repeat a cleanup step", keyBranch, s.current.name, keyError, strayCleanup)
-			if err := t.updateWaitsLocked(ctx, store.WaitUpdate{Unordered: strayCleanup}); err != nil {
-				return err
-			}
+		if err := t.checkCleanupLocked(ctx); err != nil {
+			return err
 		}
 		at := slices.Index(p.turns, p.current)
-		p.turns, p.current = slices.Delete(p.turns, at, at+1), nil
+		p.turns, p.current, p.held = slices.Delete(p.turns, at, at+1), nil, nil
 		p.markChanged()
 		return nil
 	})

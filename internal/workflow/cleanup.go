@@ -23,6 +23,10 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	if err == nil && n.Step.When == store.StepFinally && t.run.Spec.PauseOnFailure > 0 {
 		t.outcomes.noteFinally(found.id)
 	}
+	if t.holdsCleanupLocked() {
+		return found.id, err
+	}
+
 	// Also store the step at once if the handler was canceled. That handler is not
 	// replayed after a crash, so a buffered step would be lost.
 	stopping := (t.attempt.Ended() || t.interruption != nil) && store.SurvivesCancel(t.batch.steps)

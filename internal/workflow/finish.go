@@ -175,6 +175,7 @@ func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 		t.publisher.pending = nil
 	}
 	t.batch.keepsNested = t.draining && !t.attempt.Ended() && t.interruption == nil
+	t.dropHeldCleanupLocked()
 	dropped := t.batch.discard()
 	t.order.withLog(func(l *releaseLog) { l.retract(dropped) })
 	if t.progress != nil {

@@ -35,6 +35,9 @@ type StepLog interface {
 	// Live returns a page of the unfinished steps numbered above after, except
 	// for nested and cleanup steps. last is the next cursor, or 0 at the end.
 	Live(ctx context.Context, after uint32) (ids []store.RunID, last uint32, err error)
+	// PendingCleanup returns the unfinished Undo and Finally steps. It reads all of
+	// the run's steps.
+	PendingCleanup(ctx context.Context) ([]*store.Run, error)
 	// Cancel cancels a step that the run no longer needs in order to succeed.
 	// It does nothing if the step has finished.
 	Cancel(ctx context.Context, id store.RunID) error

@@ -162,6 +162,28 @@ func (l workflowStepClient) Live(ctx context.Context, after uint32) (ids []store
 	return ids, res.Last, err
 }
 
+func (l workflowStepClient) PendingCleanup(ctx context.Context) (steps []*store.Run, _ error) {
+	for cursor := []byte{}; ; {
+		page, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Page{Page: cursor}})
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range page.Unsettled {
+			r, err := l.Step(ctx, runID(id))
+			if err != nil {
+				return nil, err
+			}
+			if r.Step.When != store.StepNow && !r.State.Final() {
+				steps = append(steps, r)
+			}
+		}
+		if len(page.Next) == 0 {
+			return steps, nil
+		}
+		cursor = page.Next
+	}
+}
+
 func (l workflowStepClient) Cancel(ctx context.Context, id store.RunID) error {
 	_, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Cancel{Cancel: id[:]}})
 	return err

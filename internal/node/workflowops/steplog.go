@@ -174,6 +174,18 @@ func (s workflowStepStore) Live(_ context.Context, after uint32) (ids []store.Ru
 	return ids, 0, nil
 }
 
+func (s workflowStepStore) PendingCleanup(ctx context.Context) (steps []*store.Run, _ error) {
+	for r, err := range s.runs.AllSteps(ctx, s.run) {
+		if err != nil {
+			return nil, err
+		}
+		if r.Step.When != store.StepNow && !r.State.Final() {
+			steps = append(steps, r)
+		}
+	}
+	return steps, ctx.Err()
+}
+
 func (s workflowStepStore) Cancel(ctx context.Context, id store.RunID) error {
 	err := s.replica.Call(ctx, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id, Dropped: true}})
 	if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrNotFound) {

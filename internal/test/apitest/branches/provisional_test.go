@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -104,6 +105,10 @@ func TestUndo_ProvisionalInputIsReplaced(t *testing.T) {
 	}
 	run(t, w, test)
 	run(t, w, test, scheduler.WithDataDir("data"), scheduler.WithRunCache(1), scheduler.WithCodec(slowCodec{}))
+	runRemotely(t, w, test)
+}
+
+func runRemotely(t *testing.T, w workflow, test func(*fixture)) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		f := &fixture{Scheduler: s, t: t, failures: make(map[string]int)}
 		remotetest.StartWorker(t, s.Scheduler, append(f.handlers(w), silent)...)
@@ -112,12 +117,108 @@ func TestUndo_ProvisionalInputIsReplaced(t *testing.T) {
 	}, silent)
 }
 
-func TestUndo_ProvisionalStepUnderAnotherNameIsReported(t *testing.T) {
-	run(t, seating(func(seat int) string { return fmt.Sprint("free ", seat) }), func(f *fixture) {
-		f.failTimes("flaky", 1)
-		f.start(time.Hour)
-		apitest.WantLines(f.t, "problems", problemKinds(f.t, f.Scheduler.Scheduler), "workflow_unordered")
-	})
+// stepInError returns the ID with which the run's error ends.
+func (f *fixture) stepInError() (id scheduler.RunID) {
+	text := f.get().Error
+	apitest.NoError(f.t, id.UnmarshalText([]byte(text[strings.LastIndex(text, " ")+1:])))
+	return id
+}
+
+func TestLongUndo_RenamedProvisionalStepStopsTheRun(t *testing.T) {
+	w := seating(func(seat int) string { return fmt.Sprint("free ", seat) })
+	for name, c := range map[string]struct {
+		target func(*fixture) scheduler.RunID
+		want   []string
+	}{
+		"cancel the step": {(*fixture).stepInError, []string{"flaky", "free 2", "take 2"}},
+		"cancel the run":  {func(f *fixture) scheduler.RunID { return f.id }, []string{"free 1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test := func(f *fixture) {
+				f.failTimes("flaky", 1)
+				f.start(7 * time.Minute)
+				f.wantEffects("flaky!", "guest", "host")
+				f.wantError(`"free 1"`)
+				apitest.WantLines(f.t, "problems", problemKinds(f.t, f.Scheduler.Scheduler), "workflow_incompatible")
+
+				apitest.NoError(f.t, f.Cancel(f.t.Context(), c.target(f)))
+				f.Advance(20 * time.Minute)
+				f.wantEffects(c.want...)
+			}
+			run(t, w, test)
+			runRemotely(t, w, test)
+		})
+	}
+}
+
+func TestLongUndo_ProvisionalTurnIsTakenAgain(t *testing.T) {
+	undo := func(ctx context.Context, name string) { effect.Step(ctx, name, name, scheduler.Undo()) }
+	for name, c := range map[string]struct {
+		again func(context.Context)
+		stops bool
+		want  []string
+	}{
+		"omitted":            {func(context.Context) {}, true, []string{"first"}},
+		"replaced by a step": {func(ctx context.Context) { _ = perform(ctx, "second") }, true, []string{"first"}},
+		"renamed":            {func(ctx context.Context) { undo(ctx, "second") }, true, []string{"first"}},
+		"renamed, then a race": {func(ctx context.Context) {
+			undo(ctx, "second")
+			_, _ = scheduler.WaitAny(ctx, "race", message.Receive(ctx, "message"), scheduler.Timer(ctx, "limit", time.Second))
+		}, true, []string{"first"}},
+		"renamed, then a panic": {func(ctx context.Context) { undo(ctx, "second"); panic("crash") }, false, []string{"first"}},
+		"preceded by another":   {func(ctx context.Context) { undo(ctx, "second"); undo(ctx, "first") }, false, []string{"first", "second"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(ctx context.Context, f *fixture) (string, error) {
+				sleeper(ctx, "other", 24*time.Hour)
+				err := outlast(ctx, "work", time.Millisecond)
+				if f.attempts.Load() > 1 {
+					c.again(ctx)
+				} else {
+					undo(ctx, "first")
+					return "", ctx.Err()
+				}
+				return "", scheduler.Permanent(errors.Join(err, errRefused))
+			}, func(f *fixture) {
+				f.start(time.Second, apitest.ExactBackoff(time.Second, 2))
+				f.deploy()
+				if c.stops {
+					f.wantEffects()
+					f.wantError(`"first"`)
+					apitest.NoError(f.t, f.Cancel(f.t.Context(), f.id))
+					f.Advance(time.Minute)
+				}
+				f.wantEffects(c.want...)
+			}, scheduler.WithDataDir("data"), scheduler.WithDrainTimeout(0))
+		})
+	}
+}
+
+func TestFinally_ProvisionalStepAfterLostAttempt(t *testing.T) {
+	for name, c := range map[string]struct {
+		option scheduler.RunOption
+		resume func(*fixture)
+		want   []string
+	}{
+		"timeout":       {scheduler.Timeout(time.Second), func(*fixture) {}, []string{"again true"}},
+		"total timeout": {scheduler.TotalTimeout(time.Second), (*fixture).retry, []string{"again false", "again true"}},
+		"cancel":        {scheduler.Timeout(time.Hour), (*fixture).cancelAndRetry, []string{"again false", "again true"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(ctx context.Context, f *fixture) (string, error) {
+				return "done", join(ctx, spawn(ctx, "a", func(ctx context.Context) error {
+					err := outlast(ctx, "a", time.Millisecond)
+					effect.Step(ctx, "release", fmt.Sprint("again ", f.attempts.Load() > 1), scheduler.Finally())
+					return err
+				}))
+			}, func(f *fixture) {
+				f.start(time.Minute, c.option, scheduler.PauseOnFailure(time.Hour))
+				c.resume(f)
+				f.wantResult("done")
+				f.wantEffects(c.want...)
+			})
+		})
+	}
 }
 
 func TestGo_WaitsForFormatLevel(t *testing.T) {
