@@ -427,8 +427,7 @@ func continueAsNew(ctx context.Context, task string, call Call) error {
 //
 // A new value costs one log entry and is durable when Publish returns. When a
 // handler is replayed, its earlier calls do not overwrite a newer value. The value
-// is encoded by [WithCodec] and limited by [WithMaxPayload]. If it contains the ID of a
-// buffered step, the buffered steps are submitted first, so that readers can use the ID.
+// is encoded by [WithCodec] and limited by [WithMaxPayload].
 //
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrFormatLevel].
@@ -442,9 +441,6 @@ func Publish(ctx context.Context, v any) (err error) {
 	value, err := payload.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
-	}
-	if err := f.SyncMentioned(ctx, value); err != nil {
-		return err
 	}
 	if value, err = f.attempt.Seal(ctx, value); err != nil {
 		return f.Check(ctx, err)

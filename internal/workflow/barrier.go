@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"bytes"
 	"context"
 	"slices"
 
@@ -50,37 +49,6 @@ func SyncFor(ctx context.Context, ids ...store.RunID) error {
 		return nil
 	}
 	return f.flushBeforeBlocking(ctx)
-}
-
-// SyncMentioned commits the handler's buffered workflow steps, like [Sync], but only if
-// text contains the ID of one of them.
-func (t *StepTracker) SyncMentioned(ctx context.Context, text []byte) error {
-	if !t.mentionsBuffered(text) {
-		return nil
-	}
-	return t.flushBeforeBlocking(ctx)
-}
-
-func (t *StepTracker) mentionsBuffered(text []byte) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !t.batch.hasRunnable() {
-		return false
-	}
-
-	// A step's ID begins with the timestamp in its workflow's ID.
-	own := t.run.ID.String()
-	prefix := []byte(own[:len("00000000-0000-")])
-	for {
-		at := bytes.Index(text, prefix)
-		if at < 0 || at+len(own) > len(text) {
-			return false
-		}
-		if id, err := store.ParseRunID(string(text[at : at+len(own)])); err == nil && t.batch.has(id) {
-			return true
-		}
-		text = text[at+len(prefix):]
-	}
 }
 
 // Cancel cancels run id using the given function. If the run is a step of the calling

@@ -11,13 +11,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestPublish_LeavesOtherStepsBuffered(t *testing.T) {
+func TestPublish_LeavesStepsBuffered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		order, charge := scheduler.NewJob[string]("order"), scheduler.NewJob[string]("charge")
 		declared := make(chan scheduler.RunID, 1)
 		s := apitest.Start(t, scheduler.WithFunc(charge, succeed), scheduler.WithFunc(order, func(ctx context.Context, _ string) error {
-			declared <- charge.Step(ctx, "charge", "").ID()
-			if err := scheduler.Publish(ctx, scheduler.Current(ctx).ID()); err != nil {
+			id := charge.Step(ctx, "charge", "").ID()
+			declared <- id
+			if err := scheduler.Publish(ctx, id); err != nil {
 				t.Error(err)
 			}
 			return scheduler.Permanent(errUpstream)

@@ -66,27 +66,6 @@ func TestPublish_NeverGoesBackAndKeepsLastValue(t *testing.T) {
 	}
 }
 
-func TestPublish_StoresMentionedStepFirst(t *testing.T) {
-	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
-		f.run(func(ctx context.Context, _ string) (string, error) {
-			step := effect.Step(ctx, "a", "a")
-			if err := scheduler.Publish(ctx, []scheduler.RunID{scheduler.Current(ctx).ID(), step.ID()}); err != nil {
-				return "", err
-			}
-			time.Sleep(time.Minute) // for the watcher
-			return step.Wait(ctx)
-		})
-
-		values := 0
-		for ids, err := range scheduler.Watch[[]scheduler.RunID](t.Context(), f.s, f.id) {
-			f.must(err)
-			f.must(apitest.ErrOf(f.s.Get(t.Context(), ids[1])))
-			values++
-		}
-		apitest.WantEqual(t, "published values", values, 1)
-	})
-}
-
 func TestPublish_KeepsLastValueOfRetry(t *testing.T) {
 	// Each attempt has a script, which publishes digits, suspends (s), fails (e), fails for
 	// good (x), or runs an inline step that is silent (n), publishes 7 (i) or also fails (f).
