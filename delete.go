@@ -122,8 +122,9 @@ type Erasure struct {
 	Settings  bool // the tenant's settings were deleted
 
 	// Remaining groups what is left by its cause. It is empty if the erasure is complete.
+	// The kinds are listed in https://github.com/escapement-go/scheduler/blob/main/docs/reference/retention.md.
 	Remaining []struct {
-		Kind     string   // such as "site_offline"; docs/reference/retention.md lists them
+		Kind     string   // such as "site_offline"
 		Reason   string   // for people
 		Count    int      // of schedules, runs or sites
 		Examples []string // up to five of their IDs or names

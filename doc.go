@@ -49,7 +49,7 @@
 //   - A schedule per customer: [SchedulesOf] sets and deletes them from any client;
 //     [Scheduler.FindSchedules] and [Scheduler.PauseSchedules] take a filter
 //   - Billing: [OncePerMonth] with [CatchUpAll] gives each month one run, even if the
-//     customer changes zone; see docs/customers.md
+//     customer changes zone; see [docs/customers.md]
 //   - Reminders: [At] and [Unique], then [Task.Find] and [Future.Reschedule]
 //   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [Go],
 //     [WaitUntil], [NewSignal],
@@ -74,13 +74,13 @@
 //     [WithTracerProvider], [SharedTrace]
 //   - Before a deploy: [Check] finds the stored work that a build would break, and with
 //     [WithWorkflowCheck] replays its workflows; see also [Scheduler.Check],
-//     [WithAcceptedFindings] and docs/changing.md
+//     [WithAcceptedFindings] and [docs/changing.md]
 //   - Crash reports: [WithCrashReports] identifies the run that crashed the process
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps], [Scheduler.Resolve], [Scheduler.ChangeRuns]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany], [WithCodec]
 //   - Erasing a customer: [Scheduler.PreviewErasure], [Scheduler.EraseTenant], and then
-//     [Scheduler.Purge] to clear the files at once; see docs/retention.md
+//     [Scheduler.Purge] to clear the files at once; see [docs/retention.md]
 //   - Clustering: [WithCluster], [WithApp], [Scheduler.Nodes], [Linearizable],
 //     [Relaxed]
 //   - Backups: [WithBackups], [WithSelfContainedBackups], [Scheduler.Backup], [Restore], [RestoreAt],
@@ -160,8 +160,14 @@
 //
 // Programs written against a release keep working: names are deprecated, never
 // removed or changed. Data stored by a release opens in every later one. See
-// docs/compatibility.md for the details, and docs/upgrading.md for the steps.
+// [docs/compatibility.md] for the details, and [docs/upgrading.md] for the steps.
 //
 // A feature that requires a format level returns [ErrFormatLevel] until every
 // node of the cluster has been upgraded to support it.
+//
+// [docs/customers.md]: https://github.com/escapement-go/scheduler/blob/main/docs/customers.md
+// [docs/changing.md]: https://github.com/escapement-go/scheduler/blob/main/docs/changing.md
+// [docs/retention.md]: https://github.com/escapement-go/scheduler/blob/main/docs/retention.md
+// [docs/compatibility.md]: https://github.com/escapement-go/scheduler/blob/main/docs/compatibility.md
+// [docs/upgrading.md]: https://github.com/escapement-go/scheduler/blob/main/docs/upgrading.md
 package scheduler

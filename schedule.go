@@ -51,12 +51,14 @@ type scheduleBuilder struct {
 // A run that takes the place of a tick gets the schedule's current timeouts, retries, queue,
 // priority, labels and resources, except those that an operator changed on the run. Unless it
 // has steps or a checkpoint, it also gets an input that a declaration has changed.
-// docs/reference/schedules.md lists the exceptions.
+// [docs/reference/schedules.md] lists the exceptions.
 //
 // A handler that ignores cancellation keeps its worker slot, and is logged as stuck.
 // One schedule could fill a worker this way. A worker therefore stops starting a
 // schedule's runs while too many of that schedule's handlers are stuck. The limit is
 // an eighth of the worker's slots, but at least two. With one or two slots, it is one.
+//
+// [docs/reference/schedules.md]: https://github.com/escapement-go/scheduler/blob/main/docs/reference/schedules.md
 type OverlapPolicy uint32
 
 // Overlap policies; see also [OverlapQueue].

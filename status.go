@@ -37,7 +37,9 @@ type Health struct {
 
 // A HealthProblem is an error, warning or notice in a node's [Health]. Kind and Subject
 // identify it for as long as it lasts. Match on those, because Reason may be reworded.
-// docs/reference/health.md lists the kinds; later releases may add more.
+// [docs/reference/health.md] lists the kinds; later releases may add more.
+//
+// [docs/reference/health.md]: https://github.com/escapement-go/scheduler/blob/main/docs/reference/health.md
 type HealthProblem struct {
 	Kind     string `json:"kind"`             // such as backup_failed or task_unschedulable
 	Subject  string `json:"subject,omitzero"` // what it concerns, such as the name of a task, queue, schedule or node

@@ -17,5 +17,7 @@
 // # Compatibility
 //
 // Programs written against a release of this package keep working, and data stored
-// by a release opens in every later one. See docs/compatibility.md.
+// by a release opens in every later one. See [docs/compatibility.md].
+//
+// [docs/compatibility.md]: https://github.com/escapement-go/scheduler/blob/main/docs/compatibility.md
 package ai

@@ -22,5 +22,7 @@
 // # Compatibility
 //
 // Programs written against a release of this package keep working, and data
-// stored by a release opens in every later one. See docs/compatibility.md.
+// stored by a release opens in every later one. See [docs/compatibility.md].
+//
+// [docs/compatibility.md]: https://github.com/escapement-go/scheduler/blob/main/docs/compatibility.md
 package cluster

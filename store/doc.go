@@ -66,5 +66,7 @@
 //
 // Programs written against a release keep working: names are deprecated, never
 // removed or changed. Data stored by a release opens in every later one. See
-// docs/compatibility.md.
+// [docs/compatibility.md].
+//
+// [docs/compatibility.md]: https://github.com/escapement-go/scheduler/blob/main/docs/compatibility.md
 package store

@@ -1,4 +1,6 @@
-// Command stateless is the application of the walk-through in docs/workers.md.
+// Command stateless is the application of the walk-through in [docs/workers.md].
+//
+// [docs/workers.md]: https://github.com/escapement-go/scheduler/blob/main/docs/workers.md
 package main
 
 import (

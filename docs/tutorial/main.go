@@ -1,4 +1,6 @@
-// Tutorial is the service built in docs/tutorial.md.
+// Tutorial is the service built in [docs/tutorial.md].
+//
+// [docs/tutorial.md]: https://github.com/escapement-go/scheduler/blob/main/docs/tutorial.md
 package main
 
 import (

@@ -1,5 +1,7 @@
 // Command service is a production deployment of the tasks in tasks.go. It runs as a
-// scheduler node or as a stateless worker; see --help and docs/deployment.md.
+// scheduler node or as a stateless worker; see --help and [docs/deployment.md].
+//
+// [docs/deployment.md]: https://github.com/escapement-go/scheduler/blob/main/docs/deployment.md
 package main
 
 import (

@@ -28,7 +28,9 @@ type App struct {
 }
 
 // Options returns the scheduler's settings, for production and for tests.
-// docs/production.md explains them.
+// [docs/production.md] explains them.
+//
+// [docs/production.md]: https://github.com/escapement-go/scheduler/blob/main/docs/production.md
 func (a *App) Options() []scheduler.Option {
 	opts := []scheduler.Option{
 		scheduler.WithDataDir(a.jobsDir),

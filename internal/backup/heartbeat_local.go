@@ -57,6 +57,7 @@ func writeHeartbeat(dir string, h *Heartbeat) error {
 	if err != nil {
 		return err
 	}
+	// JSON escapes a byte of the ID to at most 6, and the other fields get 320 bytes.
 	data = append(data, bytes.Repeat([]byte(" "), max(320+6*len(h.Node)-len(data), 0))...)
 	f, err := os.OpenFile(heartbeatPath(dir, h.Node), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -16,8 +16,8 @@ func FieldsName(code, subject string, fields []string) string {
 	return Name(code, subject, strings.Join(fields, "+"))
 }
 
-// Accept makes the problems with the given names notes. A final "*" matches any rest of a
-// name. Call it before [Tally.Add].
+// Accept downgrades the named problems to notes, which do not fail the check. A name that ends
+// in "*" is a prefix. Call it before [Tally.Add].
 func (t *Tally) Accept(names ...string) {
 	t.accepted = make(map[string]bool)
 	for _, name := range names {

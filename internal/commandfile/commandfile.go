@@ -26,8 +26,10 @@ type File struct {
 }
 
 // A Command declares one task. It sends a request if HTTP is set, and otherwise runs a
-// program, in a container if Container is set. docs/reference/commands-file.md describes
+// program, in a container if Container is set. [docs/reference/commands-file.md] describes
 // the fields.
+//
+// [docs/reference/commands-file.md]: https://github.com/escapement-go/scheduler/blob/main/docs/reference/commands-file.md
 type Command struct {
 	Task        Text       `yaml:"task"`
 	Description Text       `yaml:"description,omitempty"`

@@ -23,7 +23,9 @@ type Leftover = struct {
 	Pending  bool
 }
 
-// The kinds of leftovers. They are public; see docs/reference/retention.md.
+// The kinds of leftovers. They are public; see [docs/reference/retention.md].
+//
+// [docs/reference/retention.md]: https://github.com/escapement-go/scheduler/blob/main/docs/reference/retention.md
 const (
 	kindDeclaredSchedule  = "declared_schedule"
 	kindNewSchedule       = "new_schedule"

@@ -19,7 +19,9 @@ type releasedFormatFixture struct {
 	movedTo string // current location, if different
 }
 
-// frozenPaths lists the test data of released formats; see docs/releasing.md.
+// frozenPaths lists the test data of released formats; see [docs/releasing.md].
+//
+// [docs/releasing.md]: https://github.com/escapement-go/scheduler/blob/main/docs/releasing.md
 var frozenPaths = []releasedFormatFixture{
 	{commit: "d5bda56b", path: "cluster/seglog/testdata/v1"},
 	{commit: "d5bda56b", path: "internal/archive/testdata", movedTo: "internal/backup/archive/testdata"},

@@ -20,7 +20,9 @@ const pythonPackage = "python/src/escapement"
 var pythonAPIScript string
 
 // pythonExceptions lists the breaking changes that were released. Each must be described
-// under "Exceptions" in docs/compatibility.md.
+// under "Exceptions" in [docs/compatibility.md].
+//
+// [docs/compatibility.md]: https://github.com/escapement-go/scheduler/blob/main/docs/compatibility.md
 var pythonExceptions = []string{
 	"escapement.Worker.__init__(patience) default: changed from 10 to _options.Default(10)", // 0.7.0
 }

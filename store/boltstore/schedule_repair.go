@@ -19,7 +19,7 @@ func (s *Store) repairSchedulesAfter(cause error, index uint64, source storebrid
 	return s.repairSchedules(index, source)
 }
 
-// repairSchedules implements [storebridge.RepairSchedules]. It compares every page, because a
+// repairSchedules implements RepairSchedules of [storebridge.BoltOperations]. It compares every page, because a
 // stale one passes its row checksum, and recomputing the bucket's sum would then conceal it.
 func (s *Store) repairSchedules(index uint64, source storebridge.ScheduleSource) (rows int, err error) {
 	s.writeMu.Lock()

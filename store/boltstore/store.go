@@ -23,7 +23,7 @@ type Store struct {
 	files *sealedDir
 	lock  *dirlock.Lock
 
-	scansSchedules bool // see [storebridge.EnableScheduleScan]
+	scansSchedules bool // see [storebridge.BoltOperations]
 
 	// Lock order: maintenance, scheduleMoves, writeMu, mu.
 	maintenance chansync.Mutex // serializes background work

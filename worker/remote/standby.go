@@ -30,7 +30,9 @@ import (
 //   - Its [scheduler.WithBackground] functions run, as do the owner's.
 //
 // If the takeover fails, the scheduler stops, and Run or Shutdown returns the error.
-// docs/reference/standby.md has the details.
+// [docs/reference/standby.md] has the details.
+//
+// [docs/reference/standby.md]: https://github.com/escapement-go/scheduler/blob/main/docs/reference/standby.md
 func WithStandby() scheduler.Option {
 	return root.Sandboxed(root.Standby(newStandbyLink), func(box *sandbox.Sandbox) scheduler.Option {
 		box.Drop("remote.WithStandby", "a test has one process")

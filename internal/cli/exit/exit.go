@@ -9,7 +9,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Exit codes. Scripts depend on them; see docs/cli.md.
+// Exit codes. Scripts depend on them; see [docs/cli.md].
+//
+// [docs/cli.md]: https://github.com/escapement-go/scheduler/blob/main/docs/cli.md
 const (
 	Failure        = 1
 	Usage          = 2

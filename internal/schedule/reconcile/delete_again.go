@@ -57,8 +57,9 @@ func (r *Reconciler) AlreadyDeleted(ctx context.Context, query store.ScheduleQue
 	return found, nil
 }
 
-// DeleteAgain adds operation to the deletions of schedules from [Reconciler.AlreadyDeleted].
-// It skips those that exist again, so call it before deleting the others.
+// DeleteAgain records that operation also deleted the schedules from [Reconciler.AlreadyDeleted],
+// so that undoing their earlier deletion does not restore them.
+// It skips schedules that were recreated, so call it before deleting the others.
 func (r *Reconciler) DeleteAgain(ctx context.Context, deleted []Subject, operation store.RunID) error {
 	if operation.IsZero() || len(deleted) == 0 {
 		return nil

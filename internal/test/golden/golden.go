@@ -16,7 +16,9 @@ import (
 var Update = flag.Bool("update", false, "write the golden files")
 
 // FrozenLevel is the newest format level that a release has written. See "Freezing a
-// format level" in docs/releasing.md.
+// format level" in [docs/releasing.md].
+//
+// [docs/releasing.md]: https://github.com/escapement-go/scheduler/blob/main/docs/releasing.md
 const FrozenLevel = 8
 
 // UpdatesLevel reports whether the golden files of a format level should be rewritten.
