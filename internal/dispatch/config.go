@@ -76,9 +76,9 @@ type Config struct {
 	// for [Dispatcher.Declared]. It is called under locks.
 	HoldsForDeclarations func(*store.State) bool
 
-	// MemoryShort, if set, reports whether memory would be short if the heap grew by the given
-	// bytes; see [tickThrottle]. It is called under locks.
-	MemoryShort func(growth uint64) bool
+	// MemoryUsage, if set, returns the fraction of the memory limit that would be used if the
+	// heap grew by the given bytes; see [tickThrottle]. It is called under locks.
+	MemoryUsage func(growth uint64) float64
 
 	// Voters, if set, returns the cluster's voters. It is called without locks, and only
 	// while runs that may crash their process are waiting.

@@ -102,6 +102,17 @@ func (q *tickQueue) dueBy(until int64) iter.Seq[tickTimer] {
 	}
 }
 
+// countThroughMinute counts the timers that are due by the end of the minute that contains t.
+// It visits minutes, not timers.
+func (q *tickQueue) countThroughMinute(t int64) int {
+	n := len(q.opened)
+	q.starts.visit(0, t, func(start tickTimer) bool {
+		n += q.minutes[start.due].n
+		return true
+	})
+	return n
+}
+
 func (m *tickMinute) all(start int64) iter.Seq[tickTimer] {
 	return func(yield func(tickTimer) bool) {
 		for rest := m.list; len(rest) > 0; {

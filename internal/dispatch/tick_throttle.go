@@ -53,14 +53,19 @@ var (
 	maxTenantTicks = threshold.New(1000, 2)
 	maxQueueTicks  = threshold.New(5000, 10)
 	maxTaskTicks   = threshold.New(10_000, 20)
+)
 
-	// With fewer unfinished runs, something else uses the memory.
-	minThrottledRuns = threshold.New(10_000, 5)
+// Fractions of the memory limit; see [Dispatcher.ticksExhaustMemoryLocked].
+const (
+	throttledMemory = 0.8 // below the level at which backpressure rejects all runs
+	exhaustedMemory = 0.95
+	minTickMemory   = 0.1
 )
 
 const (
 	throttleInterval = int64(100 * time.Millisecond)
 	maxTickChecks    = 1000 // per interval
+	tickRunBytes     = 2000 // a pending run with its own tenant, and its decoded schedule
 )
 
 func tickClassesOf(s *store.Spec) [3]tickClass {
@@ -74,11 +79,11 @@ func tickClassesOf(s *store.Spec) [3]tickClass {
 // updateThrottle measures memory, and replaces the ticks whose runs have started with postponed ones.
 func (d *Dispatcher) updateThrottle(e *logEntryBuilder) {
 	t := &d.timers.throttle
-	if d.cfg.MemoryShort == nil || e.elapsed < t.nextCheck {
+	if d.cfg.MemoryUsage == nil || e.elapsed < t.nextCheck {
 		return
 	}
 	t.nextCheck = e.elapsed + throttleInterval
-	t.short = e.st.Live() >= minThrottledRuns.Get() && d.cfg.MemoryShort(d.memoryWhenDueLocked(e.st))
+	t.short = d.ticksExhaustMemoryLocked(e)
 	if !t.short {
 		t.admitted, t.pending = nil, nil
 	}
@@ -93,6 +98,37 @@ func (d *Dispatcher) updateThrottle(e *logEntryBuilder) {
 		}
 	}
 	d.timers.resumeTicks(e.st)
+}
+
+// ticksExhaustMemoryLocked reports whether ticks must be throttled. That is a last resort, because
+// a postponed tick can be missed, unlike a pending run. So it is false if the due ticks fit,
+// and if ticks take so little of the memory that postponing them would not save the node.
+func (d *Dispatcher) ticksExhaustMemoryLocked(e *logEntryBuilder) bool {
+	due := d.timers.countDueTicks(e.clockReading)
+	if due == 0 && !d.timers.throttle.short {
+		return false
+	}
+
+	growth := d.memoryWhenDueLocked(e.st)
+	usageWith := func(ticks int) float64 { return d.cfg.MemoryUsage(growth + uint64(ticks)*tickRunBytes) }
+	used := usageWith(0)
+	if used < throttledMemory || usageWith(due) < exhaustedMemory {
+		return false
+	}
+
+	activeSchedules := min(e.st.Live()+due, e.st.NumSchedules()) // an upper bound
+	return usageWith(activeSchedules)-used >= minTickMemory
+}
+
+// countDueTicks counts the ticks that are postponed, or due by the end of this minute.
+func (a *timerQueue) countDueTicks(now clockReading) (n int) {
+	for q := range a.ticks.all() {
+		n += q.countThroughMinute(now.on(q.clock) + releaseAhead)
+	}
+	for _, b := range a.throttle.backlogs {
+		n += len(b.ticks)
+	}
+	return n
 }
 
 // lastTickPending reports whether a schedule's latest run is pending or about to be created.
@@ -127,9 +163,10 @@ func (t *tickThrottle) atLimit(class tickClass) bool { return t.pending[class] >
 // admitTick reports whether the next tick of sc may be decided now, and otherwise postpones it.
 func (a *timerQueue) admitTick(e *logEntryBuilder, sc *store.Schedule) bool {
 	// A tick that yields to a run adds none, and its outcome depends on when it is decided.
-	// The evaluation of a custom trigger would count the delay as an outage.
+	// The evaluation of a custom trigger would count the delay as an outage. Declared
+	// schedules are few, and never wait behind those of customers; see [lane].
 	t := &a.throttle
-	if !t.short || mayQueue(sc) || a.triggers.isCustom(sc) {
+	if !t.short || sc.Declared != 0 || mayQueue(sc) || a.triggers.isCustom(sc) {
 		return true
 	}
 

@@ -15,7 +15,8 @@ import (
 // for a tenant, and 10 for a queue.
 type shortage struct {
 	*fixture
-	short bool
+	used  float64 // fraction of limit
+	limit float64 // bytes
 }
 
 func newShortage(t *testing.T, tenants int) *shortage {
@@ -23,11 +24,10 @@ func newShortage(t *testing.T, tenants int) *shortage {
 	draws := 0
 	t.Cleanup(threshold.Shrink(func(int) int { draws++; return draws % 2 })) // the least of each limit
 
-	s := &shortage{short: true}
-	s.fixture = newFixture(t, 1, func(c *dispatch.Config) { c.MemoryShort = func(uint64) bool { return s.short } })
-	for range 5 {
-		s.enqueue(spec(), 24*time.Hour)
-	}
+	s := &shortage{used: 0.85, limit: 200_000}
+	s.fixture = newFixture(t, 1, func(c *dispatch.Config) {
+		c.MemoryUsage = func(growth uint64) float64 { return s.used + float64(growth)/s.limit }
+	})
 	s.pauseMail(true)
 	for i := range 30 {
 		s.put(fmt.Sprint("customer-", i), time.Hour, onWall, func(sc *store.Schedule) {
@@ -66,7 +66,7 @@ func (s *shortage) want(ran, postponed int) {
 func TestTickThrottle_PostponesTicksWithoutMissingAny(t *testing.T) {
 	for name, relieve := range map[string]func(*shortage){
 		"the runs start":      func(s *shortage) { s.pauseMail(false) },
-		"memory is available": func(s *shortage) { s.short = false },
+		"memory is available": func(s *shortage) { s.used = 0 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newShortage(t, 30)
@@ -109,18 +109,37 @@ func TestTickThrottle_DelaysNoOtherWork(t *testing.T) {
 	}
 }
 
-func TestTickThrottle_IsOffWithEnoughMemory(t *testing.T) {
+func TestTickThrottle_IsOffUnlessTicksExhaustMemory(t *testing.T) {
+	for name, tc := range map[string]struct{ used, limit float64 }{
+		"memory is available":         {0.5, 200_000},
+		"the due ticks fit":           {0.81, 500_000},
+		"something else fills memory": {0.99, 1_000_000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newShortage(t, 30)
+			s.used, s.limit = tc.used, tc.limit
+			s.tick()
+			s.want(30, 0)
+		})
+	}
+}
+
+func TestTickThrottle_ExemptsDeclaredSchedules(t *testing.T) {
 	s := newShortage(t, 30)
-	s.short = false
+	customer := s.st.Schedule("customer-0")
+	s.batch(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
+		Schedule: store.Schedule{ID: "payroll", Spec: customer.Spec.Copy(), Trigger: customer.Trigger},
+		Next:     customer.Next + int64(5*time.Second), Declared: 1,
+	}})
 	s.tick()
-	s.want(30, 0)
+	s.want(11, 20)
 }
 
 func TestTickThrottle_DropsTheTimerOfAnEditedSchedule(t *testing.T) {
 	s := newShortage(t, 30)
 	s.tick()
 	s.put("customer-29", 24*time.Hour, onWall)
-	s.short = false
+	s.used = 0
 	s.runFor(time.Second)
 	if ran, missed := s.countTicks(store.TickRan), s.countTicks(store.TickMissed); ran != 29 || missed != 1 {
 		t.Errorf("%d ticks ran and %d were missed, want 29 and the one of the replaced trigger", ran, missed)

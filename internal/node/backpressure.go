@@ -92,9 +92,6 @@ const (
 
 	yellowMemory, redMemory = 0.7, 0.85 // fractions of the limit
 
-	// tickMemory is below redMemory, so that ticks alone do not make the node reject all runs.
-	tickMemory = 0.8
-
 	// minTenantBacklog is the fewest pending runs for which a tenant is singled out. Among
 	// many small tenants, some have twice the average by chance, and cause no load.
 	minTenantBacklog = 1000
@@ -126,9 +123,6 @@ func (c *backpressureController) expectedMemory() float64 {
 	c.replica.View(func(st *store.State) { growth = c.dispatch.MemoryWhenDue(st) })
 	return memlimit.UsageWith(growth)
 }
-
-// memoryShortForTicks implements [dispatch.Config].MemoryShort.
-func memoryShortForTicks(growth uint64) bool { return memlimit.UsageWith(growth) >= tickMemory }
 
 func (c *backpressureController) memoryMetric(used float64) overloadMetric {
 	expected, reason := c.expectedMemory(), health.Detail(message.MemoryUsed, 100*used)

@@ -63,17 +63,78 @@ func TestLongManySchedules_AllRunWhileTheApplicationFillsMemory(t *testing.T) {
 			}))
 		apitest.NoError(t, apitest.ErrOf(job.EnqueueMany(t.Context(), a.Scheduler, make([]int, 10_000), scheduler.In(24*time.Hour))))
 
-		cache := make([]byte, 440<<20)
-		defer runtime.KeepAlive(cache)
-		runtime.GC()
-		var heap runtime.MemStats
-		runtime.ReadMemStats(&heap)
-		defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(heap.HeapAlloc) * 6 / 5))
+		fillMemory(t)
 
 		for i := range customers {
 			a.edit(fmt.Sprint("c", i), `{"task": "remind", "input": 0, "cron": "1 * * * *", "catch_up": "none"}`)
 		}
 		time.Sleep(time.Minute + 55*time.Second)
 		apitest.WantEqual(t, "runs", ran.Load(), customers)
+	})
+}
+
+// fillMemory gives the application a cache, with which its heap is at 83% of its limit.
+func fillMemory(t *testing.T) {
+	t.Helper()
+	cache := make([]byte, 440<<20)
+	runtime.GC()
+	var heap runtime.MemStats
+	runtime.ReadMemStats(&heap)
+	previous := debug.SetMemoryLimit(int64(heap.HeapAlloc) * 6 / 5)
+	t.Cleanup(func() {
+		debug.SetMemoryLimit(previous)
+		runtime.KeepAlive(cache)
+	})
+}
+
+func TestLongManySchedules_NoTickIsLostBehindAPausedQueue(t *testing.T) {
+	type scenario struct {
+		fields  string
+		restart bool
+		ticks   int64
+	}
+	runCases(t, map[string]scenario{
+		"no catch-up, and a restart": {`"cron": "1 * * * *", "catch_up": "none"`, true, 1},
+		"the next tick comes":        {`"cron": "1,2 * * * *", "overlap": "allow"`, false, 2},
+	}, func(t *testing.T, a *app, c scenario) {
+		const customers = 1200
+		var ran atomic.Int64
+		job := scheduler.NewJob[int]("remind", scheduler.InQueue("mail"))
+		handler := scheduler.WithFunc(job, func(context.Context, int) error {
+			ran.Add(1)
+			return nil
+		})
+		a.deploy(handler)
+		apitest.NoError(t, apitest.ErrOf(job.EnqueueMany(t.Context(), a.Scheduler, make([]int, 10_000), scheduler.In(24*time.Hour))))
+		apitest.NoError(t, a.PauseQueue(t.Context(), "mail"))
+		for i := range customers {
+			a.edit(fmt.Sprint("c", i), `{"task": "remind", "input": 0, `+c.fields+`}`)
+		}
+		fillMemory(t)
+
+		advanceTo(2*time.Minute + 5*time.Second)
+		if c.restart {
+			a.deploy(handler)
+		}
+		apitest.NoError(t, a.ResumeQueue(t.Context(), "mail"))
+		time.Sleep(15 * time.Second)
+		apitest.WantEqual(t, "runs", ran.Load(), c.ticks*customers)
+	})
+}
+
+func TestLongManySchedules_PayrollRunsBesideRunsThatLackAWorker(t *testing.T) {
+	runApp(t, func(t *testing.T, a *app) {
+		job := scheduler.NewJob[string]("script")
+		a.deploy(scheduler.WithFunc(job, a.record))
+		apitest.NoError(t, apitest.ErrOf(job.EnqueueMany(t.Context(), a.Scheduler, make([]string, 10_000), scheduler.InQueue("bulk"), scheduler.In(time.Minute))))
+		apitest.NoError(t, a.PauseQueue(t.Context(), "bulk"))
+		for i := range 1200 {
+			a.edit(fmt.Sprint("c", i), `{"task": "script", "input": "render", "cron": "1 * * * *", "requires": {"gpu": "yes"}}`)
+		}
+		a.edit("payroll", `{"task": "script", "input": "payroll", "cron": "2 * * * *"}`)
+		fillMemory(t)
+
+		advanceTo(2*time.Minute + time.Second)
+		a.wantEffects("payroll")
 	})
 }
