@@ -104,14 +104,16 @@ func (r *Replica) UpdateQueue(ctx context.Context, name string, change func(old 
 	}
 }
 
-// StoredQueues returns the settings of all queues, and of the tenants that were declared
-// or inherit from another, sorted by name.
+// StoredQueues returns the settings of the queues that have any, and of the tenants that were
+// declared or inherit from another, sorted by name.
 func (r *Replica) StoredQueues() (all []store.Queue) {
 	for q := range cluster.Walk(r.raft, (*store.State).AllQueues) {
-		all = append(all, q.Queue)
+		if q.Queue != (store.Queue{Name: q.Name, Known: q.Known}) { // there may be very many others
+			all = append(all, q.Queue)
+		}
 	}
 	for q := range cluster.Walk(r.raft, (*store.State).AllTenants) {
-		if q.Declared != 0 || q.Like != "" { // there may be very many others
+		if q.Declared != 0 || q.Like != "" { // likewise
 			all = append(all, q.Queue)
 		}
 	}
