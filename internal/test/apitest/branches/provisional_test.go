@@ -172,12 +172,11 @@ func TestLongUndo_ProvisionalTurnIsTakenAgain(t *testing.T) {
 			run(t, func(ctx context.Context, f *fixture) (string, error) {
 				sleeper(ctx, "other", 24*time.Hour)
 				err := outlast(ctx, "work", time.Millisecond)
-				if f.attempts.Load() > 1 {
-					c.again(ctx)
-				} else {
+				if f.attempts.Load() == 1 {
 					undo(ctx, "first")
 					return "", ctx.Err()
 				}
+				c.again(ctx)
 				return "", scheduler.Permanent(errors.Join(err, errRefused))
 			}, func(f *fixture) {
 				f.start(time.Second, apitest.ExactBackoff(time.Second, 2))
