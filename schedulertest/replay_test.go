@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -177,6 +178,7 @@ func TestLongReplay_CurrentBuild(t *testing.T) {
 }
 
 func TestLongReplay_OlderBuild(t *testing.T) {
+	prereq.Fixtures(t)
 	for release, file := range recordings {
 		t.Run(release, func(t *testing.T) { wantNoDifference(t, file) })
 	}
@@ -230,6 +232,7 @@ func BenchmarkReplay(b *testing.B) {
 }
 
 func TestLongReplay_ReportsChangedDecisions(t *testing.T) {
+	prereq.Fixtures(t)
 	changes := append(shop(), scheduler.WithSchedule("monthly", scheduler.Cron("@monthly"), charge.With("x")))
 	if _, changed := schedulertest.Replay(t, golden, changes...); len(changed) > 0 {
 		t.Errorf("a schedule without a tick changes %v", changed)

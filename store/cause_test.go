@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // Each paragraph of testdata/causes.txt lists errors with one distinct cause.
 // Causes are persisted, so the hashes in that file must never change.
 func TestCauseOf_GroupsSimilarErrors(t *testing.T) {
+	prereq.Fixtures(t)
 	const file = "testdata/causes.txt"
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -61,6 +62,7 @@ type declaration struct {
 // writes current, but only if that level has no list yet.
 func frozenDeclarations(t *testing.T, current []string) []string {
 	t.Helper()
+	prereq.Fixtures(t)
 	path := filepath.Join("testdata", fmt.Sprintf("frozen%d.txt", golden.FrozenLevel))
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) && *golden.Update {

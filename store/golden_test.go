@@ -15,6 +15,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 
 	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -187,6 +188,7 @@ func goldenBatch() *store.Batch {
 // first writes want, unless the level is frozen.
 func goldenFile(t *testing.T, level int, name string, want []byte) []byte {
 	t.Helper()
+	prereq.Fixtures(t)
 	path := filepath.Join("testdata", fmt.Sprintf("format%d", level), name+".hex")
 	if want != nil && golden.UpdatesLevel(level) {
 		var text strings.Builder

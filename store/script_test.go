@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/test/golden"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -26,6 +27,7 @@ import (
 //	> begin SCHEDULE RUN                                           release a queued start
 //	> pass 10s                                                     advance time, expire runs
 func TestScripts(t *testing.T) {
+	prereq.Fixtures(t)
 	golden.Play(t, "testdata/scripts/*.txt", func(t *testing.T, out *strings.Builder) func([]string) error {
 		s := &script{machine: newMachine(t), out: out, ids: make(map[string]store.RunID), names: make(map[store.RunID]string)}
 		return func(words []string) error { s.execute(words); return nil }

@@ -27,20 +27,11 @@ func TestFormat7_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Leve
 func TestFormat8_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level8) }
 func TestFormat9_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level9) }
 
-// requireFixtures skips a test in an application's "go test all", since the module that
-// users download omits testdata. In CI it fails instead.
-func requireFixtures(tb testing.TB) {
-	tb.Helper()
-	if _, err := os.Stat("testdata"); err != nil {
-		prereq.Missing(tb, "the fixtures are only in a checkout: %v", err)
-	}
-}
-
 // checkGolden opens a state.db with rows of every kind and verifies its content. With
 // -update it first writes the database, unless the level is frozen.
 func checkGolden(t *testing.T, level int) {
 	t.Helper()
-	requireFixtures(t)
+	prereq.Fixtures(t)
 	files := filepath.Join("testdata", fmt.Sprintf("format%d", level))
 	if golden.UpdatesLevel(level) {
 		writeGolden(t, files)
@@ -133,7 +124,7 @@ func TestImage_ReadsRunsWithEitherMapHeader(t *testing.T) {
 
 // The golden file is a backup of the same order book. It is frozen.
 func TestFormat3_SealedBackupMatchesGolden(t *testing.T) {
-	requireFixtures(t)
+	prereq.Fixtures(t)
 	file := filepath.Join("testdata", "format3", "sealed.backup.gz")
 	b := newOrderBook(t, t.TempDir())
 	b.sealFile(1, 200, 2)

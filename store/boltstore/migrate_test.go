@@ -15,6 +15,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -25,7 +26,7 @@ var legacyHistories = flag.String("legacy", legacyHistory, "glob of archives wri
 
 func legacyFile(t *testing.T, archive, name string) []byte {
 	t.Helper()
-	requireFixtures(t)
+	prereq.Fixtures(t)
 	z, err := zip.OpenReader(archive)
 	noError(t, err)
 	defer z.Close()
@@ -112,7 +113,7 @@ func historyRows(t *testing.T, s *boltstore.Store, schedules uint64) (rows []str
 // Cluster members have flushed different prefixes of the log. They must all
 // reach the state that a39920b computed.
 func TestLongMigration_ResultIsIndependentOfFlushedPrefix(t *testing.T) {
-	requireFixtures(t)
+	prereq.Fixtures(t)
 	archives, _ := filepath.Glob(*legacyHistories)
 	if len(archives) == 0 {
 		t.Fatalf("nothing matches %s", *legacyHistories)

@@ -68,3 +68,12 @@ func CannotRun(t TestingT, program, format string, args ...any) {
 	}
 	end("%s cannot run here (see %s): %s", program, unsupportedVar, fmt.Sprintf(format, args...))
 }
+
+// Fixtures requires the package's directory testdata. Large ones are left out of the module that
+// users download, whose tests an application's "go test all" runs.
+func Fixtures(t TestingT) {
+	t.Helper()
+	if _, err := os.Stat("testdata"); err != nil {
+		Missing(t, "the fixtures are only in a checkout: %v", err)
+	}
+}
