@@ -27,7 +27,10 @@ var (
 	fatalJob    = scheduler.NewJob[int]("fatal", quickRetry, inFaultyQueue)
 	hungJob     = scheduler.NewJob[int]("hung", quickRetry, inFaultyQueue, scheduler.TotalTimeout(20*time.Second))
 	neighborJob = scheduler.NewJob[int]("neighbor", quickRetry, inFaultyQueue)
-	routedJob   = scheduler.NewJob[int]("routed", quickRetry, inFaultyQueue) // the faulty worker fails it
+
+	// The faulty worker fails this job. A retry goes elsewhere only if another worker has room,
+	// so the retries must outlast a backlog.
+	routedJob = scheduler.NewJob[int]("routed", inFaultyQueue, scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Second, Jitter: 0.1, Attempts: 4}))
 )
 
 // badJobHandlers returns the handlers that a process has for the bad jobs.
@@ -57,7 +60,8 @@ func (p *process) advanceEpisode(ctx context.Context, begin bool) (active bool, 
 			return true, ignoreOutage(err)
 		}
 		if healthy := r.Task == neighborJob.Name() || r.Task == routedJob.Name(); healthy != (r.State == scheduler.Succeeded) {
-			return false, fmt.Errorf("run %v of task %s is %v after %d crashes and %d failures", r.ID, r.Task, r.State, r.Crashes, r.Failures)
+			p.episode = p.episode[1:] // repeating the error would use up the limit on reported problems
+			return true, fmt.Errorf("run %v of task %s is %v after %d crashes and %d failures", r.ID, r.Task, r.State, r.Crashes, r.Failures)
 		}
 		if p.episode = p.episode[1:]; len(p.episode) == 0 {
 			p.count(countEpisodes)
