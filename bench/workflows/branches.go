@@ -95,6 +95,8 @@ func measureIdle(ctx context.Context, p *program.BenchmarkConfig, kind string, w
 			stats, err := s.Stats(ctx)
 			return stats.History == int64(6*flows) && stats.Live == 4*flows && resident.Load() == 0, err
 		})
+		// Until the next flush, the heap also holds the steps that have just finished.
+		err = errors.Join(err, program.Pause(ctx, program.Pick(p, 3*time.Second, 0)))
 		live := heap()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
