@@ -55,7 +55,7 @@ type Flush struct {
 	replaced []*Run // earlier versions of Runs; see [State.FlushedRuns]
 
 	// replacedSchedules holds the earlier versions of Schedules by number, or nil for a new
-	// number; see [storeops.Table.FlushedSchedule].
+	// number; see storeops.Table.FlushedSchedule.
 	replacedSchedules map[uint64]*scheduleEntry
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // A takeoverTimer forces a log entry when a rollback of a task's defaults takes effect, which
-// an idle cluster would not write; see [storeops.Table.NextTakeover].
+// an idle cluster would not write; see storeops.Table.NextTakeover.
 type takeoverTimer struct {
 	at int64 // elapsed ns; 0 if none is pending
 }
