@@ -410,7 +410,16 @@ func changeSchema(option string) object {
 		text, _, _ = strings.Cut(text, ". ")
 	}
 	schema["description"] = strings.TrimSuffix(text, ".") + "."
+	if limit, ok := deadlineOptions[option]; ok {
+		schema["description"] = limit + ` "none" removes it. A deadline keeps its starting point; a new one counts from now, or from the due time if that is later.`
+	}
 	return schema
+}
+
+// deadlineOptions describes the options that a change does not always count from the enqueue.
+var deadlineOptions = map[string]string{
+	"expire_after":  "Time limit for the run to start.",
+	"total_timeout": "Time limit for the whole run, including retries.",
 }
 
 // submissionSchema returns the schema of a run option. Those of typedOptions were released
