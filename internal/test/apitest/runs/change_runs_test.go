@@ -105,6 +105,9 @@ func TestLongChangeRuns_AppliesWhatExplainSuggests(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRenderApp(t, func(t *testing.T, a *renderApp) {
+				if c.step {
+					a.common = append(apitest.SelfCheck(t), a.common...)
+				}
 				a.deploy(c.bad...)
 				task := a.task
 				if c.step {
